@@ -28,10 +28,10 @@ from standstill import Turn, felt_percent, longest_apart, look_out, now
 
 from paceline.adapters.executor.diagnosis import find_process
 from paceline.lab import Lab
+from paceline.lab.chassis import processes_in
 from paceline.lab.cluster import run_in_real_time, set_up
 from paceline.lab.lab import Member
 from paceline.lab.layout import OCF_AGENTS
-from paceline.lab.machine import processes_in
 from paceline.lab.members import member_python
 
 HERE = Path(__file__).resolve().parent

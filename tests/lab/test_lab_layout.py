@@ -1,8 +1,8 @@
 """Names and addresses of a lab."""
 
 from paceline.lab import layout
+from paceline.lab.chassis import processors_of
 from paceline.lab.layout import CLIENT, PRIVATE, PUBLIC, LabSpec
-from paceline.lab.machine import processors_of
 
 
 def test_addresses_are_those_of_the_notes() -> None:

@@ -17,9 +17,9 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 from paceline.lab import fresh_install, layout, network, places, programs, wire
+from paceline.lab.chassis import Chassis, ChassisError, PowerState, processors_of
 from paceline.lab.disks import Disk, mount_memory
 from paceline.lab.layout import LabPaths, LabSpec
-from paceline.lab.machine import Machine, MachineError, PowerState, processors_of
 from paceline.lab.netadmin import NetAdminError, ip_batch, nft, run_checked
 from paceline.lab.network import Cut, Faults, Spoil
 from paceline.lab.spawning import spawn
@@ -45,7 +45,7 @@ class Keeper:
         """Describe; `set_up` does."""
         self._spec = spec
         self._paths = paths
-        self._machines: dict[str, Machine] = {}
+        self._members: dict[str, Chassis] = {}
         self._faults = Faults()
         self._relays: dict[str, int] = {}
         self._broken_plugs: set[str] = set()
@@ -69,7 +69,7 @@ class Keeper:
         names, available = self._spec.member_names, sorted(os.sched_getaffinity(0))
         for place, name in enumerate(names):
             processors = processors_of(place, len(names), available)
-            self._machines[name] = Machine(name, self._paths, self._shared_device, processors)
+            self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
         for name in self._spec.node_names:
             await self._serve(self._paths.run(name) / "power.sock", self._power_answerer(name))
@@ -116,19 +116,19 @@ class Keeper:
     # ---- boot and end ----
 
     async def _boot(self, names: tuple[str, ...]) -> None:
-        machines = [self._machines[name] for name in names]
-        pipes = [machine.begin_boot() for machine in machines]
-        commands = [await machine.plug(held) for machine, held in zip(machines, pipes, strict=True)]
+        members = [self._members[name] for name in names]
+        pipes = [member.begin_boot() for member in members]
+        commands = [await member.plug(held) for member, held in zip(members, pipes, strict=True)]
         try:
             ip_batch("".join(commands))
         except NetAdminError as error:
-            ends = "\n".join(machine.console_tail() for machine in machines)
-            raise MachineError(f"{error}\n{ends}") from error
+            ends = "\n".join(member.console_tail() for member in members)
+            raise ChassisError(f"{error}\n{ends}") from error
         for name in names:
             if name in self._relays:
                 self._start_relay(name)
         await asyncio.gather(
-            *(machine.finish_boot(held) for machine, held in zip(machines, pipes, strict=True))
+            *(member.finish_boot(held) for member, held in zip(members, pipes, strict=True))
         )
 
     def _reap(self) -> None:
@@ -139,28 +139,28 @@ class Keeper:
                 return
             if pid == 0:
                 return
-            found = next((m for m in self._machines.values() if m.outer_pid == pid), None)
+            found = next((m for m in self._members.values() if m.outer_pid == pid), None)
             if found is not None:
-                self._machine_gone(found, os.waitstatus_to_exitcode(status))
+                self._member_gone(found, os.waitstatus_to_exitcode(status))
 
-    def _machine_gone(self, machine: Machine, code: int) -> None:
-        was = machine.state
-        machine.has_gone()
-        print(f"{machine.name} is off (was {was}, exit {code})", flush=True)
+    def _member_gone(self, member: Chassis, code: int) -> None:
+        was = member.state
+        member.has_gone()
+        print(f"{member.name} is off (was {was}, exit {code})", flush=True)
         if code in _REBOOT_CODES:
-            self._later(self._boot_again(machine, machine.power_losses))
+            self._later(self._boot_again(member, member.power_losses))
 
-    async def _boot_again(self, machine: Machine, power_losses: int) -> None:
+    async def _boot_again(self, member: Chassis, power_losses: int) -> None:
         """Boot a machine that went down to reboot, unless its power was taken meanwhile."""
-        async with machine.lock:
-            if machine.state is PowerState.OFF and machine.power_losses == power_losses:
-                await self._boot((machine.name,))
+        async with member.lock:
+            if member.state is PowerState.OFF and member.power_losses == power_losses:
+                await self._boot((member.name,))
 
     def _later(self, work: Awaitable[None]) -> None:
         async def run() -> None:
             try:
                 await work
-            except (MachineError, NetAdminError) as error:
+            except (ChassisError, NetAdminError) as error:
                 print(f"failed: {error}", flush=True)
 
         task = asyncio.create_task(run())
@@ -185,7 +185,7 @@ class Keeper:
     async def _control(self, request: Request) -> Answer:
         try:
             return await self._do(request.verb, request.words)
-        except (RefusedError, MachineError, NetAdminError) as error:
+        except (RefusedError, ChassisError, NetAdminError) as error:
             return Answer(code=1, err=str(error))
 
     async def _do(self, verb: str, words: tuple[str, ...]) -> Answer:
@@ -217,8 +217,8 @@ class Keeper:
     def _status(self) -> dict[str, object]:
         return {
             "members": {
-                name: {"state": str(machine.state), "boots": machine.boots}
-                for name, machine in self._machines.items()
+                name: {"state": str(member.state), "boots": member.boots}
+                for name, member in self._members.items()
             },
             "cuts": [[cut.first, cut.second, *cut.devices] for cut in self._faults.cuts],
             "spoils": [
@@ -228,35 +228,35 @@ class Keeper:
             "shared_disk": layout.NODE_SHARED_DISK if self._shared_device else "",
         }
 
-    def _member(self, name: str) -> Machine:
-        found = self._machines.get(name)
+    def _member(self, name: str) -> Chassis:
+        found = self._members.get(name)
         if found is None:
-            known = ", ".join(self._machines)
+            known = ", ".join(self._members)
             raise RefusedError(f"there is no '{name}' in this lab (it has {known})")
         return found
 
-    def _running(self, name: str) -> Machine:
+    def _running(self, name: str) -> Chassis:
         found = self._member(name)
         if found.state not in (PowerState.ON, PowerState.FROZEN):
             raise RefusedError(f"{name} is {found.state}; boot it first")
         return found
 
-    async def _boot_one(self, machine: Machine) -> None:
-        async with machine.lock:
-            if machine.state is not PowerState.OFF:
-                raise RefusedError(f"{machine.name} is {machine.state} already")
-            await self._boot((machine.name,))
+    async def _boot_one(self, member: Chassis) -> None:
+        async with member.lock:
+            if member.state is not PowerState.OFF:
+                raise RefusedError(f"{member.name} is {member.state} already")
+            await self._boot((member.name,))
 
-    async def _crash(self, machine: Machine) -> int:
-        async with machine.lock:
-            return await machine.crash()
+    async def _crash(self, member: Chassis) -> int:
+        async with member.lock:
+            return await member.crash()
 
-    async def _freeze(self, machine: Machine, *, is_wanted: bool) -> None:
-        async with machine.lock:
+    async def _freeze(self, member: Chassis, *, is_wanted: bool) -> None:
+        async with member.lock:
             if is_wanted:
-                machine.freeze()
-            elif machine.state is PowerState.FROZEN:
-                machine.thaw()
+                member.freeze()
+            elif member.state is PowerState.FROZEN:
+                member.thaw()
 
     # ---- faults ----
 
@@ -293,7 +293,7 @@ class Keeper:
     def _set_faults(self, faults: Faults) -> None:
         before, self._faults = self._faults, faults
         nft(network.filter_rules(faults))
-        for name in self._machines:
+        for name in self._members:
             if before.delay_ms(name) != faults.delay_ms(name):
                 self._stop_relay(name)
                 if faults.delay_ms(name):
@@ -302,7 +302,7 @@ class Keeper:
     def _start_relay(self, name: str) -> None:
         """Hold a member's packets; a member that is off gets its relay when it boots."""
         self._relays.setdefault(name, 0)
-        if self._machines[name].state is PowerState.OFF:
+        if self._members[name].state is PowerState.OFF:
             return
         if self._relays[name] == 0:
             ip_batch(network.relay_commands(name))
@@ -356,7 +356,7 @@ class Keeper:
             begun_ms = _now_ms()
             try:
                 result = await self._power(request.verb, plug)
-            except (RefusedError, MachineError, NetAdminError) as error:
+            except (RefusedError, ChassisError, NetAdminError) as error:
                 result = Answer(code=1, err=str(error))
             if request.verb in ("on", "off", "reboot"):
                 self._write_ledger(asker, request.verb, plug, begun_ms, result)
@@ -375,38 +375,38 @@ class Keeper:
             raise RefusedError(f"the power switch has no plug '{plug}'")
         if plug in self._broken_plugs:
             raise RefusedError(f"the power switch does not answer for plug '{plug}'")
-        machine = self._machines[plug]
+        member = self._members[plug]
         if verb == "status":
-            is_off = machine.state is PowerState.OFF
+            is_off = member.state is PowerState.OFF
             return Answer(code=_CODE_OFF if is_off else 0, out="off" if is_off else "on")
         if verb == "reboot":
-            await self._power_cycle(machine)
+            await self._power_cycle(member)
             return Answer()
-        async with machine.lock:
+        async with member.lock:
             if verb == "off":
-                await machine.crash()
-            elif machine.state is PowerState.OFF:
+                await member.crash()
+            elif member.state is PowerState.OFF:
                 await self._boot((plug,))
         return Answer()
 
-    async def _power_cycle(self, machine: Machine) -> None:
+    async def _power_cycle(self, member: Chassis) -> None:
         """Switch off and on: the answer is due when it was off, as with a real switch.
 
         The lock is kept until the machine is up, so that an `off` which comes next finds it so.
         """
-        await machine.lock.acquire()
+        await member.lock.acquire()
         try:
-            await machine.crash()
+            await member.crash()
         except BaseException:
-            machine.lock.release()
+            member.lock.release()
             raise
-        self._later(self._boot_and_release(machine))
+        self._later(self._boot_and_release(member))
 
-    async def _boot_and_release(self, machine: Machine) -> None:
+    async def _boot_and_release(self, member: Chassis) -> None:
         try:
-            await self._boot((machine.name,))
+            await self._boot((member.name,))
         finally:
-            machine.lock.release()
+            member.lock.release()
 
     def _write_ledger(
         self, asker: str, verb: str, plug: str, begun_ms: int, result: Answer
@@ -432,7 +432,7 @@ async def _keep(spec: LabSpec, paths: LabPaths, ready_file: int) -> None:
     keeper = Keeper(spec, paths)
     try:
         await keeper.set_up()
-    except (MachineError, NetAdminError, OSError, shutil.Error) as error:
+    except (ChassisError, NetAdminError, OSError, shutil.Error) as error:
         os.write(ready_file, f"{error}\n".encode())
         return
     os.write(ready_file, b"ready\n")

@@ -41,7 +41,7 @@ class PowerState(StrEnum):
     FROZEN = "frozen"
 
 
-class MachineError(Exception):
+class ChassisError(Exception):
     """A member could not be brought to the wanted state; the text says why."""
 
 
@@ -54,7 +54,7 @@ class _Pipes:
     ready: int
 
 
-class Machine:
+class Chassis:
     """One member."""
 
     def __init__(
@@ -116,7 +116,7 @@ class Machine:
         try:
             self._init_pid = int(json.loads(text)["child-pid"])
         except (ValueError, KeyError) as error:
-            raise MachineError(f"{self.name} did not start: {self.console_tail()}") from error
+            raise ChassisError(f"{self.name} did not start: {self.console_tail()}") from error
         os.sched_setaffinity(self._init_pid, self._processors)
         return network.plug_commands(self.name, self._init_pid)
 
@@ -127,7 +127,7 @@ class Machine:
         answer = await _read_some(pipes.ready, timeout_s=BOOT_TIMEOUT_S)
         os.close(pipes.ready)
         if answer != b"1":
-            raise MachineError(f"{self.name} did not boot: {self.console_tail()}")
+            raise ChassisError(f"{self.name} did not boot: {self.console_tail()}")
         self.state = PowerState.ON
 
     # ---- the end ----
@@ -151,7 +151,7 @@ class Machine:
         try:
             await asyncio.wait_for(self._gone.wait(), GONE_TIMEOUT_S)
         except TimeoutError as error:
-            raise MachineError(f"{self.name} does not end") from error
+            raise ChassisError(f"{self.name} does not end") from error
         return stood_still_ms
 
     def has_gone(self) -> None:
