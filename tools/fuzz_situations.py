@@ -5,203 +5,13 @@ the same CIB.
 """
 
 import random
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable
 
-from fuzz_cib import FEATURE_SET, NOW_S, UUID
+from fuzz_cib import NOW_S
+from fuzz_scene import DUMMY, ERROR, NOT_INSTALLED, NOT_RUNNING, OK, STATEFUL, Scene, describe
 from lxml import etree
 
-from paceline.scheduler.digests import digest_of, only
-
-Element = etree._Element
-Words = Mapping[str, str]
-DUMMY = ("ocf", "heartbeat", "Dummy")
-STATEFUL = ("ocf", "pacemaker", "Stateful")
-FENCE = ("stonith", "", "fence_ipmilan")
-OK, ERROR, NOT_INSTALLED, NOT_RUNNING, PROMOTED = 0, 1, 5, 7, 8
-TIMEOUT = {"CRM_meta_timeout": "20000"}
-"""What a recurring operation's digest covers besides the parameters."""
-
-
-class Scene:
-    """A cluster in the making: its configuration, and what its nodes remember."""
-
-    def __init__(self, chance: random.Random, *, nodes: int, **options: str) -> None:
-        self.chance = chance
-        self.root = etree.Element(
-            "cib", crm_feature_set=FEATURE_SET, admin_epoch="0", epoch="1", num_updates="0",
-        )  # fmt: skip
-        self.root.set("validate-with", "pacemaker-3.9")
-        self.root.set("have-quorum", "1")
-        self.root.set("dc-uuid", "1")
-        configuration = etree.SubElement(self.root, "configuration")
-        self._options = etree.SubElement(configuration, "crm_config")
-        self._nodes = etree.SubElement(configuration, "nodes")
-        self.resources = etree.SubElement(configuration, "resources")
-        self._constraints = etree.SubElement(configuration, "constraints")
-        self._status = etree.SubElement(self.root, "status")
-        self.states: dict[str, Element] = {}
-        self._agents: dict[str, tuple[str, str, str]] = {}
-        self._count = 0
-        self.options(**{"stonith_enabled": "true", **options})
-        for number in range(1, nodes + 1):
-            self._member(f"n{number}", str(number))
-        self.primitive("Fence", FENCE)
-        self.ran("Fence", "n1", "start")
-
-    # Chance
-
-    def often(self, percent: int) -> bool:
-        return self.chance.randrange(100) < percent
-
-    def one(self, values: Sequence[str]) -> str:
-        return self.chance.choice(values)
-
-    def some(self, *choices: tuple[int, str, Sequence[str]]) -> dict[str, str]:
-        """Choose values: each is (percent, name, values)."""
-        return {name: self.one(values) for percent, name, values in choices if self.often(percent)}
-
-    @property
-    def names(self) -> list[str]:
-        """The names of all nodes."""
-        return list(self.states)
-
-    def others(self, known: set[str]) -> list[str]:
-        """Return the names of all other nodes."""
-        return [name for name in self.states if name not in known]
-
-    # Configuration
-
-    def id(self) -> str:
-        self._count += 1
-        return f"i{self._count}"
-
-    def pairs(self, parent: Element, tag: str, values: Words) -> None:
-        if values:
-            found = etree.SubElement(parent, tag, id=self.id())
-            for name, value in values.items():
-                etree.SubElement(found, "nvpair", id=self.id(), name=name, value=value)
-
-    def options(self, **values: str) -> None:
-        named = {name.replace("_", "-"): value for name, value in values.items()}
-        self.pairs(self._options, "cluster_property_set", named)
-
-    def primitive(
-        self, name: str, agent: tuple[str, str, str] = DUMMY, *, parent: Element | None = None,
-        meta: Words | None = None, parameters: Words | None = None, monitors: Sequence[str] = (),
-        operations: Sequence[Words] = (),
-    ) -> Element:  # fmt: skip
-        """Add a resource; `monitors` are intervals, `operations` attributes of others."""
-        found = etree.SubElement(self.resources if parent is None else parent, "primitive", id=name)
-        _describe(found, agent)
-        self._agents[name] = agent
-        self.pairs(found, "meta_attributes", meta or {})
-        self.pairs(found, "instance_attributes", parameters or {})
-        all_operations = [{"name": "monitor", "interval": each} for each in monitors]
-        if all_operations or operations:
-            holder = etree.SubElement(found, "operations")
-            for each in (*all_operations, *operations):
-                etree.SubElement(holder, "op", {"interval": "0s", **each, "id": self.id()})
-        return found
-
-    def collective(self, tag: str, name: str, **meta: str) -> Element:
-        """Add a clone or group, to be filled."""
-        found = etree.SubElement(self.resources, tag, id=name)
-        self.pairs(found, "meta_attributes", {
-            key.replace("_", "-"): value for key, value in meta.items()
-        })  # fmt: skip
-        return found
-
-    def constraint(self, what: str, **words: str) -> Element:
-        return etree.SubElement(self._constraints, f"rsc_{what}", {
-            "id": self.id(), **{key.replace("_", "-"): value for key, value in words.items()},
-        })  # fmt: skip
-
-    # Status
-
-    def _member(self, name: str, number: str) -> None:
-        etree.SubElement(self._nodes, "node", id=number, uname=name)
-        state = etree.SubElement(self._status, "node_state", id=number, uname=name)
-        self.states[name] = state
-        self.is_now(name, "online")
-        lrm = etree.SubElement(state, "lrm", id=number)
-        etree.SubElement(lrm, "lrm_resources")
-
-    def is_now(self, node: str, kind: str) -> None:
-        """Say how a node is: online, lost, down, joining or refused."""
-        words = {
-            "online": ("true", "online", "member", "member"),
-            "lost": ("false", "offline", "down", "member"),
-            "down": ("false", "offline", "down", "down"),
-            "joining": ("true", "online", "down", "member"),
-            "refused": ("true", "online", "banned", "member"),
-            "silent": ("true", "offline", "down", "member"),
-        }[kind]
-        for key, value in zip(("in_ccm", "crmd", "join", "expected"), words, strict=True):
-            self.states[node].set(key, value)
-
-    def attribute(self, node: str, name: str, value: str) -> None:
-        """Set a transient attribute."""
-        state = self.states[node]
-        found = state.find("transient_attributes/instance_attributes")
-        if found is None:
-            holder = etree.SubElement(state, "transient_attributes", id=str(state.get("id")))
-            found = etree.SubElement(holder, "instance_attributes", id=self.id())
-        etree.SubElement(found, "nvpair", id=self.id(), name=name, value=value)
-
-    def ran(
-        self, name: str, node: str, task: str, *, interval_ms: int = 0, rc: int = OK,
-        wanted: int = OK, status: int | None = None, parameters: Words | None = None,
-        reloadable: Sequence[str] = (), **words: str,
-    ) -> Element:  # fmt: skip
-        """Add an operation to what a node remembers, later than all before it."""
-        stem = name.partition(":")[0]
-        resources = self.states[node].find("lrm/lrm_resources")
-        assert resources is not None
-        found = resources.find(f"lrm_resource[@id='{name}']")
-        if found is None:
-            found = etree.SubElement(resources, "lrm_resource", id=name)
-            _describe(found, self._agents.get(stem, DUMMY))
-        self._count += 1
-        is_failure = rc != wanted
-        if status is None:
-            status = 4 if is_failure else 0
-        label = f"{name}_monitor_{interval_ms}" if interval_ms else f"{name}_last_0"
-        if is_failure and status >= 0:
-            label = f"{name}_last_failure_0"
-        for old in found.findall(f"lrm_rsc_op[@id='{label}']"):
-            found.remove(old)
-        given = dict(parameters or {})
-        key = f"9:1:{wanted}:{UUID}"
-        row = etree.SubElement(found, "lrm_rsc_op", {
-            "id": label, "operation": task, "operation_key": f"{name}_{task}_{interval_ms}",
-            "interval": str(interval_ms), "call-id": str(self._count), "rc-code": str(rc),
-            "op-status": str(status), "transition-key": key,
-            "transition-magic": f"{status}:{rc};{key}", "exec-time": "10", "queue-time": "0",
-            "last-rc-change": str(NOW_S - 5000 + self._count), "crm_feature_set": FEATURE_SET,
-            "op-digest": digest_of({**given, **(TIMEOUT if interval_ms else {})}),
-            "on_node": node, **words,
-        })  # fmt: skip
-        if reloadable and not interval_ms:
-            fixed = sorted(set(given) - set(reloadable))
-            row.set("op-force-restart", f" {' '.join(fixed)} ")
-            row.set("op-restart-digest", digest_of(only(given, fixed)))
-        return row
-
-    def absent(self, name: str, *nodes: str) -> None:
-        """Let probes have found nothing there."""
-        for node in nodes:
-            self.ran(name, node, "monitor", rc=NOT_RUNNING, wanted=NOT_RUNNING)
-
-    def failed(self, name: str, node: str, task: str, count: str, interval_ms: int = 0) -> None:
-        """Note a fail count."""
-        self.attribute(node, f"fail-count-{name}#{task}_{interval_ms}", count)
-        self.attribute(node, f"last-failure-{name}#{task}_{interval_ms}", str(NOW_S - 60))
-
-
-def _describe(element: Element, agent: tuple[str, str, str]) -> None:
-    for key, value in zip(("class", "provider", "type"), agent, strict=True):
-        if value:
-            element.set(key, value)
+from paceline.scheduler.digests import digest_of
 
 
 def _some_of_the_first(scene: Scene) -> None:
@@ -307,7 +117,7 @@ def _remote_without_home(scene: Scene) -> None:
         scene.failed("far", "n1", "start", "INFINITY")
         scene.absent("far", *scene.names[1:])
     if scene.often(40):
-        state = etree.SubElement(scene._status, "node_state", id="far", uname="far")
+        state = etree.SubElement(scene.status, "node_state", id="far", uname="far")
         state.set("remote_node", "true")
         state.set("in_ccm", scene.one(("true", "false")))
         lrm = etree.SubElement(state, "lrm", id="far")
@@ -404,7 +214,7 @@ def _template_with_role(scene: Scene) -> None:
     """Colocations and orders that name a template, with a role."""
     template = etree.SubElement(scene.resources, "template", id="Pattern")
     is_promotable = scene.often(60)
-    _describe(template, STATEFUL if is_promotable else DUMMY)
+    describe(template, STATEFUL if is_promotable else DUMMY)
     scene.primitive("other", meta=scene.some((40, "priority", ("10",))))
     for number in range(scene.chance.randint(1, 2)):
         holder = None
@@ -430,7 +240,7 @@ def _template_with_role(scene: Scene) -> None:
 def _room_by_priority(scene: Scene) -> None:
     """Little room on the nodes, and some resources that matter more."""
     scene.options(placement_strategy=scene.one(("utilization", "minimal", "balanced")))
-    for node in scene._nodes:
+    for node in scene.nodes:
         scene.pairs(node, "utilization", {"cpu": scene.one(("2", "3", "4"))})
     holder = None
     for number in range(scene.chance.randint(3, 6)):

@@ -9,9 +9,10 @@ from paceline.foresight.duration import estimate, estimate_line
 from paceline.foresight.report import summary_lines
 from paceline.foresight.summary import changes
 from paceline.model.snapshot import Snapshot
-from paceline.scheduler.explain import explain_all
+from paceline.scheduler.explain import explanations
 from paceline.scheduler.plan import make_plan
 from paceline.scheduler.run import run
+from paceline.scheduler.work import Work
 
 NO_STATUS = "There is no status in it, so what the cluster would do cannot be said."
 NOTHING = "The cluster would do nothing because of it."
@@ -25,25 +26,25 @@ def foresee(before: Snapshot, after: Snapshot) -> list[str]:
     """Return the lines that say what would be done if one state became another, and why."""
     if not any(node.is_online for node in before.status.nodes):
         return [NO_STATUS]
-    works = [run(snapshot) for snapshot in (before, after)]
-    now, then = (changes(work) for work in works)
+    works = [run(snapshot, with_reasons=True) for snapshot in (before, after)]
+    now, then = frozenset(changes(works[0])), changes(works[1])
     brought = [each for each in then if each not in now]
     anyway = [each for each in then if each in now]
     lines = [THEN, *(f"  * {line}" for line in summary_lines(brought))] if brought else [NOTHING]
     if brought:
         lines.append(estimate_line(estimate(make_plan(works[1]), after.status)))
-    lines += _reasons(before, after, {_base(each.resource) for each in brought})
+    lines += _reasons(works[0], works[1], {_base(each.resource) for each in brought})
     if anyway:
         lines += [ANYWAY, *(f"  * {line}" for line in summary_lines(anyway))]
     return lines
 
 
-def _reasons(before: Snapshot, after: Snapshot, moved: set[str]) -> list[str]:
+def _reasons(before: Work, after: Work, moved: set[str]) -> list[str]:
     """Return why something happens to resources, and what newly hinders others."""
-    known = {each.resource: each for each in explain_all(before)}
+    known = {each.resource: each for each in explanations(before)}
     told = [
         f"  {each.resource}: {short_reason(each)}"
-        for each in explain_all(after)
+        for each in explanations(after)
         if _base(each.resource) in moved or is_hindered(each, known.get(each.resource))
     ]
     return ["Why:", *told[:REASONS_MAX]] if told else []

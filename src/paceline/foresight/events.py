@@ -103,21 +103,14 @@ def apply_events(snapshot: Snapshot, events: Events) -> tuple[Snapshot, tuple[st
 
 
 def change_node(
-    snapshot: Snapshot,
-    name: str,
-    change: Callable[[NodeStatus], NodeStatus],
-    *,
-    is_certain: bool = False,
+    snapshot: Snapshot, name: str, change: Callable[[NodeStatus], NodeStatus]
 ) -> Snapshot:
-    """Return the snapshot with one node's status changed. Raises BadEventError for no node.
-
-    With `is_certain` there is such a node: a remote or guest node need not be listed anywhere.
-    """
+    """Return the snapshot with one node's status changed. Raises BadEventError for no node."""
     nodes = {node.name: node for node in snapshot.status.nodes}
     known = NodeName(name)
     if known not in nodes:
         configured = {node.name for node in snapshot.configuration.nodes}
-        if known not in configured and not is_certain:
+        if known not in configured:
             raise BadEventError(f"there is no node '{name}'")
         nodes[known] = NodeStatus(name=known)
     nodes[known] = change(nodes[known])

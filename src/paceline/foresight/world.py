@@ -5,15 +5,8 @@ from collections.abc import Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.foresight.events import (
-    RC_NOT_RUNNING,
-    OperationResult,
-    change_node,
-    count_failure,
-    is_fatal,
-    with_entry,
-)
-from paceline.model.identifiers import ResourceId
+from paceline.foresight.events import OperationResult, count_failure, is_fatal
+from paceline.foresight.node_history import NodeHistory
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import UNFENCED_ATTRIBUTE, HistoryEntry, NodeStatus
@@ -37,24 +30,38 @@ class World(Struct, frozen=True, kw_only=True):
 
 def carry_out(snapshot: Snapshot, plan: Plan, failing: Sequence[OperationResult] = ()) -> World:
     """Return the world after the plan; what waits for a failed action is never begun."""
+    nodes = {each.name: _Node(each) for each in snapshot.status.nodes}
+    missing = [len(action.after) for action in plan.actions]
+    followers: dict[int, list[int]] = {}
+    for place, action in enumerate(plan.actions):
+        for first in action.after:
+            followers.setdefault(first, []).append(place)
     steps: list[Step] = []
-    done: set[int] = set()
-    waiting = list(plan.actions)
-    while True:
-        ready = [each for each in waiting if all(number in done for number in each.after)]
-        if not ready:
-            return World(snapshot=snapshot, steps=tuple(steps))
-        begun = {each.id for each in ready}
-        waiting = [each for each in waiting if each.id not in begun]
-        for action in ready:
-            failure = _failure_of(action, failing)
-            if failure is None:
-                snapshot = _succeed(snapshot, action)
-                steps.append(Step(action=action))
-                done.add(action.id)
-            else:
-                snapshot, lines = _fail(snapshot, action, failure)
-                steps.append(Step(action=action, lines=lines))
+    ready = [place for place, count in enumerate(missing) if not count]
+    while ready:
+        begun, ready = [plan.actions[place] for place in sorted(ready)], []
+        for action in begun:
+            if _leaves_trace(action):
+                if action.node not in nodes:
+                    # A remote or guest node need not be listed anywhere.
+                    nodes[action.node] = _Node(NodeStatus(name=action.node))
+                if (failure := _failure_of(action, failing)) is not None:
+                    steps.append(nodes[action.node].fail(action, failure, snapshot))
+                    continue
+                nodes[action.node].succeed(action, snapshot.status.now_ms)
+            steps.append(Step(action=action))
+            for place in followers.get(action.id, ()):
+                missing[place] -= 1
+                if not missing[place]:
+                    ready.append(place)
+    status = replace(snapshot.status, nodes=tuple(nodes[name].status() for name in sorted(nodes)))
+    return World(snapshot=replace(snapshot, status=status), steps=tuple(steps))
+
+
+def _leaves_trace(action: PlannedAction) -> bool:
+    if action.kind is ActionKind.CLUSTER:
+        return action.task in ("lrm_delete", "clear_failcount")
+    return action.kind is not ActionKind.PSEUDO
 
 
 def _failure_of(
@@ -74,49 +81,51 @@ def _failure_of(
     return None
 
 
-def _fail(
-    snapshot: Snapshot, action: PlannedAction, failure: OperationResult
-) -> tuple[Snapshot, tuple[str, ...]]:
-    lines = [f"Pretending action {action.id} failed with rc={failure.rc}"]
+class _Node:
+    """One node while the plan goes on. Its status is put together once, at the end."""
 
-    def change(node: NodeStatus) -> NodeStatus:
-        entry = _entry(node, action, snapshot.status.now_ms, rc=failure.rc)
-        node = replace(node, history=with_entry(node.history, entry))
-        node, more = count_failure(
-            node,
+    def __init__(self, status: NodeStatus) -> None:
+        self._status = status
+        self._history = NodeHistory(status.history)
+        self._cleared: set[str] = set()
+        """Attributes that are gone, by their names up to and with the `#`."""
+
+    def status(self) -> NodeStatus:
+        """Return the node as it is now."""
+        kept = tuple(
+            (name, value)
+            for name, value in self._status.attributes
+            if name[: name.find("#") + 1] not in self._cleared
+        )
+        return replace(self._status, history=self._history.entries(), attributes=kept)
+
+    def fail(self, action: PlannedAction, failure: OperationResult, snapshot: Snapshot) -> Step:
+        """Record a failure, and count it."""
+        now_ms = snapshot.status.now_ms
+        self._history.write(_entry(self._history, action, now_ms, rc=failure.rc))
+        self._status, counted = count_failure(
+            self.status(),
             action.resource.partition(":")[0],
             failure,
-            snapshot.status.now_ms,
+            now_ms,
             is_fatal=is_fatal(snapshot.configuration, failure.task),
         )
-        lines.extend(f"  * {line}" for line in more)
-        return node
+        self._cleared.clear()
+        told = f"Pretending action {action.id} failed with rc={failure.rc}"
+        return Step(action=action, lines=(told, *(f"  * {line}" for line in counted)))
 
-    return change_node(snapshot, action.node, change, is_certain=True), tuple(lines)
-
-
-def _succeed(snapshot: Snapshot, action: PlannedAction) -> Snapshot:
-    match action.kind:
-        case ActionKind.PSEUDO:
-            return snapshot
-        case ActionKind.FENCE:
-            now_ms = snapshot.status.now_ms
-            return change_node(
-                snapshot,
-                action.node,
-                lambda node: _fenced(node, action.task, now_ms),
-                is_certain=True,
-            )
-        case ActionKind.CLUSTER:
-            return _cluster_action(snapshot, action)
-        case ActionKind.RESOURCE:
-            now_ms = snapshot.status.now_ms
-            return change_node(
-                snapshot,
-                action.node,
-                lambda node: _recorded(node, action, now_ms),
-                is_certain=True,
-            )
+    def succeed(self, action: PlannedAction, now_ms: int) -> None:
+        """Record an action that went well."""
+        if action.kind is ActionKind.FENCE:
+            self._status = _fenced(self.status(), action.task, now_ms)
+            self._history = NodeHistory(self._status.history)
+        elif action.task == "clear_failcount":
+            plain = action.resource.partition(":")[0]
+            self._cleared |= {f"fail-count-{plain}#", f"last-failure-{plain}#"}
+        elif action.task == "lrm_delete":
+            self._history.forget(action.resource)
+        else:
+            _record(self._history, action, now_ms)
 
 
 def _fenced(node: NodeStatus, task: str, now_ms: int) -> NodeStatus:
@@ -129,60 +138,23 @@ def _fenced(node: NodeStatus, task: str, now_ms: int) -> NodeStatus:
     )  # fmt: skip
 
 
-def _cluster_action(snapshot: Snapshot, action: PlannedAction) -> Snapshot:
-    plain = action.resource.partition(":")[0]
-
-    def change(node: NodeStatus) -> NodeStatus:
-        if action.task == "lrm_delete":
-            kept = tuple(each for each in node.history if each.resource != action.resource)
-            return replace(node, history=kept)
-        starts = (f"fail-count-{plain}#", f"last-failure-{plain}#")
-        kept_attributes = tuple(pair for pair in node.attributes if not pair[0].startswith(starts))
-        return replace(node, attributes=kept_attributes)
-
-    if action.task not in ("lrm_delete", "clear_failcount"):
-        return snapshot
-    return change_node(snapshot, action.node, change, is_certain=True)
-
-
-def _name_there(node: NodeStatus, resource: ResourceId) -> ResourceId:
-    """Return the name that the node has on record for a resource.
-
-    An instance of an anonymous clone may stand there with a number, under which it goes on: the one
-    that runs, where there are several.
-    """
-    known = [each for each in node.history if each.resource.partition(":")[0] == resource]
-    if not known or any(each.resource == resource for each in known):
-        return resource
-    active = [each for each in known if each.task != "stop" and each.rc != RC_NOT_RUNNING]
-    return max(active or known, key=lambda each: each.call_id).resource
-
-
-def _recorded(node: NodeStatus, action: PlannedAction, now_ms: int) -> NodeStatus:
-    history, name = node.history, _name_there(node, action.resource)
-    mine = [each for each in history if each.resource == name]
-    match action.task:
-        case "delete":
-            return replace(node, history=tuple(each for each in history if each not in mine))
-        case "cancel":
-            gone = {
-                each.entry_id
-                for each in mine
-                if (each.task, each.interval_ms) == (action.cancels, action.interval_ms)
-            }
-            kept = [each for each in history if each not in mine or each.entry_id not in gone]
-            return replace(node, history=tuple(kept))
-        case "stop":
+def _record(history: NodeHistory, action: PlannedAction, now_ms: int) -> None:
+    name = history.name_of(action.resource)
+    if action.task == "delete":
+        history.forget(name)
+    elif action.task == "cancel":
+        ended = (action.cancels, action.interval_ms)
+        history.drop(name, lambda each: (each.task, each.interval_ms) == ended)
+    elif action.task in _RECORDED and action.agent is not None:
+        entry = _entry(history, action, now_ms, rc=action.target_rc)
+        if action.task == "stop":
             # A stopped resource has no recurring monitors and no failure that still counts.
-            history = tuple(each for each in history if each not in mine)
-    if action.task not in _RECORDED or action.agent is None:
-        return node
-    entry = _entry(node, action, now_ms, rc=action.target_rc)
-    return replace(node, history=with_entry(history, entry))
+            history.forget(name)
+        history.write(entry)
 
 
-def _entry(node: NodeStatus, action: PlannedAction, now_ms: int, *, rc: int) -> HistoryEntry:
-    name = _name_there(node, action.resource)
+def _entry(history: NodeHistory, action: PlannedAction, now_ms: int, *, rc: int) -> HistoryEntry:
+    name = history.name_of(action.resource)
     row = f"{name}_monitor_{action.interval_ms}" if action.interval_ms else f"{name}_last_0"
     if rc != action.target_rc:
         row = f"{name}_last_failure_0"
@@ -195,7 +167,7 @@ def _entry(node: NodeStatus, action: PlannedAction, now_ms: int, *, rc: int) -> 
         agent_type=agent.agent_type if agent else "",
         task=action.task,
         interval_ms=action.interval_ms,
-        call_id=1 + max((each.call_id for each in node.history), default=0),
+        call_id=history.next_call_id,
         rc=rc,
         target_rc=action.target_rc,
         last_rc_change_ms=now_ms,

@@ -113,7 +113,9 @@ def tie(first: Action, then: Action, kind: int) -> None:
     """Order two actions; an action is never tied to itself, and equal ties are merged."""
     if first is then:
         return
-    for index, (other, known) in enumerate(first.before):
+    # Thousands may wait for one fencing: the shorter list tells whether the two are tied already.
+    is_new = len(then.after) < len(first.before) and all(one is not first for one, _ in then.after)
+    for index, (other, known) in enumerate(() if is_new else first.before):
         if other is then:
             if known & kind != kind and not _is_conditional(known | kind):
                 first.before[index] = (then, known | kind)

@@ -30,19 +30,19 @@ def cause(code: str, **facts: str) -> Cause:
     return Cause(code=code, facts=tuple(sorted((k, v) for k, v in facts.items() if v)))
 
 
-def causes_of(work: Work, rsc: Resource) -> tuple[Cause, ...]:
+def causes_of(work: Work, counts: FailCounts, rsc: Resource) -> tuple[Cause, ...]:
     """Return the causes that touch a primitive, most important first."""
     return (
         *_held(work, rsc),
         *_unwanted(work, rsc),
         *_not_permitted(work, rsc),
-        *_failed(work, rsc),
+        *_failed(work, counts, rsc),
         *_several(rsc),
         *_moved(work, rsc),
         *_restarted(work, rsc),
         *_hindered(work, rsc),
         *_promoted(work, rsc),
-        *_counted(work, rsc),
+        *_counted(work, counts, rsc),
     )
 
 
@@ -61,7 +61,7 @@ def _held(work: Work, rsc: Resource) -> Iterator[Cause]:
     if rsc.is_frozen:
         yield cause("frozen")
     elif rsc.blocked:
-        yield _block(work, rsc)
+        yield _block(rsc)
     elif rsc.in_maintenance:
         yield _maintenance(work, rsc)
     elif not rsc.is_managed and (work.options.stop_removed or not rsc.is_removed):
@@ -71,8 +71,8 @@ def _held(work: Work, rsc: Resource) -> Iterator[Cause]:
             yield cause("unmanaged", by=_holder(rsc, "is-managed"))
 
 
-def _block(work: Work, rsc: Resource) -> Cause:
-    for owner, node, entry, _ in failures_of(work, rsc):
+def _block(rsc: Resource) -> Cause:
+    for owner, node, entry, _ in failures_of(rsc):
         if owner.failed_nodes.get(node.name) is OnFail.BLOCK or owner.on_fail is OnFail.BLOCK:
             return cause("blocked", **failure_facts(owner, node, entry))
     if rsc.multiple_active == "block" and len(rsc.running_on) > 1:
@@ -112,7 +112,7 @@ def _unwanted(work: Work, rsc: Resource) -> Iterator[Cause]:
     elif rsc.multiple_active == "stop_only" and len(rsc.running_on) > 1:
         yield cause("stopped-several", nodes=_names(rsc.running_on))
     else:
-        found = failures_of(work, rsc)
+        found = failures_of(rsc)
         yield cause("on-fail-stop", **(failure_facts(*found[0][:3]) if found else {}))
 
 
@@ -139,23 +139,25 @@ def _not_permitted(work: Work, rsc: Resource) -> Iterator[Cause]:
 # Did something fail?
 
 
-def _failed(work: Work, rsc: Resource) -> Iterator[Cause]:
+def _failed(work: Work, counts: FailCounts, rsc: Resource) -> Iterator[Cause]:
     if rsc.blocked or rsc.on_fail is OnFail.STOP:
         return
     if not (rsc.failed or rsc.stop_failed or rsc.must_restart):
         return
-    found = failures_of(work, rsc)
+    found = failures_of(rsc)
     if found:
         owner, node, entry, _ = found[0]
         on_fail = owner.failed_nodes.get(node.name, owner.on_fail)
         word = on_fail.name.lower().replace("_", "-")
-        earlier = [dict(each) for each in told_failures(work, rsc) if ("node", node.name) in each]
+        earlier = [
+            dict(each) for each in told_failures(work, counts, rsc) if ("node", node.name) in each
+        ]
         if earlier and "count" in earlier[0] and "expired" not in earlier[0]:
             yield cause("failed-first", **earlier[0])
         yield cause("failed", **failure_facts(owner, node, entry), on_fail=word)
         return
     for filler in rsc.fillers:
-        inside = failures_of(work, filler)
+        inside = failures_of(filler)
         if inside:
             yield cause("inside-failed", inside=filler.id, **failure_facts(*inside[0][:3]))
     guest = next((f.remote_node for f in rsc.fillers if f.remote_node is not None), None)
@@ -174,8 +176,7 @@ def _several(rsc: Resource) -> Iterator[Cause]:
         yield cause("migration-dangles", node=node.name)
 
 
-def _counted(work: Work, rsc: Resource) -> Iterator[Cause]:
-    counts = FailCounts(work)
+def _counted(work: Work, counts: FailCounts, rsc: Resource) -> Iterator[Cause]:
     for node in nodes_of(work, rsc):
         facts = count_facts(work, counts, rsc, node)
         if facts:

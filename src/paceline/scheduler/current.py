@@ -65,14 +65,14 @@ def read_current(snapshot: Snapshot) -> Current:
 def _resources(work: Work) -> tuple[ResourceState, ...]:
     """Return every resource as it is now, as a tree: by priority, else as configured."""
     tops = sorted(work.resources, key=lambda rsc: (-rsc.priority, rsc.sort_index))
-    return tuple(_state(work, rsc) for rsc in tops if _is_shown(rsc))
+    return tuple(_state(rsc) for rsc in tops if _is_shown(rsc))
 
 
 def _is_shown(rsc: Resource) -> bool:
     return not (rsc.is_removed and not rsc.is_active())
 
 
-def _state(work: Work, rsc: Resource) -> ResourceState:
+def _state(rsc: Resource) -> ResourceState:
     agent = rsc.agent
     children = [child for child in rsc.children if not child.is_removed_filler]
     if rsc.kind is Kind.CLONE:
@@ -86,7 +86,7 @@ def _state(work: Work, rsc: Resource) -> ResourceState:
         role=_role_name(rsc),
         target_role=rsc.target_role_word,
         active=tuple(_active(rsc, node) for node in rsc.running_on),
-        is_failed=_has_failed(work, rsc),
+        is_failed=_has_failed(rsc),
         is_failure_ignored=rsc.failure_ignored,
         is_blocked=rsc.blocked,
         is_frozen=rsc.is_frozen,
@@ -102,18 +102,18 @@ def _state(work: Work, rsc: Resource) -> ResourceState:
         locked_to=NodeName(rsc.lock_node.name if rsc.lock_node is not None else ""),
         replica=rsc.replica,
         migration_threshold=rsc.migration_threshold,
-        children=tuple(_state(work, child) for child in children),
+        children=tuple(_state(child) for child in children),
     )
 
 
-def _has_failed(work: Work, rsc: Resource) -> bool:
+def _has_failed(rsc: Resource) -> bool:
     """Say whether it failed: also what was in a container that ended, not the container for that.
 
     The scheduler marks a container as failed where something in it did, to start it again.
     """
     guest = guest_of(rsc)
     if rsc.fillers and (guest is None or not guest.remote_needs_reset):
-        return any(owner is rsc for owner, *_ in work.failed_entries)
+        return bool(rsc.failures)
     has_ended = any(node.is_guest and _ends_with_node(rsc, node) for node in rsc.running_on)
     return rsc.failed or rsc.stop_failed or has_ended
 

@@ -13,6 +13,7 @@ from paceline.model.scores import MINUS_INFINITY
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.causes import causes_of, refusal
 from paceline.scheduler.failure_facts import told_failures
+from paceline.scheduler.failures import FailCounts
 from paceline.scheduler.node_causes import node_explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.spread import is_possible, is_required
@@ -30,14 +31,19 @@ def explain(snapshot: Snapshot, resource: str, node: str | None = None) -> Expla
     """
     work = run(snapshot, with_reasons=True)
     rsc = _find(work, resource, node)
-    return None if rsc is None else _explanation(work, rsc, node)
+    return None if rsc is None else _explanation(work, FailCounts(work), rsc, node)
 
 
 def explain_all(snapshot: Snapshot) -> tuple[Explanation, ...]:
     """Return the reasons for every primitive, in the order of the configuration."""
-    work = run(snapshot, with_reasons=True)
+    return explanations(run(snapshot, with_reasons=True))
+
+
+def explanations(work: Work) -> tuple[Explanation, ...]:
+    """Return the same as `explain_all`, of a run that has kept its reasons."""
+    counts = FailCounts(work)
     tops = sorted(work.resources, key=lambda rsc: rsc.sort_index)
-    return tuple(_explanation(work, rsc, None) for top in tops for rsc in top.primitives())
+    return tuple(_explanation(work, counts, rsc, None) for top in tops for rsc in top.primitives())
 
 
 def explain_nodes(snapshot: Snapshot) -> tuple[NodeExplanation, ...]:
@@ -45,7 +51,7 @@ def explain_nodes(snapshot: Snapshot) -> tuple[NodeExplanation, ...]:
     return node_explanations(run(snapshot, with_reasons=True))
 
 
-def _explanation(work: Work, rsc: Resource, node: str | None) -> Explanation:
+def _explanation(work: Work, counts: FailCounts, rsc: Resource, node: str | None) -> Explanation:
     return Explanation(
         resource=rsc.id,
         role_now=ROLE_NAMES[rsc.role],
@@ -54,10 +60,10 @@ def _explanation(work: Work, rsc: Resource, node: str | None) -> Explanation:
         node_next=NodeName(rsc.assigned.name if rsc.assigned is not None else ""),
         is_managed=rsc.is_managed,
         is_blocked=rsc.blocked,
-        causes=causes_of(work, rsc),
+        causes=causes_of(work, counts, rsc),
         verdicts=_verdicts(work, rsc, node),
         steps=_steps(rsc),
-        failures=told_failures(work, rsc),
+        failures=told_failures(work, counts, rsc),
     )
 
 
@@ -152,4 +158,4 @@ def _steps(rsc: Resource) -> tuple[StepReason, ...]:
     )
 
 
-__all__ = ["explain", "explain_all", "explain_nodes", "score_tables"]
+__all__ = ["explain", "explain_all", "explain_nodes", "explanations", "score_tables"]

@@ -15,14 +15,12 @@ Failure = tuple[Resource, Node, HistoryEntry, bool]
 """A resource, the node, what failed there, and whether that is ignored."""
 
 
-def failures_of(work: Work, rsc: Resource) -> list[Failure]:
+def failures_of(rsc: Resource) -> list[Failure]:
     """Return the failed operations of a resource that still count, oldest first, each once."""
     found: dict[tuple[str, str, int, int], Failure] = {}
-    for each in work.failed_entries:
-        owner, node, entry, _ = each
-        if owner is rsc:
-            key = (node.name, entry.task, entry.interval_ms, entry.call_id)
-            found.setdefault(key, each)
+    for each in rsc.failures:
+        _, node, entry, _ = each
+        found.setdefault((node.name, entry.task, entry.interval_ms, entry.call_id), each)
     return sorted(found.values(), key=lambda each: (each[2].last_rc_change_ms, each[2].call_id))
 
 
@@ -38,17 +36,16 @@ def failure_facts(owner: Resource, node: Node, entry: HistoryEntry) -> dict[str,
     }
 
 
-def told_failures(work: Work, rsc: Resource) -> tuple[Facts, ...]:
+def told_failures(work: Work, counts: FailCounts, rsc: Resource) -> tuple[Facts, ...]:
     """Return all failures in order of time: those on record, then by their counts the others."""
     rows: list[tuple[int, dict[str, str]]] = []
     recorded: set[tuple[str, str, int]] = set()
-    for owner, node, entry, is_ignored in failures_of(work, rsc):
+    for owner, node, entry, is_ignored in failures_of(rsc):
         facts = failure_facts(owner, node, entry)
         facts["ignored"] = "true" if is_ignored else ""
         facts["when_ms"] = str(entry.last_rc_change_ms or "")
         rows.append((entry.last_rc_change_ms, facts))
         recorded.add((node.name, entry.task, entry.interval_ms))
-    counts = FailCounts(work)
     for node in nodes_of(work, rsc):
         is_expired = not effective_count(work, counts, rsc, node)
         for task, interval_ms, count in counts.operations(rsc, node):

@@ -304,6 +304,7 @@ class HistoryReader:
         on_fail, _ = on_fail_of(work, rsc, task, entry.interval_ms)
         is_ignored = on_fail is OnFail.IGNORE
         work.failed_entries.append((rsc, node, entry, is_ignored))
+        rsc.failures.append(work.failed_entries[-1])
         found.pending_task = ""
         is_timeout = entry.outcome is OperationOutcome.TIMED_OUT
         is_answer = entry.outcome is not OperationOutcome.NOT_INSTALLED

@@ -3,9 +3,8 @@
 The ties between actions do not name what made them: there are millions of them, and nobody asks.
 """
 
-from collections.abc import Iterator
-
 from paceline.model.configuration import OrderConstraint
+from paceline.scheduler.constraint_index import names_in
 from paceline.scheduler.work import Kind, Resource, Work
 
 
@@ -29,23 +28,15 @@ def names_of_order(work: Work, rsc: Resource, other_name: str) -> str:
         others.update((each.id, each.agent_id))
     found = [
         f"order {each.id}"
-        for each in work.snapshot.configuration.constraints
+        for each in work.constraints.naming(mine)
         if isinstance(each, OrderConstraint) and _is_between(each, mine, others)
     ]
     return ", ".join(found or _belonging(rsc, other))
 
 
 def _is_between(constraint: OrderConstraint, mine: set[str], others: set[str]) -> bool:
-    names = set(_named(constraint))
+    names = set(names_in(constraint))
     return bool(names & mine) and bool(names & others) and len(names) > 1
-
-
-def _named(constraint: OrderConstraint) -> Iterator[str]:
-    if constraint.first:
-        yield constraint.first
-        yield constraint.then
-    for each in constraint.sets:
-        yield from each.resources
 
 
 def _belonging(rsc: Resource, other: Resource) -> list[str]:

@@ -203,9 +203,10 @@ def _count_known_nodes(work: Work) -> int:
     from paceline.scheduler.bundle_shape import guest_names
 
     configuration = work.snapshot.configuration
+    has_guests = any(node.kind == "guest" for node in work.nodes)
     unread = {
         name
-        for each in configuration.resources
+        for each in (configuration.resources if has_guests else ())
         if isinstance(each, Bundle) and each.id not in work.by_id
         for name in guest_names(each)
     }

@@ -27,7 +27,7 @@ def ticket_states(work: Work, names: set[str]) -> list[TicketState]:
     """Return the ticket constraints that name one of `names`, for whoever explains them."""
     states = {each.ticket: each for each in work.snapshot.status.tickets}
     found = []
-    for each in work.snapshot.configuration.constraints:
+    for each in work.constraints.naming(names):
         if not isinstance(each, TicketConstraint):
             continue
         state = states.get(each.ticket)

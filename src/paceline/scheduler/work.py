@@ -20,6 +20,7 @@ from paceline.model.plan import Agent, Finding
 from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus
+from paceline.scheduler.constraint_index import ConstraintIndex
 from paceline.scheduler.options import Options
 from paceline.scheduler.reasons import Marks, Reasons
 from paceline.scheduler.rules import Moment
@@ -303,8 +304,8 @@ class ResourceAsItIs(ResourceAsConfigured):
 
     __slots__ = (
         "dangling_on", "failed", "failed_nodes", "failed_promotions", "failure_ignored",
-        "history", "is_removed", "is_removed_filler", "known_on", "lock_ms", "lock_node",
-        "must_restart", "on_fail", "partial_source", "partial_target", "pending_node",
+        "failures", "history", "is_removed", "is_removed_filler", "known_on", "lock_ms",
+        "lock_node", "must_restart", "on_fail", "partial_source", "partial_target", "pending_node",
         "pending_task", "promotion_failed", "role", "role_on", "running_on", "start_pending",
         "stop_failed", "wants_stop",
     )  # fmt: skip
@@ -323,6 +324,8 @@ class ResourceAsItIs(ResourceAsConfigured):
         self.must_restart = False
         """What fills it failed: it is well itself, but is to begin anew."""
         self.failure_ignored = False
+        self.failures: list[tuple[Resource, Node, HistoryEntry, bool]] = []
+        """Its own of `Work.failed_entries`."""
         self.failed_nodes: dict[str, OnFail] = {}
         self.stop_failed = False
         self.promotion_failed = False
@@ -579,6 +582,7 @@ class Work:
         self.snapshot = snapshot
         self.options = options
         self.moment = moment
+        self.constraints = ConstraintIndex(snapshot.configuration.constraints)
         self.nodes: list[Node] = []
         self.node_by_name: dict[str, Node] = {}
         self.resources: list[Resource] = []
