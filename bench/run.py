@@ -6,6 +6,7 @@
     ./dev bench scale                    many resources
     ./dev bench ring                     entries, writes and a cluster at rest
     ./dev bench scheduler, small_files   the scheduler alone
+    ./dev bench simulation               crm_simulate -S and --dry-run with many resources
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
     ./dev bench crowd                    calls while others want all of a node
@@ -30,7 +31,7 @@ from whole_report import rewrite_report
 
 HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 10
-PROGRAMS = ("scale", "ring", "scheduler", "small_files", "cli", "spawning", "crowd")
+PROGRAMS = ("scale", "ring", "scheduler", "small_files", "simulation", "cli", "spawning", "crowd")
 """Benchmarks of their own, each with its own words."""
 
 

@@ -17,6 +17,7 @@ def report(folder: Path = HERE) -> str:
     import results
     import ring
     import scale
+    import simulation
     import small_files
 
     import cli
@@ -24,6 +25,9 @@ def report(folder: Path = HERE) -> str:
 
     sections = (
         results.report(results.read_all(folder / "results")),
-        *(part.section() for part in (scale, ring, scheduler, small_files, cli, agreement)),
+        *(
+            part.section()
+            for part in (scale, ring, scheduler, small_files, simulation, cli, agreement)
+        ),
     )
     return "\n".join(section for section in sections if section)
