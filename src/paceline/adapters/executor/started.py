@@ -21,6 +21,8 @@ RELOADS = frozenset({"reload", "reload-agent"})
 AS_STARTED = frozenset({"stop", "demote", "migrate_to"})
 """What is done to a resource as it runs."""
 NOT_RUNNING = 7
+RUNNING = frozenset({0, 8})
+"""What a monitor says of a resource that runs, and of one that is promoted."""
 
 
 class _Note(msgspec.Struct, frozen=True, kw_only=True):
@@ -78,6 +80,8 @@ class StartedBook:
             self._path(action.resource).unlink(missing_ok=True)
         elif action.task in RELOADS and rc == 0:
             self._write(action)
+        elif action.task == "monitor" and rc in RUNNING and action.resource not in self._notes:
+            self._write(action)  # Somebody else started it, and these parameters find it.
 
     def _write(self, action: PlannedAction) -> None:
         if action.agent is None:
