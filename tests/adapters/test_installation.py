@@ -143,11 +143,30 @@ def test_uninstall_removes_what_install_made_and_nothing_else(tmp_path: Path) ->
     assert left == ["other.service"]
 
 
-def test_install_is_refused_when_pacemaker_runs(tmp_path: Path) -> None:
+def programs_in(root: Path) -> list[str]:
+    return sorted(path.name for path in root.glob("usr/**/sbin/*"))
+
+
+def test_a_running_pacemaker_keeps_its_tools(tmp_path: Path) -> None:
     root, installation = make_installation(tmp_path, Tools(systemctl=0))
-    with pytest.raises(InvalidRequestError, match=r"pacemaker\.service is running"):
-        installation.install()
-    assert list(root.iterdir()) == []
+    add_tool(tmp_path)
+    (root / "usr/bin").mkdir(parents=True)
+    (root / "usr/bin/dpkg-divert").touch()
+    assert "paceline adopt" in installation.install()[-1]
+    assert programs_in(root) == ["paceline", "paceline-api", "paceline-daemon"]
+
+
+def test_tools_are_given_back_when_who_took_them_was_killed(tmp_path: Path) -> None:
+    root, installation = make_installation(tmp_path, Tools(systemctl=0))
+    add_tool(tmp_path)
+    installation.install()
+    manifest = root / "var/lib/paceline/installed.json"
+    before = manifest.read_text()
+    installation.take_tools()
+    assert programs_in(root).count("crm_mon") == 2
+    manifest.write_text(before)
+    installation.return_tools()
+    assert programs_in(root) == ["paceline", "paceline-api", "paceline-daemon"]
 
 
 def test_uninstall_removes_what_several_installs_made(tmp_path: Path) -> None:

@@ -22,6 +22,7 @@ BUILT_IN_FOLDER = "usr/sbin"
 """Where agents, exporters and others look for Pacemaker's tools, whatever PATH says."""
 DIVERT = "usr/bin/dpkg-divert"
 DIVERTED_SUFFIX = ".pacemaker"
+PACEMAKERS_CIB = "var/lib/pacemaker/cib/cib.xml"
 MANUAL_FOLDER = "usr/local/share/man/man8"
 COMPLETION_FOLDER = "usr/local/share/bash-completion/completions"
 PROGRAMS_ALWAYS = ("paceline", "paceline-daemon", "paceline-api")
@@ -29,6 +30,10 @@ PROGRAMS_OF_PCS = ("pcs", "pcsd")
 """Where the package pcs is installed, it keeps these names."""
 COMPLETION = 'eval "$(paceline completion bash)"\n'
 """Bash reads it when somebody first presses the tabulator after one of our commands."""
+BESIDE = (
+    "Pacemaker or pcsd is in use here, and keeps its tools. To take its cluster over: paceline "
+    "adopt. To begin anew: systemctl disable --now pacemaker pcsd; paceline install"
+)
 
 RunTool = Callable[[tuple[str, ...]], tuple[int, str]]
 """Runs a program of the system: (exit status, what it printed)."""
@@ -123,20 +128,46 @@ class Installation:
     def install(self) -> tuple[str, ...]:
         """Install; return what was done, a line each. Doing it again changes nothing more.
 
-        Raises InvalidRequestError beside a running Pacemaker or pcsd, and where programs miss.
+        A Pacemaker in use keeps the names of its tools: its agents and its unit call them.
+        Raises InvalidRequestError where programs miss.
         """
         self._check_programs()
-        self._check_strangers()
+        is_beside = self._is_pacemaker_in_use()
         self._read_manifest()
         try:
             lines = [
-                *self._accounts(), *self._folders(), *self._units(), *self._pam(), *self._links(),
-                *self._manual(), *self._completion(),
+                *self._accounts(), *self._folders(), *self._units(), *self._pam(),
+                *self._links(is_beside=is_beside), *self._manual(), *self._completion(),
             ]  # fmt: skip
         finally:
             self._write_manifest()
         self._run_tool(("systemctl", "daemon-reload"))
+        if is_beside:
+            lines.append(BESIDE)
         return tuple(lines) or ("Everything is in its place already.",)
+
+    def take_tools(self) -> None:
+        """Let the names of Pacemaker's tools lead to ours. Raises InvalidRequestError."""
+        self._read_manifest()
+        try:
+            self._links(is_beside=False)
+        finally:
+            self._write_manifest()
+
+    def return_tools(self) -> None:
+        """Give Pacemaker the names of its tools back. Raises InvalidRequestError."""
+        self.take_tools()  # What one that was killed has not written down is known after this.
+        for name in tuple(self._made):
+            folder, _, program = name.rpartition("/")
+            if folder in (PROGRAM_FOLDER, BUILT_IN_FOLDER) and program not in PROGRAMS_ALWAYS:
+                if (self._root / name).is_symlink():
+                    (self._root / name).unlink()
+                self._made.remove(name)
+        # Forgotten first: putting aside again what still is aside does no harm.
+        diverted, self._diverted = self._diverted, []
+        self._write_manifest()
+        for name in diverted:
+            self._divert("--remove", name)
 
     def uninstall(self) -> tuple[str, ...]:
         """Remove every file and link that `install` made; keep configuration, state and logs."""
@@ -162,19 +193,15 @@ class Installation:
                 advice="run install by the `paceline` of the environment it was installed in",
             )
 
-    def _check_strangers(self) -> None:
-        for unit, ours in (("pacemaker.service", UNITS[0]), ("pcsd.service", UNITS[1])):
-            if self._is_ours(unit, ours.name):
-                continue
-            status, _ = self._run_tool(("systemctl", "is-active", "--quiet", unit))
-            if status == 0:
-                raise refusal(
-                    "stranger-running",
-                    f"{unit} is running on this machine",
-                    advice=f"stop and disable it (systemctl disable --now {unit}); its cib.xml "
-                    "can be taken over afterwards with `pcs cluster cib-push FILE`, and "
-                    "/etc/corosync/corosync.conf serves as it is",
-                )
+    def _is_pacemaker_in_use(self) -> bool:
+        """Say whether it or pcsd runs, or will at the next boot with a cluster on the disk."""
+        has_cluster = (self._root / PACEMAKERS_CIB).exists()
+        return any(
+            self._run_tool(("systemctl", question, "--quiet", unit.alias))[0] == 0
+            for unit in UNITS
+            if not self._is_ours(unit.alias, unit.name)
+            for question in (("is-active", "is-enabled") if has_cluster else ("is-active",))
+        )
 
     def _is_ours(self, alias: str, name: str) -> bool:
         link = self._root / UNIT_FOLDER / alias
@@ -227,13 +254,15 @@ class Installation:
         is_debian = (self._root / "etc/pam.d/common-auth").exists()
         return self._write("etc/pam.d/paceline", PAM_DEBIAN if is_debian else PAM_OTHER, 0o644)
 
-    def _links(self) -> list[str]:
+    def _links(self, *, is_beside: bool) -> list[str]:
         """Link our programs, Pacemaker's tools also where others have their path built in.
 
         Another package's `pcs` keeps its name, and so do tools that cannot be put aside.
         """
         lines = []
         for program in sorted(p.name for p in self._programs.iterdir() if is_our_program(p)):
+            if is_beside and program not in PROGRAMS_ALWAYS:
+                continue
             target, built_in = str(self._programs / program), f"{BUILT_IN_FOLDER}/{program}"
             is_tool = program not in (*PROGRAMS_ALWAYS, *PROGRAMS_OF_PCS)
             if is_tool and (self._root / DIVERT).exists():
@@ -242,6 +271,7 @@ class Installation:
                 program not in PROGRAMS_ALWAYS
                 and built_in not in self._made
                 and (self._root / built_in).exists()
+                and not is_our_program(self._root / built_in)
             ):
                 lines.append(f"{program} is another package's: left alone in /{built_in}")
                 continue
@@ -289,6 +319,8 @@ class Installation:
     def _link(self, name: str, target: str) -> list[str]:
         path = self._root / name
         if path.is_symlink() and os.readlink(path) == target:
+            if Path(target).parent == self._programs:
+                self._remember(name)  # Who made it may have been killed.
             return []
         if path.exists() and not path.is_symlink():
             return [f"/{name} is there and not ours: left alone"]
