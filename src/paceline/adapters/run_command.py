@@ -36,14 +36,15 @@ class _Stream:
     """One output being collected."""
 
     descriptor: int
+    size_max: int = OUTPUT_BYTES_MAX
     chunks: list[bytes] = field(default_factory=list)
     size: int = 0
 
     def take(self) -> bool:
         """Read what is there; False at end of file."""
         chunk = os.read(self.descriptor, CHUNK_BYTES)
-        if self.size < OUTPUT_BYTES_MAX:
-            self.chunks.append(chunk[: OUTPUT_BYTES_MAX - self.size])
+        if self.size < self.size_max:
+            self.chunks.append(chunk[: self.size_max - self.size])
             self.size += len(chunk)
         return bool(chunk)
 
@@ -53,6 +54,8 @@ def run_bounded(
     env: Mapping[str, str],
     timeout_ms: int,
     stdin: bytes = b"",
+    *,
+    output_bytes_max: int = OUTPUT_BYTES_MAX,
 ) -> Completed:
     """Run `argv` (the first word is a path) and return what came of it.
 
@@ -85,7 +88,8 @@ def run_bounded(
         for descriptor in (out_write, err_write):
             os.close(descriptor)
             ours.remove(descriptor)
-        out, err = _Stream(descriptor=out_read), _Stream(descriptor=err_read)
+        out = _Stream(descriptor=out_read, size_max=output_bytes_max)
+        err = _Stream(descriptor=err_read)
         rc, has_timed_out = _wait(pid, (out, err), timeout_ms)
         return Completed(
             rc=rc, out=b"".join(out.chunks), err=b"".join(err.chunks), has_timed_out=has_timed_out

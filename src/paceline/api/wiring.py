@@ -23,6 +23,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.checkpoints import Checkpoints
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
+    from paceline.ports.managers import Managers
     from paceline.ports.node import Node
     from paceline.ports.peers import Peers
     from paceline.ports.report_files import ReportFiles
@@ -107,6 +108,13 @@ def make_editor(environment: Mapping[str, str]) -> "Editor":
     from paceline.adapters.user_editor import UserEditor
 
     return UserEditor(environment)
+
+
+def make_managers(environment: Mapping[str, str]) -> "Managers":
+    """Return Pacemaker and Paceline on this machine, for commands that run in place."""
+    from paceline.adapters.managers.machine import LocalManagers
+
+    return LocalManagers(environment)
 
 
 def make_agent_runner(environment: Mapping[str, str]) -> "AgentRunner":

@@ -63,6 +63,8 @@ WATCHDOG_TIMEOUT_HELP = (
 NO_EFFECT = "Kept for old files; no effect."
 FORMAT = "paceline-format"
 """The newest format that a person allowed to be written; without it the first one is."""
+HOLD = "paceline-adopt"
+"""It is there while the cluster moves from or to Pacemaker (`paceline.cib.hold`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     _option("batch-limit", Kind.INTEGER, "0", "How many actions may run at once; 0 is any number."),
     _option("cluster-delay", Kind.TIME, "60s", NO_EFFECT),

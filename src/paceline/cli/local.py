@@ -6,7 +6,7 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
-from paceline.api.wiring import make_editor, make_ports
+from paceline.api.wiring import make_editor, make_managers, make_ports
 from paceline.cli.service_link import ask_user
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports, UsageError
@@ -47,8 +47,12 @@ def run_locally(program: str, words: Sequence[str]) -> int:
 
 def _ports_here(places: Places) -> Ports:
     """Return the ports of a command that runs on the user's own terminal."""
-    ports = make_ports(places)
-    return replace(ports, open_editor=lambda: make_editor(places.session.environment))
+    environment = places.session.environment
+    return replace(
+        make_ports(places),
+        open_editor=lambda: make_editor(environment),
+        open_managers=lambda: make_managers(environment),
+    )
 
 
 def _user_name() -> str:

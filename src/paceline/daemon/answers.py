@@ -9,6 +9,7 @@ from typing import Protocol, assert_never
 
 import msgspec
 
+from paceline.cib import hold
 from paceline.daemon.driver import Driver
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.permissions import (
@@ -68,6 +69,10 @@ FENCE_MS_MAX = 3_600_000
 ATTRIBUTE_DELAY_MS_MAX = 3_600_000
 SUBSCRIPTION_LOOK_MS = 100
 """How often a subscription looks for new notes."""
+HELD = (
+    "maintenance cannot end, nor fencing begin, while the cluster moves from or to Pacemaker: "
+    "see 'paceline adopt status', and end the move with 'paceline adopt finish'"
+)
 
 Json = dict[str, object]
 
@@ -242,6 +247,10 @@ class Answerer:
             )
             if problem:
                 return refusal("invalid", problem)
+            if ask.client != hold.CLIENT and await asyncio.to_thread(
+                hold.is_broken_by, self._driver.replica.configuration, ask.configuration.encode()
+            ):
+                return refusal("held", HELD)
         request = self._to_request(ask, peer)
         name = ask.request_id or self._next_id()
         limit_ms = FENCE_MS_MAX if isinstance(ask, AskFence | AskShutdown) else ANSWER_MS_MAX

@@ -18,6 +18,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.checkpoints import Checkpoints
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
+    from paceline.ports.managers import Managers
     from paceline.ports.node import Node
     from paceline.ports.peers import Peers
     from paceline.ports.report_files import ReportFiles
@@ -120,6 +121,10 @@ def _no_checkpoints() -> "Checkpoints":
     raise InvariantError("no checkpoints are kept here")
 
 
+def _no_managers() -> "Managers":
+    raise refusal("no-managers", "only root may do this, on the node itself")
+
+
 def _no_editor() -> "Editor":
     raise refusal("no-editor", "there is no terminal here on which you could edit")
 
@@ -142,6 +147,7 @@ class Ports:
     open_agent_runner: Callable[[], "AgentRunner"] = _no_agents
     open_checkpoints: Callable[[], "Checkpoints"] = _no_checkpoints
     open_editor: Callable[[], "Editor"] = _no_editor
+    open_managers: Callable[[], "Managers"] = _no_managers
 
 
 Handler = Callable[[Request, Ports], Outcome]

@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
+from paceline.cib.cluster_options import HOLD
 from paceline.cib.wording import quoted
 from paceline.commands.peers.members import read_conf
 from paceline.commands.request.arguments import parse_pairs
@@ -49,6 +50,10 @@ LOST_UNFENCED = (
 SILENT = (
     "The Paceline daemon of {nodes} does not answer: what runs there is left alone, and nothing "
     "new starts before it was looked for there. If this lasts, restart that daemon"
+)
+HELD = (
+    "The cluster moves from or to Pacemaker: nothing is recovered or fenced, and what runs under "
+    "Pacemaker is not shown. See:  paceline adopt status"
 )
 AWAITED = (
     "This node waits for the Paceline daemon of {nodes}: changes may be acknowledged there that "
@@ -162,7 +167,9 @@ def _warnings(view: StatusView, *, is_full: bool, is_live: bool, is_classic: boo
         found.append(ENGINE_BLOCKED)
     if view.awaited:
         found.append(AWAITED.format(nodes=", ".join(view.awaited)))
-    if view.silent:
+    if view.option(HOLD):
+        found.append(HELD)
+    elif view.silent:
         found.append(SILENT.format(nodes=", ".join(view.silent)))
     if view.lost and not view.is_fencing_enabled:
         found.append(LOST_UNFENCED.format(nodes=", ".join(view.lost)))

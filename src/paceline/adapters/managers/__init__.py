@@ -1,0 +1,1 @@
+"""Pacemaker and Paceline side by side on this machine (`paceline.ports.managers`)."""

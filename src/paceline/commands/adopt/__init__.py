@@ -1,0 +1,11 @@
+"""`adopt`: a running cluster changes from Pacemaker to Paceline, or back (`docs/moving-in.md`).
+
+Both ways are the same steps, with the managers exchanged. Corosync runs on and says who runs which,
+so each command works on its own node alone. `paceline.cib.hold` keeps both managers still.
+
+    commands    the declarations, and `status`
+    check       what is in the way, and what the two schedulers decide differently
+    node        one node changes its manager; the first one begins the hold
+    finish      the hold ends
+    looking     what all of them ask of the ring and of a manager
+"""

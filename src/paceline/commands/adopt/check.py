@@ -1,0 +1,111 @@
+"""`adopt check`: what is in the way, and what the two schedulers decide differently."""
+
+from collections.abc import Iterator
+
+from paceline.cib.hold import released
+from paceline.cib.read import has_watchdog_option
+from paceline.cib.read_attributes import duration_ms_or
+from paceline.cib.remote_nodes import guest_nodes, remote_nodes
+from paceline.cib.tree import Element, parse_cib, remove, serialize
+from paceline.commands.adopt.looking import (
+    COMMAND_TO,
+    changing,
+    get_running,
+    in_words,
+    open_managers,
+    state_of,
+    status_in,
+)
+from paceline.commands.request.contract import Outcome, Ports, Request
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.secret_word import SECRET_WORD
+from paceline.ports.managers import Managers, Side
+
+WATCHDOG_TIMEOUTS = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
+
+
+def check(request: Request, ports: Ports) -> Outcome:
+    """`adopt check`: say all that the first node's change would say, and change nothing."""
+    managers = open_managers(request, ports)
+    managers.read_ring()
+    source = get_running(managers)
+    check_installed(managers, source.other)
+    check_cluster(request, managers, source, parse_cib(managers.get(source).read().document))
+    return Outcome(text=f"Nothing is in the way. Next, on each node: {COMMAND_TO[source.other]}")
+
+
+def check_installed(managers: Managers, side: Side) -> None:
+    """Raise InvalidRequestError where this manager cannot be started here."""
+    if not managers.get(side).is_installed():
+        raise refusal(
+            "not-installed",
+            f"this node has no {side.lower()}.service of {side}'s, or it is masked: "
+            f"install the package '{side.lower()}', or unmask it",
+        )
+
+
+def check_cluster(request: Request, managers: Managers, source: Side, root: Element) -> None:
+    """Tell how the schedulers compare; raise InvalidRequestError where no move may begin."""
+    findings = request.findings
+    for node in managers.read_ring():
+        if node.sides != (source,):
+            findings.error(
+                "node-absent",
+                f"{node.name} {state_of(node)}, and would not hear that it must keep still: "
+                f"a move begins with {source} on every node; start it there, or remove the node",
+            )
+    for obstacle in _obstacles(root):
+        findings.error("cannot-move", obstacle)
+    findings.stop_if_errors()
+    if _tell_differences(request, managers, root):
+        findings.error("decided-otherwise", "the schedulers do not agree", is_forceable=True)
+    findings.stop_if_errors()
+
+
+def _obstacles(root: Element) -> Iterator[str]:
+    """Yield what would not live through a change of the manager."""
+    for node in (*remote_nodes(root), *guest_nodes(root)):
+        yield f"the connection to the remote node '{node.name}' cannot be handed over: remove it"
+    for bundle in root.iterfind("configuration/resources/bundle"):
+        yield f"the bundle '{bundle.get('id')}' cannot be handed over: remove it"
+    if has_watchdog_option(root) or any(
+        pair.get("name") in WATCHDOG_TIMEOUTS and duration_ms_or(pair.get("value"), 1)
+        for pair in root.iterfind("configuration/crm_config/*/nvpair")
+    ):
+        yield (
+            "a watchdog would reset a node whose manager leaves its services running: turn off "
+            "sbd ('pcs stonith sbd disable') and stonith-watchdog-timeout until the move is over"
+        )
+    for each in root.iterfind("configuration/resources//*[@class]"):
+        name = each.get("id")
+        if each.get("class") in ("nagios", "upstart"):
+            yield f"Paceline runs no {each.get('class')} agent: give '{name}' another one"
+        if each.get("type") == "controld":
+            yield f"DLM ('{name}') asks for fencing by itself, and cannot be held still: remove it"
+    for pair in root.iterfind(f"configuration/resources//nvpair[@value='{SECRET_WORD}']"):
+        yield (
+            f"each manager keeps secrets of its own, and '{pair.get('id')}' is one: "
+            "'cibsecret unstash' it now, and 'cibsecret stash' it when the move is over"
+        )
+
+
+def _tell_differences(request: Request, managers: Managers, root: Element) -> bool:
+    """Ask both about now and the loss of each node, out of maintenance; say whether they differ."""
+    root = released(root)
+    for pair in root.findall("configuration/crm_config/*/nvpair[@name='maintenance-mode']"):
+        remove(pair)
+    cib, is_different = serialize(root), False
+    for lost in ("", *(node.name for node in status_in(root).nodes if node.is_online)):
+        steps = {}
+        for side in Side:
+            try:
+                steps[side] = changing(managers.get(side).decide(cib, lost=lost), root)
+            except InvalidRequestError as problem:
+                text = f"{side} does not take this configuration: {problem}"
+                raise refusal("not-taken", text) from problem
+        own = {side: steps[side] - steps[side.other] for side in Side}
+        lines = [f"\n  only {side} would {in_words(own[side])}" for side in Side if own[side]]
+        when = f"If {lost} is lost" if lost else "As things are"
+        request.progress(f"{when}:{''.join(lines) or ' both decide the same'}")
+        is_different = is_different or bool(lines)
+    return is_different

@@ -1,0 +1,73 @@
+"""`adopt finish`: all nodes run the same manager, and it takes charge."""
+
+from collections.abc import Sequence
+
+from paceline.cib.hold import find_origin, released
+from paceline.cib.tree import parse_cib, serialize
+from paceline.commands.adopt.looking import (
+    COMMAND_TO,
+    changing,
+    get_running,
+    in_words,
+    open_managers,
+    state_of,
+    status_in,
+    wait_for_rest,
+)
+from paceline.commands.request.contract import Outcome, Ports, Request
+from paceline.model.errors import refusal
+from paceline.ports.managers import RingNode, Side
+
+INTRODUCE = (
+    "For commands that reach other nodes: paceline host auth {nodes}; "
+    "paceline pcsd sync-certificates"
+)
+
+
+def finish(request: Request, ports: Ports) -> Outcome:
+    """End the hold. Where a service would feel that, say what would happen, and want `--force`."""
+    managers = open_managers(request, ports)
+    ring, side = managers.read_ring(), get_running(managers)
+    managers.lock()
+    manager = managers.get(side)
+    origin = find_origin(parse_cib(manager.read().document))
+    if origin is None:
+        return Outcome(text=f"No move is under way: {side} is in charge")
+    if managers.find_luggage() is not None:
+        text = f"the change of this node was interrupted: first type '{COMMAND_TO[side]}'"
+        raise refusal("interrupted", text)
+    _check_nodes(request, ring, side)
+    members = [node for node in ring if node.is_member]
+    status = status_in(parse_cib(wait_for_rest(ports, managers, side, members).document))
+    for ticket in origin.tickets:
+        if all(ticket.ticket != known.ticket for known in status.tickets):
+            manager.set_ticket(ticket)
+    read = manager.read()
+    root = released(parse_cib(read.document))
+    if steps := changing(manager.decide(serialize(root)), root):
+        text = f"once in charge, {side} would {in_words(steps)}"
+        request.findings.error("would-act", text, is_forceable=True)
+    if managers.read_ring() != ring:
+        request.findings.error("ring-changed", "a node has just come or gone: type the same again")
+    request.findings.stop_if_errors()
+    manager.change(read, serialize(root))
+    lines = [f"{side} is in charge: maintenance and fencing are as they were before the move"]
+    if side is Side.PACELINE:
+        lines.append(INTRODUCE.format(nodes=" ".join(node.name for node in ring)))
+    return Outcome(text="\n".join(lines))
+
+
+def _check_nodes(request: Request, ring: Sequence[RingNode], side: Side) -> None:
+    """Raise InvalidRequestError unless all run this manager; `--force` vouches for lost ones."""
+    for node in ring:
+        if not node.is_member:
+            request.findings.error(
+                "node-lost",
+                f"{node.name} is lost, and may still run services: bring it back, or make sure "
+                "that it is off",
+                is_forceable=True,
+            )
+        elif node.sides != (side,):
+            text = f"{node.name} {state_of(node)}: first type there '{COMMAND_TO[side]}'"
+            request.findings.error("node-behind", text)
+    request.findings.stop_if_errors()
