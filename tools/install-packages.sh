@@ -1,7 +1,8 @@
 #!/bin/sh
 # Installs what Paceline and its lab need from the distribution, if something is missing.
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
-# only says what is missing, `--large` installs what the tests with other people's programs need too.
+# only says what is missing, `--large` installs what the tests with other people's programs need too,
+# `--machines` what nodes with kernels of their own and their tests need.
 set -eu
 
 PATH=$PATH:/usr/sbin:/sbin
@@ -47,6 +48,28 @@ missing_large() {
     have redis-server || say redis-server redis "a replicated store as a resource"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
         say postgresql postgresql-server "a replicated database as a resource"
+}
+
+# What `./dev machines` and `./dev test --machines` need. Only Debian and Ubuntu have the kernel.
+missing_machines() {
+    have linux.uml || say user-mode-linux - "a machine's kernel"
+    have uml_watchdog || say uml-utilities - "the place of a machine's watchdog"
+    [ -x /lib/systemd/systemd ] || say systemd - "a machine's services"
+    have udevadm || say udev - "a machine's devices"
+    have dbus-daemon || say dbus - "how programs speak to systemd"
+    have ipmi_sim || say openipmi - "a machine's power switch"
+    have ipmitool || say ipmitool - "the fence agent speaks by it"
+    have fence_ipmilan || say fence-agents - "what switches machines off"
+    [ -x ${agents%/*}/pacemaker/controld ] || say pacemaker-resource-agents - "the agents ocf:pacemaker:*"
+    have redis-server || say redis-server - "a replicated store as a resource"
+    ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "a database as a resource"
+    have sbd || say sbd - "fencing by a shared disk"
+    have targetcli || say targetcli-fb - "a disk with reservations that a machine serves"
+    have iscsiadm || say open-iscsi - "the nodes' end of it"
+    have sg_persist || say sg3-utils - "fence_scsi speaks by it"
+    have drbdadm || say drbd-utils - "a disk that is copied"
+    have dlm_controld || say dlm-controld - "locks for a disk that all write to"
+    have mkfs.gfs2 || say gfs2-utils - "its file system"
 }
 
 # What is wanted beyond the ordinary: the list, by the name of a function.
@@ -101,6 +124,13 @@ services() {
             corosync) say corosync ;;
             pcs) say pcsd pcsd-ruby pacemaker corosync ;;
             crmsh) say pacemaker corosync ;;
+            openipmi | sbd) say "$package" ;;
+            ipmitool) say ipmievd ;;
+            uml-utilities) say uml-utilities ;;
+            targetcli-fb) say rtslib-fb-targetctl targetclid targetclid.socket ;;
+            open-iscsi) say open-iscsi iscsid iscsid.socket ;;
+            drbd-utils) say drbd ;;
+            dlm-controld) say dlm ;;
             nginx-light) say nginx ;;
             redis-server | postgresql) say "$package" ;;
         esac
@@ -128,6 +158,7 @@ main() {
             fail "could not install: $list" "Try by hand: sudo apt-get update && sudo apt-get install --no-install-recommends $list"
     elif have dnf; then
         list=$(packages "$lines" 2)
+        case " $list" in *" - "*) fail "machines need the packages of Debian or Ubuntu" ;; esac
         say "Installing with dnf (this way is untested) ..."
         # shellcheck disable=SC2086
         as_root dnf install -y --setopt=install_weak_deps=False $list ||
@@ -142,7 +173,7 @@ main() {
 
 case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
-    *) [ "${1:-}" != --large ] || { main; wanted=missing_large; shift; }
+    *) case ${1:-} in --large | --machines) main; wanted=missing_${1#--}; shift ;; esac
        main "$@"
        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
            fail "Python 3.11 or later is needed, this machine's python3 is older" \

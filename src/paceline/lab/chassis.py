@@ -2,6 +2,8 @@
 
 off --boot--> booting --init is ready--> on --freeze--> frozen --thaw--> on
 on or frozen --crash, power off, or its init leaves--> off --and it left to reboot--> booting
+
+A machine is on as soon as its kernel is started. It may also hang (until thaw), or have panicked.
 """
 
 import asyncio
@@ -16,14 +18,17 @@ from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
 
-from paceline.lab import enclosure, network
+from paceline.lab import enclosure, network, wire
 from paceline.lab.enclosure import Enclosure
-from paceline.lab.layout import LabPaths
+from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, LabPaths
+from paceline.lab.machines import system
 from paceline.lab.netadmin import ip_batch
 from paceline.lab.spawning import spawn
+from paceline.lab.wire import Request, WireError
 
 BOOT_TIMEOUT_S = 30.0
 GONE_TIMEOUT_S = 10.0
+_BOARD_TIMEOUT_S = 50.0
 # Each pass stops what the one before could not know; a node of a lab is never this busy.
 _FREEZE_PASSES_MAX = 50
 
@@ -39,6 +44,8 @@ class PowerState(StrEnum):
     BOOTING = "booting"
     ON = "on"
     FROZEN = "frozen"
+    HUNG = "hung"
+    PANICKED = "panicked"
 
 
 class ChassisError(Exception):
@@ -56,6 +63,8 @@ class _Pipes:
 
 class Chassis:
     """One member."""
+
+    is_machine = False
 
     def __init__(
         self, name: str, paths: LabPaths, shared_device: str, processors: frozenset[int]
@@ -93,10 +102,10 @@ class Chassis:
             needed=enclosure.needed_paths(),
             info_file=info_out,
             block_file=block_in,
+            is_machine=self.is_machine,
         )
-        command = (
-            "/usr/sbin/paceline-lab-init", self.name, str(ready_out), *self._device_numbers()
-        )  # fmt: skip
+        first = str(MACHINE_PARTS / "board") if self.is_machine else "/usr/sbin/paceline-lab-init"
+        command = (first, self.name, str(ready_out), *self._device_numbers())
         given = (info_out, block_in, ready_out)
         self.outer_pid = _spawn_with(view.arguments(command), self._paths.console(self.name), given)
         for number in given:
@@ -140,8 +149,9 @@ class Chassis:
         stood still, where the processors are busy.
         """
         self.power_losses += 1
-        if self._init_pid and self.state not in (PowerState.OFF, PowerState.FROZEN):
-            self.freeze()
+        if self._init_pid:
+            with contextlib.suppress(FileNotFoundError):  # It goes down by itself just now.
+                self._stop_processes()
         stood_still_ms = time.time_ns() // 1_000_000
         if self.state is PowerState.OFF:
             return stood_still_ms
@@ -162,7 +172,12 @@ class Chassis:
 
     # ---- frozen ----
 
-    def freeze(self) -> None:
+    async def freeze(self) -> None:
+        """Stop every process of the member."""
+        self._stop_processes()
+        self.state = PowerState.FROZEN
+
+    def _stop_processes(self) -> None:
         """Stop every process of the member, init first, until no running one is found."""
         namespace = os.readlink(f"/proc/{self._init_pid}/ns/pid")
         stopped: set[int] = set()
@@ -174,9 +189,8 @@ class Chassis:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGSTOP)
             stopped |= found
-        self.state = PowerState.FROZEN
 
-    def thaw(self) -> None:
+    async def thaw(self) -> None:
         """Let every process go on, init last."""
         namespace = os.readlink(f"/proc/{self._init_pid}/ns/pid")
         for pid in sorted(processes_in(namespace), key=lambda pid: pid == self._init_pid):
@@ -191,6 +205,56 @@ class Chassis:
         except OSError:
             return ""
         return text.decode(errors="replace").strip()
+
+
+class Machine(Chassis):
+    """A member with a kernel of its own: what happens inside is asked of its board."""
+
+    is_machine = True
+    _faults = system.faults_script(None, is_full=False)
+
+    async def freeze(self) -> None:
+        """Stop every process of the machine; its kernel goes on."""
+        await self._ask("freeze")
+        self.state = PowerState.FROZEN
+
+    async def hang(self) -> None:
+        """Stop the kernel; its watchdog counts on."""
+        await self._ask("hang")
+        self.state = PowerState.HUNG
+
+    async def thaw(self) -> None:
+        """Let the kernel and every process go on."""
+        await self._ask("thaw")
+        self.state = PowerState.ON
+        await self._apply_faults()
+
+    async def panic(self) -> None:
+        """Make the kernel panic."""
+        await self._ask("panic")
+        self.state = PowerState.PANICKED
+
+    async def set_faults(self, script: str) -> None:
+        """Have the machine run the script: now if it can, and at every boot."""
+        if script == self._faults:
+            return
+        self._faults = script
+        (self._paths.run(self.name) / "faults.sh").write_text(script)
+        if self.state is PowerState.ON:
+            await self._apply_faults()
+
+    async def _apply_faults(self) -> None:
+        if (self._paths.run(self.name) / "faults.sh").exists():
+            await self._ask("exec", "sh", str(NODE_RUN / "faults.sh"))
+
+    async def _ask(self, verb: str, *words: str) -> None:
+        board, request = self._paths.init_socket(self.name), Request(verb=verb, words=words)
+        try:
+            answer = await asyncio.to_thread(wire.ask, board, request, timeout_s=_BOARD_TIMEOUT_S)
+        except (OSError, WireError) as error:
+            raise ChassisError(f"{self.name} does not answer: {error}") from error
+        if answer.code:
+            raise ChassisError(f"{self.name} failed: {answer.err or self.console_tail()}")
 
 
 def processors_of(place: int, members: int, available: Sequence[int]) -> frozenset[int]:

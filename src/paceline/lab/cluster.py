@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.layout import NETWORKS, address
+from paceline.lab.machines.controller import fence_options
 
 # Known on purpose: a lab is to be tried by hand.
 PASSWORD = "paceline"
@@ -50,6 +51,11 @@ def set_up(lab: Lab, say: Callable[[str], None]) -> None:
             )
         for line in done.out.splitlines():
             say(line)
+
+
+def fence_device_command(node: str) -> str:
+    """Return the command that makes a machine's power switch a fence device, `ipmi-NODE`."""
+    return " ".join((f"pcs stonith create ipmi-{node} fence_ipmilan", *fence_options(node)))
 
 
 def run_in_real_time(lab: Lab) -> None:

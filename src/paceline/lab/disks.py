@@ -11,6 +11,8 @@ from pathlib import Path
 from paceline.lab.layout import LabPaths, LabSpec
 from paceline.lab.netadmin import run_checked
 
+_MACHINE_MIB = 2048
+"""Room for the images of a machine's own disks."""
 _FILLER = ".full"
 _CHUNKS_BYTES = (1 << 24, 1 << 16, 1 << 12)
 
@@ -21,18 +23,18 @@ class Disk:
     def __init__(self, member: str, spec: LabSpec, paths: LabPaths) -> None:
         """Make and mount it, empty. Raises NetAdminError with the words of what failed."""
         self.root = paths.disk(member)
-        self._size = f"{spec.disk_mib}m"
+        self._size_mib = _MACHINE_MIB if spec.is_machine(member) else spec.disk_mib
         self._is_in_memory = not spec.disk_folder
         if self._is_in_memory:
-            mount_memory(self.root, self._size)
+            mount_memory(self.root, f"{self._size_mib}m")
         else:
-            self._mount_image(Path(spec.disk_folder, f".paceline-{spec.name}-{member}.img"), spec)
+            self._mount_image(Path(spec.disk_folder, f".paceline-{spec.name}-{member}.img"))
 
-    def _mount_image(self, image: Path, spec: LabSpec) -> None:
+    def _mount_image(self, image: Path) -> None:
         self.root.mkdir(parents=True)
         try:
             with open(image, "wb") as file:
-                file.truncate(spec.disk_mib << 20)
+                file.truncate(self._size_mib << 20)
             run_checked(["mkfs.ext4", "-q", "-m", "0", str(image)])
             run_checked(["mount", "-o", "loop", str(image), str(self.root)])
         finally:
@@ -57,7 +59,7 @@ class Disk:
     def free(self) -> None:
         """Give it its room again."""
         if self._is_in_memory:
-            run_checked(["mount", "-o", f"remount,size={self._size}", str(self.root)])
+            run_checked(["mount", "-o", f"remount,size={self._size_mib}m", str(self.root)])
         else:
             (self.root / _FILLER).unlink(missing_ok=True)
 

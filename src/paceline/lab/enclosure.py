@@ -3,14 +3,14 @@
 The host's top folders are there read-only; /etc, /var, /root and the places to mount things are the
 member's own disk; /run, /tmp and /dev/shm are empty at each boot. Our programs lie over /usr/sbin
 (agents call the cluster's tools there by their full names), so those of an installed Pacemaker are
-never found.
+never found. A machine has none of them: Paceline is installed in it, as anywhere.
 """
 
 import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from paceline.lab.layout import NODE_RUN, OCF_AGENTS, LabPaths
+from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, OCF_AGENTS, LabPaths
 
 _FROM_DISK = ("etc", "var", "root", "mnt", "media", "srv")
 _EMPTY = ("run", "tmp")
@@ -19,6 +19,8 @@ _OTHERS = ("dev", "proc", "sys", "lost+found")
 _HOST_VAR = (Path("/var/lib/dpkg"), Path("/var/lib/rpm"))
 # Programs that exist outside of /usr/sbin too and must be ours.
 _REPLACED = (Path("/usr/bin/systemctl"),)
+# Where the kernel of a machine looks for its watchdog.
+_WATCHDOG = Path("/usr/bin/uml_watchdog")
 _SYSRQ = Path("/proc/sysrq-trigger")
 
 
@@ -32,6 +34,7 @@ class Enclosure:
     needed: tuple[Path, ...]
     info_file: int
     block_file: int
+    is_machine: bool = False
 
     def arguments(self, command: tuple[str, ...]) -> list[str]:
         """Return the whole bwrap command line."""
@@ -44,7 +47,8 @@ class Enclosure:
             "--info-fd", str(self.info_file), "--block-fd", str(self.block_file),
             *self._top(),
             *self._volatile(),
-            *self._programs(),
+            *(self._parts() if self.is_machine else self._programs()),
+            *self._agents(),
             "--chdir", "/",
             *command,
         ]  # fmt: skip
@@ -88,9 +92,18 @@ class Enclosure:
             if path.exists():
                 # From the joined folder: the lab's own may lie where nothing may be executed.
                 words += _read_only_at(self.paths.sbin / path.name, path)
-        if OCF_AGENTS.is_dir():
-            words += _read_only_at(self.paths.agents, OCF_AGENTS.resolve())
         return words
+
+    def _parts(self) -> list[str]:
+        parts = self.paths.parts(self.member)
+        return [
+            "--bind", str(parts), str(MACHINE_PARTS),
+            "--bind", str(self.paths.shared_image), str(MACHINE_PARTS / "shared.img"),
+            *_read_only_at(parts / "watchdog.sh", _WATCHDOG),
+        ]  # fmt: skip
+
+    def _agents(self) -> list[str]:
+        return _read_only_at(self.paths.agents, OCF_AGENTS.resolve()) if OCF_AGENTS.is_dir() else []
 
 
 def _read_only(path: Path) -> list[str]:

@@ -24,6 +24,8 @@ from typing import assert_never
 
 from paceline.lab import booting, layout, services, units, wire
 from paceline.lab.enabling import change_enabled, enabled_units, say_enabled
+from paceline.lab.layout import EXIT_OFF, EXIT_REBOOT
+from paceline.lab.machines import controller
 from paceline.lab.services import (
     Alive,
     Done,
@@ -37,13 +39,9 @@ from paceline.lab.services import (
     Timer,
     Wanted,
 )
-from paceline.lab.spawning import set_niceness, spawn
+from paceline.lab.spawning import answer_of_exit, kill_session, set_niceness, spawn, spawn_asked
 from paceline.lab.units import Unit
 from paceline.lab.wire import INIT_SOCKET, Answer, Request, WireError
-
-# How init ends tells the keeper what to do with the node.
-EXIT_OFF = 0
-EXIT_REBOOT = 100
 
 _CONNECTIONS_MAX = 256
 _LOG_BYTES_MAX = 8 << 20
@@ -57,11 +55,7 @@ def base_environment() -> dict[str, str]:
     """Return what every process of a node finds in its environment."""
     return {
         "PATH": layout.SEARCH_PATH,
-        "HOME": "/root",
-        "USER": "root",
-        "LOGNAME": "root",
-        "SHELL": "/bin/bash",
-        "LANG": "C.UTF-8",
+        **layout.LOGIN_ENVIRONMENT,
         "PACELINE_BOOT_ID_FILE": str(layout.NODE_RUN / "boot-id"),
         "PACELINE_COROSYNC_SYSTEM": _COROSYNC_SYSTEM,
         "PACELINE_LAB": "1",
@@ -104,7 +98,9 @@ class Init:
         listener = _listen(Path(INIT_SOCKET), socket.SOCK_STREAM)
         listener.listen(_CONNECTIONS_MAX)
         self._selector.register(listener, selectors.EVENT_READ, lambda: self._accept(listener))
-        if self._member != layout.CLIENT:
+        if layout.is_controller(self._member):
+            controller.start(self._member, base_environment())
+        if layout.is_node(self._member):
             self._open_notify_sockets()
             enabled = tuple(unit for unit in units.UNITS if unit.name in enabled_units())
             self._handle(Wanted(asker=_BOOT, verb="start", units=enabled))
@@ -301,7 +297,7 @@ class Init:
         del self._askers[asker.number]
         self._close_files(asker)
         if asker.pid:
-            _kill_session(asker.pid)
+            kill_session(asker.pid)
 
     def _close_files(self, asker: _Asker) -> None:
         for number in asker.files:
@@ -425,37 +421,20 @@ class Init:
         if len(asker.files) != wire.FILES_MAX or not request.words or asker.pid:
             self._answer(asker, Answer(code=125, err="exec wants a command and three open files\n"))
             return
-        environment = {**base_environment(), **dict(request.environment)}
-        argv = list(request.words)
-        if request.folder:
-            argv = ["env", "-C", request.folder, *argv]
-        try:
-            pid = spawn(
-                argv,
-                environment=environment,
-                files=(asker.files[0], asker.files[1], asker.files[2]),
-            )
-        except OSError as error:
-            code = 127 if isinstance(error, FileNotFoundError) else 126
-            self._answer(asker, Answer(code=code, err=f"{argv[0]}: {error.strerror}\n"))
-            return
-        finally:
-            self._close_files(asker)
-        asker.pid = pid
-        self._commands[pid] = asker
+        files = (asker.files[0], asker.files[1], asker.files[2])
+        started = spawn_asked(request, environment=base_environment(), files=files)
+        self._close_files(asker)
+        if isinstance(started, Answer):
+            self._answer(asker, started)
+        else:
+            asker.pid = started
+            self._commands[started] = asker
 
     def _command_gone(self, pid: int, code: int) -> None:
         asker = self._commands.pop(pid)
         asker.pid = 0
         if asker.number in self._askers:
-            self._answer(asker, Answer(code=code if code >= 0 else 128 - code))
-
-
-def _kill_session(pid: int) -> None:
-    """Hang up on a command whose asker is gone, and end it: TERM is for those who wait."""
-    for number in (signal.SIGHUP, signal.SIGTERM, signal.SIGKILL):
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(pid, number)
+            self._answer(asker, answer_of_exit(code))
 
 
 def _find_units(words: tuple[str, ...]) -> tuple[tuple[Unit, ...], str]:

@@ -2,7 +2,8 @@
 
 It is process 1 of a pid namespace and sits in a mount and a network namespace of its own (for an
 ordinary user in a user namespace too), so its end is the end of everything. It answers requests on
-`control.sock` for the people outside, and on each node's `power.sock` for `fence_lab`.
+`control.sock` for the people outside, and on each node's `power.sock` for `fence_lab`
+(where the nodes are machines, on that of their controllers).
 """
 
 import asyncio
@@ -17,9 +18,10 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 from paceline.lab import fresh_install, layout, network, places, programs, wire
-from paceline.lab.chassis import Chassis, ChassisError, PowerState, processors_of
+from paceline.lab.chassis import Chassis, ChassisError, Machine, PowerState, processors_of
 from paceline.lab.disks import Disk, mount_memory
 from paceline.lab.layout import LabPaths, LabSpec
+from paceline.lab.machines import system
 from paceline.lab.netadmin import NetAdminError, ip_batch, nft, run_checked
 from paceline.lab.network import Cut, Faults, Spoil
 from paceline.lab.spawning import spawn
@@ -28,7 +30,7 @@ from paceline.model.errors import InvariantError
 
 _SHARED_DISK_MIB = 64
 # Exit codes of bwrap that mean "boot again": init's own word, and reboot(2) in the namespace.
-_REBOOT_CODES = (100, 128 + signal.SIGHUP)
+_REBOOT_CODES = (layout.EXIT_REBOOT, 128 + signal.SIGHUP)
 _POWER_VERBS = ("on", "off", "reboot", "status", "list", "monitor")
 # A fence agent's exit code for "the machine is off".
 _CODE_OFF = 2
@@ -68,10 +70,16 @@ class Keeper:
         loop.add_signal_handler(signal.SIGTERM, self._over.set)
         names, available = self._spec.member_names, sorted(os.sched_getaffinity(0))
         for place, name in enumerate(names):
-            processors = processors_of(place, len(names), available)
-            self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
+            if self._spec.is_machine(name):
+                # Each system call goes from a process to the kernel and back: on one processor
+                # that takes half the time.
+                own = frozenset({available[place % len(available)]})
+                self._members[name] = Machine(name, self._paths, "", own)
+            else:
+                processors = processors_of(place, self._spec.nodes + 1, available)
+                self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
-        for name in self._spec.node_names:
+        for name in self._spec.controller_names or self._spec.node_names:
             await self._serve(self._paths.run(name) / "power.sock", self._power_answerer(name))
         await self._boot(self._spec.member_names)
         await self._serve(self._paths.control, self._control)
@@ -96,13 +104,19 @@ class Keeper:
         for name in self._spec.member_names:
             self._disks[name] = Disk(name, self._spec, paths)
             fresh_install.make_disk(paths.disk(name), paths.template, self._spec, name)
+            if self._spec.is_machine(name):
+                system.make_bootable(paths.disk(name))
+                system.make_parts(paths.parts(name), name)
 
     def _make_shared_disk(self) -> str:
         """Return the loop device that all nodes see as /dev/vdb; "" where there is none."""
+        if self._spec.has_machines:
+            # Their kernels open the image themselves.
+            system.make_image(self._paths.shared_image, system.DATA_DISK_MIB)
+            return ""
         if not _is_real_root():
             return ""
-        with open(self._paths.shared_image, "wb") as image:
-            image.truncate(_SHARED_DISK_MIB << 20)
+        system.make_image(self._paths.shared_image, _SHARED_DISK_MIB)
         try:
             device = run_checked(["losetup", "--find", "--show", str(self._paths.shared_image)])
             self._shared_file = os.open(device, os.O_RDWR | os.O_CLOEXEC)
@@ -184,7 +198,9 @@ class Keeper:
 
     async def _control(self, request: Request) -> Answer:
         try:
-            return await self._do(request.verb, request.words)
+            answer = await self._do(request.verb, request.words)
+            await self._tell_machines_their_faults()
+            return answer
         except (RefusedError, ChassisError, NetAdminError) as error:
             return Answer(code=1, err=str(error))
 
@@ -196,12 +212,12 @@ class Keeper:
                 await self._boot_one(self._member(name))
             case "crash", (name,):
                 return Answer(out=str(await self._crash(self._member(name))))
-            case "freeze" | "thaw", (name,):
-                await self._freeze(self._running(name), is_wanted=verb == "freeze")
+            case "freeze" | "thaw" | "hang" | "panic", (name,):
+                await self._halt_or_thaw(verb, self._member(name))
             case "cut", (first, second, device, ways):
                 self._cut(first, second, device, is_one_way=ways == "one-way")
-            case "spoil", (name, loss_permille, delay_ms):
-                self._spoil(name, int(loss_permille), int(delay_ms))
+            case "spoil" | "spoil-one-way", (name, loss_permille, delay_ms):
+                self._spoil(name, int(loss_permille), int(delay_ms), is_one_way=verb != "spoil")
             case "heal", (name,):
                 self._heal(name)
             case "fill", (name,):
@@ -215,6 +231,7 @@ class Keeper:
         return Answer()
 
     def _status(self) -> dict[str, object]:
+        has_shared_disk = self._shared_device or self._spec.has_machines
         return {
             "members": {
                 name: {"state": str(member.state), "boots": member.boots}
@@ -225,7 +242,7 @@ class Keeper:
                 [spoil.member, spoil.loss_permille, spoil.delay_ms] for spoil in self._faults.spoils
             ],
             "full": sorted(self._full),
-            "shared_disk": layout.NODE_SHARED_DISK if self._shared_device else "",
+            "shared_disk": layout.NODE_SHARED_DISK if has_shared_disk else "",
         }
 
     def _member(self, name: str) -> Chassis:
@@ -235,10 +252,13 @@ class Keeper:
             raise RefusedError(f"there is no '{name}' in this lab (it has {known})")
         return found
 
-    def _running(self, name: str) -> Chassis:
+    def _machine(self, name: str, what: str) -> Machine:
         found = self._member(name)
-        if found.state not in (PowerState.ON, PowerState.FROZEN):
-            raise RefusedError(f"{name} is {found.state}; boot it first")
+        if not isinstance(found, Machine):
+            raise RefusedError(
+                f"{what} needs a kernel, and {name} has none of its own;"
+                " the nodes of 'paceline lab up --machines' have"
+            )
         return found
 
     async def _boot_one(self, member: Chassis) -> None:
@@ -251,12 +271,21 @@ class Keeper:
         async with member.lock:
             return await member.crash()
 
-    async def _freeze(self, member: Chassis, *, is_wanted: bool) -> None:
+    async def _halt_or_thaw(self, verb: str, member: Chassis) -> None:
         async with member.lock:
-            if is_wanted:
-                member.freeze()
-            elif member.state is PowerState.FROZEN:
-                member.thaw()
+            match verb, member.state:
+                case "thaw", PowerState.ON:
+                    pass
+                case "thaw", PowerState.FROZEN | PowerState.HUNG:
+                    await member.thaw()
+                case "freeze", PowerState.ON | PowerState.FROZEN:
+                    await member.freeze()
+                case "hang", PowerState.ON | PowerState.FROZEN:
+                    await self._machine(member.name, verb).hang()
+                case "panic", PowerState.ON | PowerState.FROZEN:
+                    await self._machine(member.name, verb).panic()
+                case _:
+                    raise RefusedError(layout.why_silent(member.name, member.state))
 
     # ---- faults ----
 
@@ -271,13 +300,17 @@ class Keeper:
         cut = Cut(first=first, second=second, devices=chosen, is_one_way=is_one_way)
         self._set_faults(self._faults.with_cut(cut))
 
-    def _spoil(self, name: str, loss_permille: int, delay_ms: int) -> None:
+    def _spoil(self, name: str, loss_permille: int, delay_ms: int, *, is_one_way: bool) -> None:
         self._member(name)
+        if is_one_way:
+            self._machine(name, "spoiling one way")
         if not 0 <= loss_permille <= network.PERMILLE or not 0 <= delay_ms <= network.DELAY_MS_MAX:
             raise RefusedError(
                 f"loss is 0 to 100 percent, delay 0 to {network.DELAY_MS_MAX} milliseconds"
             )
-        wanted = Spoil(member=name, loss_permille=loss_permille, delay_ms=delay_ms)
+        wanted = Spoil(
+            member=name, loss_permille=loss_permille, delay_ms=delay_ms, is_one_way=is_one_way
+        )
         self._set_faults(self._faults.with_spoil(wanted))
 
     def _heal(self, name: str) -> None:
@@ -338,8 +371,16 @@ class Keeper:
 
     def _fill(self, name: str) -> None:
         self._member(name)
-        self._disks[name].fill()
+        if not self._spec.is_machine(name):
+            self._disks[name].fill()
         self._full.add(name)
+
+    async def _tell_machines_their_faults(self) -> None:
+        """A machine's own kernel spoils what it sends, and fills its disk."""
+        for name, member in self._members.items():
+            if isinstance(member, Machine):
+                spoil = self._faults.find_spoil(name, is_one_way=True)
+                await member.set_faults(system.faults_script(spoil, is_full=name in self._full))
 
     # ---- the power switch ----
 

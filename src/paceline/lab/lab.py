@@ -11,7 +11,11 @@ Every call blocks. Errors of the lab itself are LabError; what a command in a no
 """
 
 import json
+import shlex
+import sys
+from contextlib import ExitStack
 from dataclasses import dataclass
+from pathlib import Path
 
 from paceline.lab import launching, places, wire
 from paceline.lab.launching import LaunchError
@@ -19,6 +23,7 @@ from paceline.lab.layout import (
     CLIENT,
     LAB_NAME_DEFAULT,
     TOKEN_MS_DEFAULT,
+    TOKEN_MS_OF_MACHINES,
     LabPaths,
     LabSpec,
 )
@@ -39,6 +44,9 @@ __all__ = [
 ]
 
 _CONTROL_TIMEOUT_S = 60.0
+_CONSOLE_SHOWN = 3000
+_MACHINE_TIMEOUT_S = 300.0
+"""For a machine to boot, or to install Paceline, on a host that is busy with other things."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -62,18 +70,32 @@ class Lab:
         name: str = LAB_NAME_DEFAULT,
         *,
         nodes: int = 2,
-        token_ms: int = TOKEN_MS_DEFAULT,
+        token_ms: int | None = None,
         disk_mib: int = 256,
         disk_folder: str = "",
+        machines: bool = False,
+        is_installed: bool = True,
     ) -> None:
-        """Describe the lab; one that is up already is what it was made as."""
+        """Describe the lab; one that is up already is what it was made as.
+
+        With `machines` each node has a kernel of its own; without `is_installed` such nodes have
+        nothing of Paceline.
+        """
+        if token_ms is None:
+            token_ms = TOKEN_MS_OF_MACHINES if machines else TOKEN_MS_DEFAULT
         wanted = LabSpec(
-            name=name, nodes=nodes, token_ms=token_ms, disk_mib=disk_mib, disk_folder=disk_folder
+            name=name,
+            nodes=nodes,
+            token_ms=token_ms,
+            disk_mib=disk_mib,
+            disk_folder=disk_folder,
+            has_machines=machines,
         )
         self.paths = LabPaths(places.labs_folder() / name)
         record = places.read_record(self.paths)
         self.spec = record.spec if record is not None and places.is_alive(record) else wanted
         self._wanted = wanted
+        self._is_installed = is_installed
 
     def __enter__(self) -> "Lab":
         self.up()
@@ -104,12 +126,32 @@ class Lab:
                 " give another name"
             )
         try:
-            launching.check_machine()
+            launching.check_machine(for_machines=self._wanted.has_machines)
             launching.check_disks(self._wanted.disk_folder)
             self._launch()
         except LaunchError as error:
             raise LabError(str(error)) from error
-        self.wait_for_node_services()
+        if self.spec.has_machines:
+            self._bring_up_machines()
+        else:
+            self.wait_for_node_services()
+
+    def _bring_up_machines(self) -> None:
+        """Wait for them; install the Paceline that runs here, as from a wheel."""
+        programs = shlex.quote(str(Path(sys.executable).parent))
+        install = (
+            f"{programs}/paceline install && systemctl enable --now --no-reload paceline-api"
+            # Also where the host has another pcs.
+            f" && ln -sf {programs}/pcs /usr/local/sbin/pcs && sync"
+        )
+        try:
+            self.shell_everywhere(install if self._is_installed else "true")
+        except BaseException as error:
+            console = self.console(self.spec.node_names[0])[-_CONSOLE_SHOWN:]
+            self.down()
+            if isinstance(error, LabError):
+                raise LabError(f"the machines did not come up: {error}\n{console}") from error
+            raise
 
     def _launch(self) -> None:
         self._clear_remains()
@@ -174,6 +216,17 @@ class Lab:
             raise LabError(f"there is no '{name}' in lab '{self.spec.name}' (it has {known})")
         return Member(name, self.paths)
 
+    def shell_everywhere(self, script: str, *, timeout_s: float = _MACHINE_TIMEOUT_S) -> None:
+        """Run a bash script in all nodes at once. Raises LabError if it fails in one."""
+        with ExitStack() as stack:
+            words = ["bash", "-c", script]
+            for running in [stack.enter_context(node.start(words)) for node in self.nodes]:
+                running.communicate("", timeout_s=timeout_s).check()
+
+    def console(self, name: str) -> str:
+        """Return what a member wrote to its console in all its boots: a machine's kernel too."""
+        return self.paths.console(self.node(name).name).read_text(errors="replace")
+
     # ---- what can be done to them ----
 
     def crash(self, name: str) -> int:
@@ -184,16 +237,26 @@ class Lab:
         return int(self._ask("crash", name).out)
 
     def boot(self, name: str) -> None:
-        """Give a node its power back; returns when its init runs."""
+        """Give a node its power back; returns when it takes commands."""
         self._ask("boot", name)
+        if self.spec.is_machine(name):
+            self.node(name).run(["true"], timeout_s=_MACHINE_TIMEOUT_S)
 
     def freeze(self, name: str) -> None:
         """Stop all of a node's processes; its links stay up."""
         self._ask("freeze", name)
 
     def thaw(self, name: str) -> None:
-        """Let a frozen node go on."""
+        """Let a frozen node, or a machine that hangs, go on."""
         self._ask("thaw", name)
+
+    def hang(self, name: str) -> None:
+        """Stop a machine's kernel; its power stays on, and its watchdog counts on."""
+        self._ask("hang", name)
+
+    def panic(self, name: str) -> None:
+        """Make a machine's kernel panic; its power stays on, and its watchdog counts on."""
+        self._ask("panic", name)
 
     def cut(
         self, first: str, second: str = "", *, device: str = "", is_one_way: bool = False
@@ -204,9 +267,15 @@ class Lab:
         """
         self._ask("cut", first, second, device, "one-way" if is_one_way else "both-ways")
 
-    def spoil(self, name: str, *, loss_percent: float = 0.0, delay_ms: int = 0) -> None:
-        """Lose packets of a member by chance, and hold them, each way."""
-        self._ask("spoil", name, str(round(loss_percent * 10)), str(delay_ms))
+    def spoil(
+        self, name: str, *, loss_percent: float = 0.0, delay_ms: int = 0, is_one_way: bool = False
+    ) -> None:
+        """Lose packets of a member by chance, and hold them, each way.
+
+        `is_one_way`: only those that it sends; it must be a machine.
+        """
+        verb = "spoil-one-way" if is_one_way else "spoil"
+        self._ask(verb, name, str(round(loss_percent * 10)), str(delay_ms))
 
     def fill(self, name: str) -> None:
         """Fill a node's disk; `heal` gives it room again."""
@@ -273,7 +342,7 @@ class LabState:
         )
 
     def power(self, name: str) -> str:
-        """Return a member's power state: off, booting, on, frozen."""
+        """Return a member's power state: off, booting, on, frozen, hung, panicked."""
         return dict(self.members)[name]
 
 

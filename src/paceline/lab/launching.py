@@ -24,6 +24,16 @@ _NEEDED = {
     "mount": "mount",
     "corosync": "corosync",
 }
+_NEEDED_BY_MACHINES = {
+    "linux.uml": "user-mode-linux",
+    "uml_watchdog": "uml-utilities",
+    "ipmi_sim": "openipmi",
+    "/lib/systemd/systemd": "systemd",
+    "udevadm": "udev",
+    "dbus-daemon": "dbus",
+    "insmod": "kmod",
+    "mkfs.ext4": "e2fsprogs",
+}
 _NEEDED_BY_USERS = {"newuidmap": "uidmap", "newgidmap": "uidmap"}
 _APPARMOR = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
 _CLONE = Path("/proc/sys/kernel/unprivileged_userns_clone")
@@ -34,10 +44,11 @@ class LaunchError(Exception):
     """The lab cannot be made here; the text says why and what to do."""
 
 
-def check_machine() -> None:
+def check_machine(*, for_machines: bool = False) -> None:
     """Raise LaunchError naming everything that is missing, with the command that brings it."""
     is_user = os.geteuid() != 0
     needed = {**_NEEDED, **(_NEEDED_BY_USERS if is_user else {})}
+    needed |= _NEEDED_BY_MACHINES if for_machines else {}
     path = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
     missing = {
         name: package for name, package in needed.items() if not shutil.which(name, path=path)

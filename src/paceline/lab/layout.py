@@ -6,7 +6,10 @@ from pathlib import Path
 
 NODES_MIN = 1
 NODES_MAX = 16
+MACHINES_MAX = 4
 TOKEN_MS_DEFAULT = 1000
+# Corosync's own: machines are slow, and several may share a processor.
+TOKEN_MS_OF_MACHINES = 3000
 # Below this knet's own ping time limit (half the token) makes an idle link flap.
 TOKEN_MS_MIN = 200
 TOKEN_MS_MAX = 300_000
@@ -19,6 +22,11 @@ CLIENT_HOST = 1
 ADDRESS_NAME = "worker"
 ADDRESS_HOST = 30
 NODE_HOST_BASE = 30
+CONTROLLER_HOST_BASE = 130
+
+# How a member's first process ends tells the keeper what to do with it.
+EXIT_OFF = 0
+EXIT_REBOOT = 100
 
 # Where a node finds what its lab gave it (init's socket, the power switch, its boot id).
 NODE_RUN = Path("/run/paceline-lab")
@@ -31,6 +39,14 @@ NODE_RELEASE = Path("/var/lib/paceline-lab/release")
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
 # The disk that all nodes share.
 NODE_SHARED_DISK = "/dev/vdb"
+LOGIN_ENVIRONMENT = {
+    "HOME": "/root", "USER": "root", "LOGNAME": "root", "SHELL": "/bin/bash", "LANG": "C.UTF-8",
+}  # fmt: skip
+
+# A machine's disks and first programs; an empty disk of its own; the order of any Debian.
+MACHINE_PARTS = Path("/run/paceline-machine")
+MACHINE_OWN_DISK = "/dev/vdc"
+MACHINE_SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,6 +69,7 @@ class LabSpec:
 
     `disk_mib` is the size of each node's private disk. It is in memory, or with `disk_folder` an
     image in that folder of the host, so that a sync costs what it costs there (root only).
+    `has_machines`: each node has a kernel of its own, and disks of fixed sizes (`machines`).
     """
 
     name: str
@@ -60,6 +77,7 @@ class LabSpec:
     token_ms: int = TOKEN_MS_DEFAULT
     disk_mib: int = 256
     disk_folder: str = ""
+    has_machines: bool = False
 
     def problems(self) -> tuple[str, ...]:
         """Return everything wrong with the request, as sentences."""
@@ -69,8 +87,9 @@ class LabSpec:
                 f"'{self.name}' is not a lab name: a small letter, then at most 15 small letters,"
                 " digits or '-'"
             )
-        if not NODES_MIN <= self.nodes <= NODES_MAX:
-            found.append(f"a lab has {NODES_MIN} to {NODES_MAX} nodes, not {self.nodes}")
+        most, kind = (MACHINES_MAX, "machines") if self.has_machines else (NODES_MAX, "nodes")
+        if not NODES_MIN <= self.nodes <= most:
+            found.append(f"a lab has {NODES_MIN} to {most} {kind}, not {self.nodes}")
         if not TOKEN_MS_MIN <= self.token_ms <= TOKEN_MS_MAX:
             found.append(
                 f"the token is {TOKEN_MS_MIN} to {TOKEN_MS_MAX} milliseconds, not {self.token_ms}"
@@ -83,15 +102,56 @@ class LabSpec:
         return tuple(f"worker{number}" for number in range(1, self.nodes + 1))
 
     @property
+    def controller_names(self) -> tuple[str, ...]:
+        """The baseboard controllers, one a machine."""
+        return tuple(controller_of(name) for name in self.node_names if self.has_machines)
+
+    @property
     def member_names(self) -> tuple[str, ...]:
-        """The nodes and the client: everything with an address."""
-        return (*self.node_names, CLIENT)
+        """The nodes, their controllers and the client: everything with an address."""
+        return (*self.node_names, *self.controller_names, CLIENT)
+
+    def is_machine(self, member: str) -> bool:
+        """Say whether a member has a kernel of its own."""
+        return self.has_machines and is_node(member)
+
+
+def is_node(member: str) -> bool:
+    """Say whether a member is one for the cluster."""
+    return member.startswith("worker")
+
+
+def is_controller(member: str) -> bool:
+    """Say whether a member is the baseboard controller of a machine."""
+    return member.startswith("bmc")
+
+
+def controller_of(node: str) -> str:
+    """Return the name of a machine's baseboard controller."""
+    return node.replace("worker", "bmc")
+
+
+def controlled_by(controller: str) -> str:
+    """Return the machine that a baseboard controller switches."""
+    return controller.replace("bmc", "worker")
+
+
+def why_silent(member: str, power: str) -> str:
+    """Return why a member in this power state takes no command, and what helps; "" if it does."""
+    return {
+        "off": f"{member} is off; boot it first",
+        "frozen": f"{member} is frozen; thaw it first",
+        "hung": f"{member} hangs; thaw it first",
+        "panicked": f"the kernel of {member} panicked; crash and boot it first",
+    }.get(power, "")
 
 
 def host_number(member: str) -> int:
     """Return the last octet of a member's addresses."""
     if member == CLIENT:
         return CLIENT_HOST
+    if is_controller(member):
+        return CONTROLLER_HOST_BASE + int(member.removeprefix("bmc"))
     return NODE_HOST_BASE + int(member.removeprefix("worker"))
 
 
@@ -120,6 +180,7 @@ def hosts_file(spec: LabSpec) -> str:
         *(f"{address(name, PUBLIC)}  {name}" for name in spec.node_names),
         f"{virtual_address()}  {ADDRESS_NAME}",
         f"{address(CLIENT, PUBLIC)}  {CLIENT}",
+        *(f"{address(name, PRIVATE)}  {name}" for name in spec.controller_names),
     ]
     return "\n".join(lines) + "\n"
 
@@ -182,7 +243,7 @@ class LabPaths:
 
     @property
     def shared_image(self) -> Path:
-        """The image behind /dev/vdb, the disk that all nodes share (root only)."""
+        """The image behind /dev/vdb, the disk that all nodes share."""
         return self.root / "vdb.img"
 
     def run(self, member: str) -> Path:
@@ -197,6 +258,10 @@ class LabPaths:
         """Return the mount point of a member's disk; mounted in the keeper's namespace only."""
         return self.disks / member
 
+    def parts(self, member: str) -> Path:
+        """Return the folder that a machine's enclosure sees as MACHINE_PARTS."""
+        return self.disk(member) / "parts"
+
     def witness(self, member: str) -> Path:
         """Return the book in which the witness agents of a node write (`witness_agent.sh`)."""
         return self.run(member) / "witness.log"
@@ -206,5 +271,5 @@ class LabPaths:
         return self.run(member) / "misbehave" / resource
 
     def console(self, member: str) -> Path:
-        """Return what a member's bwrap and init wrote."""
+        """Return what a member's bwrap and init wrote, or its kernel."""
         return self.root / f"{member}.console"

@@ -8,7 +8,7 @@ from pathlib import Path
 from paceline.lab import cluster, terminal
 from paceline.lab.campaign import main as campaign
 from paceline.lab.lab import Lab, LabError, Member, all_labs
-from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, TOKEN_MS_DEFAULT
+from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
 from paceline.lab.parser import WordsParser
 from paceline.lab.upgrade import main as upgrade
@@ -52,7 +52,13 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "up":
             one.add_argument("--nodes", type=int, default=2, metavar="N", help="1 to 16")
             one.add_argument("--bare", action="store_true", help="no cluster: hosts only")
-            one.add_argument("--token", type=int, default=TOKEN_MS_DEFAULT, metavar="MS")
+            one.add_argument(
+                "--machines", action="store_true",
+                help="each node with a kernel, a systemd and a power switch of its own (1 to 4)",
+            )  # fmt: skip
+            one.add_argument(
+                "--token", type=int, metavar="MS", help="Corosync's: 1000, machines 3000"
+            )
             one.add_argument(
                 "--disks", default="", metavar="FOLDER",
                 help="the nodes' disks as images there, not in memory (root)",
@@ -77,6 +83,7 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             one.add_argument("node")
             one.add_argument("--loss", type=float, default=0.0, metavar="PERCENT")
             one.add_argument("--delay", type=int, default=0, metavar="MS", help="each way")
+            one.add_argument("--one-way", action="store_true", help="only what a machine sends")
         case "probe":
             one.add_argument("target", help="http://HOST/PATH, HOST:PORT or HOST")
             one.add_argument("--interval", type=int, default=10, metavar="MS")
@@ -96,16 +103,21 @@ def _member(words: Words) -> Member:
     """Return the node that can be spoken to, so that nobody waits for one that is frozen."""
     lab = _lab(words)
     member = lab.node(words.node)
-    power = lab.state.power(member.name)
-    if power == "frozen":
-        raise LabError(f"{member.name} is frozen; thaw it first")
-    if power == "off":
-        raise LabError(f"{member.name} is off; boot it first")
+    if reason := why_silent(member.name, lab.state.power(member.name)):
+        raise LabError(reason)
     return member
 
 
 def _up(words: Words) -> int:
-    lab = Lab(words.name, nodes=words.nodes, token_ms=words.token, disk_folder=words.disks)
+    lab = Lab(
+        words.name,
+        nodes=words.nodes,
+        token_ms=words.token,
+        disk_folder=words.disks,
+        machines=words.machines,
+    )
+    if words.machines:
+        print("Booting the machines, and installing Paceline in them ...", flush=True)
     lab.up()
     names = ", ".join(lab.spec.node_names)
     print(f"Lab '{words.name}' is up: {names} and client.")
@@ -118,6 +130,10 @@ def _up(words: Words) -> int:
     except LabError:
         print(f"The nodes are up, a cluster is not. End them with: paceline lab down{option}")
         raise
+    if words.machines:
+        print("Their power switches become fence devices by:")
+        for name in lab.spec.node_names:
+            print(f"  {cluster.fence_device_command(name)}")
     print(f"Next: paceline lab shell{option} {lab.spec.node_names[0]}")
     return 0
 
@@ -133,7 +149,8 @@ def _list(_: Words) -> int:
         print("No labs.")
     for lab in labs:
         state = lab.state
-        print(f"{lab.spec.name}: {lab.spec.nodes} nodes, token {lab.spec.token_ms} ms")
+        kind = "machines" if lab.spec.has_machines else "nodes"
+        print(f"{lab.spec.name}: {lab.spec.nodes} {kind}, token {lab.spec.token_ms} ms")
         for name, power in state.members:
             member = lab.node(name)
             full = ", disk full" if name in state.full else ""
@@ -164,13 +181,10 @@ def _cut(words: Words) -> int:
     return 0
 
 
-def _heal(words: Words) -> int:
-    _lab(words).heal(words.node)
-    return 0
-
-
 def _spoil(words: Words) -> int:
-    _lab(words).spoil(words.node, loss_percent=words.loss, delay_ms=words.delay)
+    _lab(words).spoil(
+        words.node, loss_percent=words.loss, delay_ms=words.delay, is_one_way=words.one_way
+    )
     return 0
 
 
@@ -191,29 +205,19 @@ def _ledger(words: Words) -> int:
     return 0
 
 
-def _crash(words: Words) -> int:
-    _lab(words).crash(words.node)
+def _console(words: Words) -> int:
+    print(_lab(words).console(words.node), end="")
     return 0
 
 
-def _boot(words: Words) -> int:
-    _lab(words).boot(words.node)
-    return 0
+def _to_node(act: Callable[[Lab, str], object]) -> Callable[[Words], int]:
+    """Return the action of a verb that takes a node and prints nothing."""
 
+    def action(words: Words) -> int:
+        act(_lab(words), words.node)
+        return 0
 
-def _freeze(words: Words) -> int:
-    _lab(words).freeze(words.node)
-    return 0
-
-
-def _thaw(words: Words) -> int:
-    _lab(words).thaw(words.node)
-    return 0
-
-
-def _fill(words: Words) -> int:
-    _lab(words).fill(words.node)
-    return 0
+    return action
 
 
 _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
@@ -222,18 +226,21 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "list": (_list, "show all labs, their nodes and what is wrong with them"),
     "shell": (_shell, "a shell in a node (or in the client)"),
     "exec": (_exec, "run a command in a node: exec NODE -- COMMAND"),
-    "crash": (_crash, "take a node's power away: everything in it is killed at once"),
-    "boot": (_boot, "give a node its power back"),
+    "crash": (_to_node(Lab.crash), "take a node's power away: all in it is killed at once"),
+    "boot": (_to_node(Lab.boot), "give a node its power back"),
     "cut": (_cut, "drop a node's packets, or those between two; its links stay up"),
-    "heal": (_heal, "undo cut, spoil and fill, for one node or for all"),
-    "freeze": (_freeze, "stop every process of a node; its links stay up"),
-    "thaw": (_thaw, "let a frozen node go on"),
+    "heal": (_to_node(Lab.heal), "undo cut, spoil and fill, for one node or for all"),
+    "freeze": (_to_node(Lab.freeze), "stop every process of a node; its links stay up"),
+    "hang": (_to_node(Lab.hang), "stop a machine's kernel; its watchdog counts on"),
+    "thaw": (_to_node(Lab.thaw), "let a frozen node, or a machine that hangs, go on"),
+    "panic": (_to_node(Lab.panic), "make a machine's kernel panic; its power stays on"),
+    "console": (_console, "show what a machine's kernel wrote"),
     "spoil": (_spoil, "lose and delay a node's packets"),
-    "fill": (_fill, "fill a node's disk, until heal"),
+    "fill": (_to_node(Lab.fill), "fill a node's disk, until heal"),
     "probe": (_probe, "watch a URL or an address from the client; print each outage"),
     "campaign": (campaign.run, "random faults on a lab of its own, and a judge of what it keeps"),
     "upgrade": (upgrade.run, "an older release upgraded node by node, under a client's eyes"),
-    "ledger": (_ledger, "show what the power switch did for fence_lab"),
+    "ledger": (_ledger, "show what the power switch did, and who asked"),
 }
 
 if __name__ == "__main__":

@@ -53,11 +53,15 @@ class Cut:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Spoil:
-    """A member's packets are lost by chance, in thousandths, and delayed, each way."""
+    """A member's packets are lost by chance, in thousandths, and delayed, each way.
+
+    `is_one_way`: only those that it sends. The kernel of a machine does that, not the switch.
+    """
 
     member: str
     loss_permille: int = 0
     delay_ms: int = 0
+    is_one_way: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,7 +93,13 @@ class Faults:
 
     def delay_ms(self, member: str) -> int:
         """Return how long a member's packets are held, each way."""
-        return next((spoil.delay_ms for spoil in self.spoils if spoil.member == member), 0)
+        spoil = self.find_spoil(member, is_one_way=False)
+        return 0 if spoil is None else spoil.delay_ms
+
+    def find_spoil(self, member: str, *, is_one_way: bool) -> Spoil | None:
+        """Return how a member is spoiled, if it is in this manner."""
+        own = (spoil for spoil in self.spoils if spoil.member == member)
+        return next((spoil for spoil in own if spoil.is_one_way == is_one_way), None)
 
 
 def switch_commands() -> str:
@@ -192,7 +202,7 @@ def _cut_rules(cut: Cut) -> list[str]:
 
 
 def _loss_rules(spoil: Spoil) -> list[str]:
-    if not spoil.loss_permille:
+    if not spoil.loss_permille or spoil.is_one_way:
         return []
     ports = _ports(spoil.member, tuple(network.device for network in NETWORKS))
     chance = f"numgen random mod {PERMILLE} <= {spoil.loss_permille - 1} drop"

@@ -15,6 +15,7 @@ _AGENTS = {"Witness": "witness_agent.sh", "Stateful": "stateful_agent.sh"}
 # name -> module with a `main() -> int`. Standard library only: they start without site packages.
 _LAB_PROGRAMS = {
     "paceline-lab-init": "paceline.lab.init",
+    "paceline-lab-power": "paceline.lab.machines.controller",
     "systemctl": "paceline.lab.systemctl",
     "reboot": "paceline.lab.systemctl",
     "poweroff": "paceline.lab.systemctl",
@@ -48,12 +49,17 @@ def write_programs(folder: Path) -> None:
     """
     folder.mkdir(parents=True)
     for name, module in _LAB_PROGRAMS.items():
-        _write(folder / name, flags="-IS", module=module, function="main")
+        write_lab_program(folder / name, module)
     for name, target in product_programs().items():
         module, _, function = target.partition(":")
         own = str(layout.NODE_RELEASE / "bin" / name)
         first = f"import os\nif os.path.exists({own!r}):\n    os.execv({own!r}, sys.argv)\n"
         _write(folder / name, flags="-I", module=module, function=function, first=first)
+
+
+def write_lab_program(file: Path, module: str) -> None:
+    """Write a program that runs a module's `main` with the standard library alone."""
+    _write(file, flags="-IS", module=module, function="main")
 
 
 def write_agents(folder: Path) -> None:

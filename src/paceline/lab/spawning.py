@@ -2,8 +2,11 @@
 
 import contextlib
 import os
+import signal
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+
+from paceline.lab.wire import Answer, Request
 
 
 def spawn(
@@ -23,11 +26,37 @@ def spawn(
     try:
         return os.posix_spawnp(
             argv[0], list(argv), dict(environment), file_actions=actions, setsid=True,
-            setsigdef=range(1, 65),
+            setsigdef=signal.valid_signals(),
         )  # fmt: skip
     finally:
         for number in parked:
             os.close(number)
+
+
+def spawn_asked(
+    request: Request, *, environment: Mapping[str, str], files: tuple[int, int, int]
+) -> int | Answer:
+    """Start the command of an `exec`; return its pid, or the answer that a shell would give."""
+    argv = list(request.words)
+    if request.folder:
+        argv = ["env", "-C", request.folder, *argv]
+    try:
+        return spawn(argv, environment={**environment, **dict(request.environment)}, files=files)
+    except OSError as error:
+        code = 127 if isinstance(error, FileNotFoundError) else 126
+        return Answer(code=code, err=f"{argv[0]}: {error.strerror}\n")
+
+
+def answer_of_exit(code: int) -> Answer:
+    """Return the answer for a command that ended so; below 0 is by a signal."""
+    return Answer(code=code if code >= 0 else 128 - code)
+
+
+def kill_session(pid: int) -> None:
+    """Hang up on a command whose asker is gone, and end it: TERM is for those who wait."""
+    for number in (signal.SIGHUP, signal.SIGTERM, signal.SIGKILL):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(pid, number)
 
 
 def set_niceness(pid: int, niceness: int) -> None:

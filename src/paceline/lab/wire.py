@@ -132,9 +132,19 @@ class Channel:
         sent = self.socket.sendmsg([line], rights)
         self.socket.sendall(line[sent:])
 
+    def receive_files(self) -> list[int]:
+        """Wait for the first bytes; return the open files beside them."""
+        self._pending, files, _, _ = socket.recv_fds(self.socket, _CHUNK_BYTES, FILES_MAX)
+        return files
+
+    @property
+    def has_line(self) -> bool:
+        """Say whether a whole line came with an earlier one, and waits to be received."""
+        return b"\n" in self._pending
+
     def receive(self) -> bytes:
         """Wait for the next line. Raises WireError when the other side is gone."""
-        while b"\n" not in self._pending:
+        while not self.has_line:
             chunk = self.socket.recv(_CHUNK_BYTES)
             if not chunk:
                 raise WireError("the other side closed the connection")

@@ -1,0 +1,66 @@
+"""A machine's hardware, as words for User-Mode Linux and for `ip`. Pure.
+
+Its network cards are packet sockets on the enclosure's own, which have no address. That needs no
+tap device, and so no root.
+
+Source: the kernel's Documentation/virt/uml/user_mode_linux_howto_v2.rst; `linux.uml --help`.
+"""
+
+from paceline.lab import layout, network
+from paceline.lab.layout import MACHINE_PARTS, NETWORKS
+from paceline.lab.machines import line
+
+PROGRAM = "/usr/bin/linux.uml"
+ENVIRONMENT = {"PATH": layout.SEARCH_PATH, "TMPDIR": "/dev/shm", "HOME": "/tmp"}
+MEMORY_MIB = 1024
+_LINE_HARDWARE_ADDRESS = "02:00:00:00:00:01"
+
+
+def arguments(member: str) -> list[str]:
+    """Return the kernel's command line."""
+    cards = [(each.device, layout.hardware_address(member, each)) for each in NETWORKS]
+    return [
+        # To reboot, the kernel runs what it was called as. This leaves the reboot to the keeper.
+        str(MACHINE_PARTS / "reboot"),
+        f"mem={MEMORY_MIB}M", "uml_dir=/tmp", f"umid={member}",
+        "con=null", "con0=null,fd:1", "ssl=null",
+        # Measuring the processor's speed takes time, and goes wrong on a busy host.
+        "lpj=40000000", "initcall_blacklist=raid6_select_algo,init_btrfs_fs",
+        "audit=0", "selinux=0", "net.ifnames=0", "loglevel=5",
+        "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro",
+        f"init={MACHINE_PARTS / 'first.sh'}",
+        f"ubd0={MACHINE_PARTS / 'system.img'}",
+        # The c lets several machines open it.
+        f"ubd1c={MACHINE_PARTS / 'shared.img'}",
+        f"ubd2={MACHINE_PARTS / 'own.img'}",
+        # With gro a card takes the large packets that the host's network hands on uncut.
+        *(
+            f"vec{number}:transport=raw,ifname={device},mac={hardware},gro=1,depth=64"
+            for number, (device, hardware) in enumerate([*cards, ("line", _LINE_HARDWARE_ADDRESS)])
+        ),
+    ]  # fmt: skip
+
+
+def board_commands() -> str:
+    """Return the `ip -batch` lines that make the enclosure's cards ready for the kernel."""
+    lines = [
+        f"link add board type veth peer name line address {_LINE_HARDWARE_ADDRESS}",
+        f"addr add {line.BOARD_ADDRESS}/30 dev board",
+        "link set board up",
+        f"neigh add {line.ATTENDANT_ADDRESS} lladdr {_LINE_HARDWARE_ADDRESS} dev board",
+    ]
+    for device in ("line", *(each.device for each in NETWORKS)):
+        lines += [f"link set {device} arp off addrgenmode none", f"link set {device} up"]
+    return "\n".join(lines) + "\n"
+
+
+def card_commands(member: str) -> str:
+    """Return the `ip -batch` lines with which a machine names its cards and takes its addresses."""
+    lines = [f"link set vec{number} name {each.device}" for number, each in enumerate(NETWORKS)]
+    lines += [f"link set vec{len(NETWORKS)} name line netns lab"]
+    return "\n".join(lines) + "\n" + network.member_commands(member)
+
+
+def line_commands() -> str:
+    """Return the `ip -batch` lines for the machine's end of the line, in its namespace."""
+    return f"addr add {line.ATTENDANT_ADDRESS}/30 dev line\nlink set line up\n"

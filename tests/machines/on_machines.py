@@ -1,0 +1,68 @@
+"""What tests on machines share. A machine is slow: a module makes one lab, and waits patiently."""
+
+import os
+import re
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+
+from paceline.lab import cluster
+from paceline.lab.lab import Lab, LabError, Member
+
+PATIENCE_S = 240.0
+POLL_S = 1.0
+"""Every look takes the machine's one processor from what is waited for."""
+
+
+def machines(nodes: int = 2, *, is_installed: bool = True) -> Lab:
+    """Return machines without a cluster, for a `with`."""
+    return Lab(f"m-{os.getpid()}", nodes=nodes, machines=True, is_installed=is_installed)
+
+
+@contextmanager
+def cluster_of_machines(nodes: int = 2, *, has_ipmi: bool = True) -> Iterator[Lab]:
+    """A running cluster that starts at boot, with the fence devices `ipmi-worker1`, ..."""
+    with machines(nodes) as lab:
+        cluster.set_up(lab, print)
+        for name in lab.spec.node_names if has_ipmi else ():
+            done(lab.nodes[0], cluster.fence_device_command(name))
+        yield lab
+
+
+def done(node: Member, script: str) -> str:
+    """Run lines that must all succeed; return what they print."""
+    result = node.shell(f"set -e\n{script}", timeout_s=PATIENCE_S)
+    assert result.is_ok, f"{node.name}: {script}\n{result.out}{result.err}"
+    return result.out
+
+
+def wait_until(is_so: Callable[[], object], what: str) -> None:
+    """Look again and again until it is so; fail with what was waited for."""
+    deadline = time.monotonic() + PATIENCE_S
+    while not is_so():
+        assert time.monotonic() < deadline, f"waited in vain for: {what}"
+        time.sleep(POLL_S)
+
+
+def wait_for(node: Member, script: str, pattern: str) -> str:
+    """Run lines until what they print matches, also through a reboot; return that."""
+    deadline = time.monotonic() + PATIENCE_S
+    while True:
+        try:
+            result = node.shell(script)
+            text = result.out + result.err
+        except LabError as error:
+            text = str(error)
+        else:
+            if re.search(pattern, text, re.MULTILINE):
+                return text
+        assert time.monotonic() < deadline, (
+            f"{node.name}: {script}: no /{pattern}/ in\n{text}\n"
+            + node.shell("pcs status --full; journalctl --no-pager -n 80").out
+        )
+        time.sleep(POLL_S)
+
+
+def boots(lab: Lab, name: str) -> int:
+    """Return how often a machine was switched on or reset."""
+    return dict(lab.state.boots)[name]
