@@ -1,9 +1,14 @@
 """Packed files are read as what they hold, within limits."""
 
 import bz2
+import gzip
+import lzma
+from pathlib import Path
+from types import ModuleType
 
 import pytest
 
+from paceline.adapters.local_files import LocalFiles
 from paceline.adapters.packed_files import pack, unpack
 
 
@@ -25,3 +30,16 @@ def test_content_is_the_same_packed_or_not(content: bytes) -> None:
 def test_what_cannot_be_unpacked_says_why(content: bytes, why: str) -> None:
     with pytest.raises(ValueError, match=why):
         unpack(content, size_max=999)
+
+
+@pytest.mark.parametrize("module", [bz2, gzip, lzma])
+def test_a_file_is_read_and_stays_packed_as_it_was(module: ModuleType, tmp_path: Path) -> None:
+    packed = module.compress(b"old")
+    (tmp_path / "f").write_bytes(packed)
+    files = LocalFiles(str(tmp_path))
+    assert files.read("f") == "old"
+    files.write("f", "new")
+    assert module.decompress((tmp_path / "f").read_bytes()) == b"new"
+    for broken in (packed[:-3], packed[:10] + b"\xff" * 40):
+        with pytest.raises(ValueError, match="it is packed with"):
+            unpack(broken, size_max=999)

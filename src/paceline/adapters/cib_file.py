@@ -1,7 +1,6 @@
 """A CIB in a file (`-f FILE`): compare and set by content, replaced whole."""
 
-from paceline.adapters.local_files import is_packed, read_bytes, replace_file
-from paceline.adapters.packed_files import pack
+from paceline.adapters.local_files import packed_like, read_bytes, replace_file
 from paceline.model.errors import refusal
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
 
@@ -45,7 +44,7 @@ class CibFile:
         if self.read().version != based_on:
             raise VersionMovedError(f"'{self._shown_path}' was changed meanwhile")
         try:
-            replace_file(self._path, pack(document) if is_packed(self._path) else document)
+            replace_file(self._path, packed_like(self._path, document))
         except OSError as error:
             message = f"Unable to write '{self._shown_path}': {error.strerror or error}"
             raise refusal("cib-unwritable", message) from error

@@ -5,7 +5,7 @@ import os
 import stat
 
 from paceline.adapters.durable_files import sync_folder
-from paceline.adapters.packed_files import PACKED_BEGINS, unpack
+from paceline.adapters.packed_files import MARK_BYTES, pack, packer_of, unpack
 
 FILE_BYTES_MAX = 256 * 1024 * 1024
 MODE_NEW = 0o644
@@ -23,12 +23,15 @@ class LocalFiles:
         return os.path.join(self._folder, path)
 
     def read(self, path: str) -> str:
-        """Return the file's text. Raises OSError, and ValueError where it is no UTF-8."""
-        return read_bytes(self.absolute(path)).decode("utf-8")
+        """Return the file's text. Raises OSError, and ValueError where it is no text."""
+        from paceline.model.file_text import text_of  # small tools read bytes, and load no `re`
+
+        return text_of(read_bytes(self.absolute(path)))
 
     def write(self, path: str, text: str) -> None:
-        """Replace the file's text. Raises OSError."""
-        replace_file(self.absolute(path), text.encode())
+        """Replace the file's text; a packed one stays packed. Raises OSError."""
+        path = self.absolute(path)
+        replace_file(path, packed_like(path, text.encode()))
 
     def names_in(self, path: str) -> tuple[str, ...] | None:
         """Return the names in a folder, sorted; None where the path is no folder."""
@@ -54,12 +57,12 @@ def read_bytes(path: str) -> bytes:
     return unpack(content, size_max=FILE_BYTES_MAX)
 
 
-def is_packed(path: str) -> bool:
-    """Say whether there is such a file, and it is packed. Raises OSError."""
-    if not os.path.exists(path):
-        return False
+def packed_like(path: str, content: bytes) -> bytes:
+    """Return new content for a file, packed if the file is. Raises OSError."""
+    if not os.path.isfile(path):
+        return content
     with open(path, "rb") as file:
-        return file.read(len(PACKED_BEGINS)) == PACKED_BEGINS
+        return pack(content, packer_of(file.read(MARK_BYTES)))
 
 
 def replace_file(path: str, content: bytes) -> None:

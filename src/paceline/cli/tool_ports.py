@@ -91,8 +91,6 @@ def _read_all(file: BinaryIO, name: str) -> bytes:
     content = b"" if size > INPUT_BYTES_MAX else file.read(INPUT_BYTES_MAX + 1)
     if max(size, len(content)) > INPUT_BYTES_MAX:
         raise OSError(errno.EFBIG, os.strerror(errno.EFBIG), name)
-    if not content.startswith(b"BZh"):
-        return content
     from paceline.adapters.packed_files import unpack
 
     try:
