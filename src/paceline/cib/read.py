@@ -16,7 +16,7 @@ from paceline.cib.read_attributes import (
     read_sets,
     score_or,
 )
-from paceline.cib.read_constraints import Names, read_constraints
+from paceline.cib.read_constraints import Names, read_constraints, read_lifetimes
 from paceline.cib.read_resources import read_resources
 from paceline.cib.read_status import read_node_states, read_tickets
 from paceline.cib.tree import parse_cib
@@ -69,6 +69,7 @@ def read_configuration(xml: bytes | Element) -> Configuration:
         constraints=read_constraints(
             section("constraints"), _names(tags, resources, section("resources")), references
         ),
+        lifetimes=read_lifetimes(section("constraints"), references),
         fencing_levels=_read_levels(section("fencing-topology")),
         tags=tags,
         templates=tuple(

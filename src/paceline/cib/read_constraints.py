@@ -11,6 +11,7 @@ from paceline.model.configuration import (
     LocationConstraint,
     OrderConstraint,
     ResourceSet,
+    Rule,
     TicketConstraint,
 )
 from paceline.model.identifiers import NodeName, ResourceId
@@ -35,6 +36,20 @@ def read_constraints(
             case "rsc_ticket":
                 found.append(_ticket(child, names, references))
     return tuple(found)
+
+
+def read_lifetimes(
+    parent: Element, references: References
+) -> tuple[tuple[str, tuple[Rule, ...]], ...]:
+    """Return the id of each constraint that holds only for a time, with the rules that say when."""
+    return tuple(
+        (
+            each.get("id", ""),
+            tuple(read_rule(references.resolve(rule), references) for rule in rules),
+        )
+        for each in parent.iterfind("*[lifetime]")
+        if (rules := each.findall("lifetime/rule"))
+    )
 
 
 def _sets(element: Element, names: Names, references: References) -> tuple[ResourceSet, ...]:

@@ -1,6 +1,8 @@
 """What a changed configuration keeps of the file that it was read from, and how it counts on."""
 
+import copy
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from lxml import etree
 
@@ -31,22 +33,63 @@ def _configuration(document: bytes) -> bytes:
     return serialize(root)
 
 
-def keep_comments(root: Element, document: bytes, *, but: str = "") -> None:
+class Brought(NamedTuple):
+    """XML that a user puts into a configuration, as it was written: its comments come along."""
+
+    text: bytes = b""
+    replaces: bool = False
+    """Its elements take the place of those that are there, whose comments go."""
+
+
+NOTHING_BROUGHT = Brought()
+
+
+def with_comments(root: Element, document: bytes, brought: Brought = NOTHING_BROUGHT) -> bytes:
+    """Return the text of a tree, with the comments of the document that it was read from."""
+    if COMMENT_BEGINS not in document and COMMENT_BEGINS not in brought.text:
+        return serialize(root)
+    root = copy.deepcopy(root)
+    keep_comments(root, document)
+    if brought.replaces:
+        replaced = {_place(element) for element in parse_text(brought.text).iter()}
+        for comment in list(root.iter(etree.Comment)):
+            holder = comment.getparent()
+            if holder is not None and _place(holder) in replaced:
+                holder.remove(comment)
+    keep_comments(root, brought.text)
+    old = parse_text(document, keeps_blanks=True)
+    above = reversed(list(old.itersiblings(preceding=True)))
+    return _lines(above) + serialize(root) + _lines(old.itersiblings())
+
+
+def _lines(comments: Iterable[Element]) -> bytes:
+    return b"".join(etree.tostring(each, encoding="utf-8") + b"\n" for each in comments)
+
+
+def changes_comments(root: Element, document: bytes, brought: Brought) -> bool:
+    """Say whether what is brought has other comments than there are."""
+    if not brought.text:
+        return False
+    return with_comments(root, document, brought) != with_comments(root, document)
+
+
+def keep_comments(root: Element, document: bytes) -> None:
     """Put the comments of a document back to where they stood, as far as that is still there.
 
-    Commands work on a tree without them; people and crmsh keep notes there. Those in the section
-    `but` are left out.
+    Commands work on a tree without them; people and crmsh keep notes there. One that is in its
+    element already does not come twice.
     """
     if COMMENT_BEGINS not in document:
         return
     places: dict[str, Element] = {}
-    for element in root.iter():
+    for element in root.iter(etree.Element):
         places.setdefault(_place(element), element)
+    there = {(comment.getparent(), comment.text) for comment in root.iter(etree.Comment)}
     original = parse_text(document, keeps_blanks=True)
     for comment in list(original.iter(etree.Comment)):
         holder = comment.getparent()
         target = None if holder is None else places.get(_place(holder))
-        if target is None or (but and next(comment.iterancestors(but), None) is not None):
+        if target is None or (target, comment.text) in there:
             continue
         kept = etree.Comment(comment.text)
         after = _nearest(comment.itersiblings(), places, target)
@@ -81,9 +124,9 @@ def _last_comment_after(element: Element) -> Element:
 def _place(element: Element) -> str:
     """Return what tells an element from all others: its id, else the way to it from `<cib>`."""
     wanted = element.get("id")
-    if wanted:
+    if wanted and element.tag not in ("resource_ref", "obj_ref", "role"):
         return f"{element.tag} {wanted}"
     holder = element.getparent()
     if holder is None or holder.tag in ("cib", "configuration"):
         return f"/{element.tag}"
-    return f"{_place(holder)}/{element.tag}"
+    return f"{_place(holder)}/{element.tag} {wanted or ''}"

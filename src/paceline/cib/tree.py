@@ -36,7 +36,7 @@ def parse_cib(document: bytes) -> Element:
 
 def serialize(root: Element) -> bytes:
     """Return the XML text of a tree, indented."""
-    for element in root.iter():
+    for element in root.iter(etree.Element):
         if len(element) == 0 and element.text and element.text.isspace():
             element.text = None  # what was between children that are gone
     etree.indent(root, INDENT)
@@ -112,6 +112,21 @@ def remove(element: Element) -> None:
     parent = element.getparent()
     if parent is not None:
         parent.remove(element)
+
+
+def merge_into(old: Element, new: Element) -> None:
+    """Set the new attributes and merge the children by tag and id."""
+    for name, value in new.attrib.items():
+        old.set(name, value)
+    for child in list(new):
+        same = next(
+            (each for each in old if each.tag == child.tag and each.get("id") == child.get("id")),
+            None,
+        )
+        if same is None:
+            old.append(child)
+        else:
+            merge_into(same, child)
 
 
 def nodes(root: Element) -> list[Element]:

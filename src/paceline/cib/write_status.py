@@ -6,6 +6,7 @@ from lxml import etree
 
 from paceline.cib.read import read_configuration
 from paceline.cib.read_attributes import Element
+from paceline.cib.saving import keep_comments
 from paceline.cib.tree import parse_cib
 from paceline.model.configuration import Configuration
 from paceline.model.plain_text import as_plain_record
@@ -89,6 +90,7 @@ def cib_with_status(configuration_xml: bytes, status: ClusterStatus) -> bytes:
             root.set(name, value)
     if root.get("crm_feature_set") is None:
         root.set("crm_feature_set", status.feature_set or FEATURE_SET)
+    keep_comments(root, configuration_xml)
     return etree.tostring(root, pretty_print=True)
 
 

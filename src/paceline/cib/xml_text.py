@@ -34,10 +34,20 @@ def parse_text(document: bytes, *, keeps_blanks: bool = False) -> Element:
     try:
         root = etree.fromstring(document, _careful_parser(keeps_blanks=keeps_blanks))
     except (etree.XMLSyntaxError, ValueError, LookupError) as problem:
-        raise XmlTextError(str(problem)) from problem
+        raise XmlTextError(_in_words(problem)) from problem
     if root.getroottree().docinfo.internalDTD is not None:
         raise XmlTextError("it has a document type (<!DOCTYPE ...>), which is not read")
     return root
+
+
+def _in_words(problem: Exception) -> str:
+    """Return libxml2's complaint without its advice to programmers, which no user can follow."""
+    text = str(problem)
+    if "Excessive depth" in text:
+        return "its elements are nested more than 256 deep; look for tags that are not closed"
+    if "XML_PARSE_HUGE" in text:
+        return "one of its names or values is too long to be read"
+    return text
 
 
 def find_first(document: bytes, tag: str) -> Element | None:

@@ -283,6 +283,8 @@ class Configuration(Struct, frozen=True, gc=False, kw_only=True):
     nodes: tuple[ConfiguredNode, ...] = ()
     resources: tuple[ConfiguredResource, ...] = ()
     constraints: tuple[Constraint, ...] = ()
+    lifetimes: tuple[tuple[str, tuple[Rule, ...]], ...] = ()
+    """Ids of constraints with a `<lifetime>`, and its rules: they count while any one holds."""
     fencing_levels: tuple[FencingLevel, ...] = ()
     tags: tuple[Tag, ...] = ()
     templates: tuple[ResourceId, ...] = ()

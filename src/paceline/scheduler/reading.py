@@ -3,6 +3,8 @@
 What decides (`run`) goes on from here; what only shows the state needs no more than this.
 """
 
+from msgspec.structs import replace
+
 from paceline.model.scores import INFINITY
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.configured_resources import make_resources
@@ -15,13 +17,14 @@ from paceline.scheduler.options import read_options
 from paceline.scheduler.reasons import Reasons
 from paceline.scheduler.remote import is_connected, settle_remote_node
 from paceline.scheduler.resources import settle_requires
-from paceline.scheduler.rules import Moment
+from paceline.scheduler.rules import Moment, RuleContext, is_rule_true
 from paceline.scheduler.work import Work
 
 
 def read_state(snapshot: Snapshot, *, with_reasons: bool = False) -> tuple[Work, HistoryReader]:
     """Carry out the phases that only read: nodes, resources, history, failures."""
     moment = Moment(snapshot.status.now_ms)
+    snapshot = _within_lifetimes(snapshot, moment)
     work = Work(snapshot, read_options(snapshot.configuration, moment), moment)
     if with_reasons:
         work.reasons = Reasons()
@@ -38,6 +41,20 @@ def read_state(snapshot: Snapshot, *, with_reasons: bool = False) -> tuple[Work,
     _settle_nodes(work)
     ban_by_failures(work, counts)
     return work, reader
+
+
+def _within_lifetimes(snapshot: Snapshot, moment: Moment) -> Snapshot:
+    """Leave out the constraints whose `<lifetime>` is over, or has not begun."""
+    configuration, context = snapshot.configuration, RuleContext(moment=moment)
+    idle = {
+        name
+        for name, rules in configuration.lifetimes
+        if not any(is_rule_true(rule, context) for rule in rules)
+    }
+    if not idle:
+        return snapshot
+    counting = tuple(each for each in configuration.constraints if each.id not in idle)
+    return replace(snapshot, configuration=replace(configuration, constraints=counting))
 
 
 def _read_histories(work: Work, reader: HistoryReader) -> None:

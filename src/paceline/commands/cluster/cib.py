@@ -3,8 +3,15 @@
 from lxml import etree
 
 from paceline.cib.merging import has_changes, merge_changes
+from paceline.cib.old_words import UPGRADED, has_old_words, in_todays_words, raise_schema
 from paceline.cib.old_words import upgrade as upgrade_words
-from paceline.cib.saving import keep_comments
+from paceline.cib.outdated import find_outdated
+from paceline.cib.saving import (
+    Brought,
+    count_up,
+    keep_comments,
+    with_comments,
+)
 from paceline.cib.tree import (
     Element,
     attributes_of,
@@ -17,14 +24,15 @@ from paceline.cib.tree import (
 from paceline.cib.validate import validate
 from paceline.cib.xml_text import XmlTextError, parse_text
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import ATTEMPTS_MAX, edit_cib
+from paceline.commands.request.edit import ATTEMPTS_MAX, edit_cib, tell_upgrade
+from paceline.commands.request.snapshots import with_live_status
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.stonith.level import check_levels
 from paceline.foresight.findings import findings_of
 from paceline.model.errors import refusal
 from paceline.model.reports import Severity
 from paceline.model.rights import Right
-from paceline.ports.cib_store import CibSnapshot, VersionMovedError
+from paceline.ports.cib_store import VersionMovedError
 
 SCOPES = (
     "acls", "alerts", "configuration", "constraints", "crm_config", "fencing-topology", "nodes",
@@ -62,7 +70,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     """Print the CIB or save it: `cluster cib [FILE] [scope=SCOPE | --config]`."""
     file, options = _read_arguments(request, "scope")
     snapshot = ports.cib.read()
-    root = parse_cib(_with_status(snapshot))
+    root = parse_cib(with_live_status(snapshot))
     keep_comments(root, snapshot.document)
     element: Element | None = root
     if "scope" in options:
@@ -83,15 +91,6 @@ def show(request: Request, ports: Ports) -> Outcome:
     return Outcome()
 
 
-def _with_status(snapshot: CibSnapshot) -> bytes:
-    """Return the document with the live status in it, as a file has it."""
-    if snapshot.status is None:
-        return snapshot.document
-    from paceline.cib.write_status import cib_with_status  # loads slowly; only this needs it
-
-    return cib_with_status(snapshot.document, snapshot.status)
-
-
 def push(request: Request, ports: Ports) -> Outcome:
     """Replace the cluster's configuration by a file's: `cluster cib-push FILE [...]`.
 
@@ -102,34 +101,29 @@ def push(request: Request, ports: Ports) -> Outcome:
     if not file or ("scope" in options and "diff-against" in options):
         raise UsageError
     check_wait(request, ports)
-    new = _read_file(ports, file)
-    base = _read_file(ports, options["diff-against"]) if "diff-against" in options else None
+    text = _read_file(ports, file)
+    original = options.get("diff-against")
+    base = None if original is None else _as_cib(_read_file(ports, original))
     for _attempt in range(ATTEMPTS_MAX):
+        new = _as_cib(text)
         snapshot = ports.cib.read()
         root = parse_cib(snapshot.document)
-        if base is not None:
-            if not has_changes(base, new):
-                message = "The new CIB is the same as the original CIB, nothing to push."
-                request.findings.inform("no-difference", message)
-                return Outcome()
-            root = _with_changes(request, root, base, new)
-        elif "scope" in options:
-            _replace_section(root, new, options["scope"])
-        else:
-            _refuse_older(request, root, new)
-            root = new
+        if base is not None and not has_changes(base, new):
+            message = "The new CIB is the same as the original CIB, nothing to push."
+            request.findings.inform("no-difference", message)
+            return Outcome()
+        root = _pushed(request, root, new, base, options.get("scope", ""))
         _check(request, root)
-        status = root.find("status")
-        if status is not None and ports.cib.is_live:
+        if not ports.cib.is_live:
+            _count_on(root, snapshot.document)
+        elif (status := root.find("status")) is not None:
             remove(status)
-        if root is not new:
-            section = "*" if options.get("scope") == "configuration" else options.get("scope", "")
-            keep_comments(root, snapshot.document, but=section)
-        if base is None:
-            keep_comments(root, ports.files.read(file).encode())
+        brought = Brought(_part_of(text, options.get("scope", "")), replaces=base is None)
         try:
             outcome = ports.cib.push(
-                serialize(root), based_on=snapshot.version, is_forced=request.is_forced
+                with_comments(root, snapshot.document, brought),
+                based_on=snapshot.version,
+                is_forced=request.is_forced,
             )
         except VersionMovedError:
             continue
@@ -143,13 +137,46 @@ def push(request: Request, ports: Ports) -> Outcome:
     raise refusal("version-moved", "the configuration kept changing meanwhile; try again")
 
 
-def _read_file(ports: Ports, file: str) -> Element:
-    """Return a file's CIB; a file with one section only is put into an empty one."""
+def _pushed(
+    request: Request, root: Element, new: Element, base: Element | None, scope: str
+) -> Element:
+    """Return the configuration after a push. Old words would not count under a newer schema."""
+    if has_old_words(new) and not has_old_words(root):
+        tell_upgrade(request, (*upgrade_words(new), UPGRADED))
+        base = None if base is None else in_todays_words(base)
+    if base is not None:
+        root = _with_changes(request, root, base, new)
+    elif scope:
+        _replace_section(root, new, scope)
+    else:
+        _refuse_older(request, root, new)
+        root = new
+    tell_upgrade(request, raise_schema(root))
+    return root
+
+
+def _count_on(root: Element, before: bytes) -> None:
+    """Give a file its next version, unless what was pushed has brought its own."""
+    if _version(root) == _version(parse_cib(before)):
+        count_up(root, before)
+
+
+def _part_of(text: bytes, scope: str) -> bytes:
+    """Return what is pushed of a file, with its comments."""
+    part = next(parse_text(text, keeps_blanks=True).iter(scope), None) if scope else None
+    return text if part is None else etree.tostring(part, encoding="utf-8", with_tail=False)
+
+
+def _read_file(ports: Ports, file: str) -> bytes:
     try:
-        document = ports.files.read(file).encode()
+        return ports.files.read(file).encode()
     except (OSError, ValueError) as problem:
         message = f"unable to parse new cib: unable to read '{file}': {problem}"
         raise refusal("file-unreadable", message) from problem
+
+
+def _as_cib(document: bytes) -> Element:
+    """Return a file's CIB; a file with one section only is put into an empty one."""
     try:
         element = parse_text(document)
     except XmlTextError as problem:
@@ -176,7 +203,8 @@ def _refuse_older(request: Request, current: Element, new: Element) -> None:
             "Unable to push: the file is older than the running configuration "
             f"({shown}), which others changed meanwhile",
             is_forceable=True,
-            advice="Use diff-against=<the file it was made from> to push only what you changed.",
+            advice="Use diff-against=<the file it was made from> to push only what you changed, "
+            "or --config to take over the configuration of another cluster.",
         )
         request.findings.stop_if_errors()
 
@@ -254,12 +282,12 @@ def verify(request: Request, ports: Ports) -> Outcome:
             raise refusal("file-unreadable", message) from problem
     else:
         snapshot = ports.cib.read()
-        root = parse_cib(_with_status(snapshot))
+        root = parse_cib(with_live_status(snapshot))
         if snapshot.status is not None:
             has_watchdogs = snapshot.status.has_watchdog_fencing
     errors, warnings = findings_of(root, has_watchdogs=has_watchdogs)
     if request.has("full") or request.has("verbose"):
-        for message in warnings:
+        for message in (*warnings, *find_outdated(root)):
             request.findings.warn("verify", message)
     if errors:
         listed = "\n".join(f"  {message}" for message in errors)
@@ -275,12 +303,11 @@ def upgrade(request: Request, ports: Ports) -> Outcome:
         raise UsageError
 
     def change(root: Element) -> str:
-        for text in upgrade_words(root):
-            request.findings.inform("word-changed", text)
+        tell_upgrade(request, upgrade_words(root))
         return ""
 
     edit_cib(request, ports, change)
-    request.findings.inform("upgraded", "Cluster CIB has been upgraded to latest version")
+    request.findings.inform("upgraded", UPGRADED)
     return Outcome()
 
 

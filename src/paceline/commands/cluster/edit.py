@@ -1,10 +1,11 @@
 """`cluster edit`: the configuration as XML in the user's own editor."""
 
-from paceline.cib.tree import Element, find_section, serialize
+from paceline.cib.saving import Brought, keep_comments
+from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.cib.xml_text import XmlTextError, parse_text
 from paceline.commands.cluster.cib import SCOPES
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -33,19 +34,22 @@ def edit(request: Request, ports: Ports) -> Outcome:
     """Let the user edit, and push the result: `cluster edit [scope=SCOPE | --config]`."""
     scope = _read_scope(request)
     check_wait(request, ports)
-    element = _find(read_cib(ports), scope)
+    document = ports.cib.read().document
+    element = _find(parse_cib(document), scope)
     if element is None:
         raise refusal("scope-empty", f"unable to get cib: there is no '{scope}'")
     element.tail = None
     before = serialize(element).decode()
+    keep_comments(element, document)
+    shown = serialize(element).decode()
     try:
-        after = ports.open_editor().edit(before, ending=".xml")
+        after = ports.open_editor().edit(shown, ending=".xml")
         new = parse_text(after.encode())
     except OSError as problem:
         raise refusal("not-edited", f"Unable to edit: {problem}") from problem
     except XmlTextError as problem:
         raise refusal("xml-broken", f"unable to parse the edited cib: {problem}") from problem
-    if after == before:
+    if after == shown:
         return Outcome(text="CIB not updated, no changes detected")
     if new.tag != element.tag:
         raise refusal("scope-changed", f"the edited text is no <{element.tag}>")
@@ -61,7 +65,7 @@ def edit(request: Request, ports: Ports) -> Outcome:
             parent.replace(old, new)
         return "CIB updated"
 
-    text = edit_cib(request, ports, change)
+    text = edit_cib(request, ports, change, Brought(after.encode(), replaces=True))
     wait_if_asked(request, ports)
     return Outcome(text=text)
 

@@ -6,7 +6,13 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from paceline.cib.old_words import raise_schema
-from paceline.cib.saving import count_up, keep_comments
+from paceline.cib.saving import (
+    NOTHING_BROUGHT,
+    Brought,
+    changes_comments,
+    count_up,
+    with_comments,
+)
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.validate import validate
 from paceline.commands.request.contract import Ports, Request
@@ -33,7 +39,9 @@ def read_cib(ports: Ports) -> Element:
     return parse_cib(ports.cib.read().document)
 
 
-def edit_cib(request: Request, ports: Ports, change: Change) -> str:
+def edit_cib(
+    request: Request, ports: Ports, change: Change, brought: Brought = NOTHING_BROUGHT
+) -> str:
     """Let `change` edit the configuration and push the result; return what `change` returned.
 
     Nothing is pushed when an error was found, or when nothing was changed. Raises
@@ -47,10 +55,10 @@ def edit_cib(request: Request, ports: Ports, change: Change) -> str:
         text = change(root)
         request.findings.stop_if_errors()
         after = serialize(root)
-        if after == before:
+        if after == before and not changes_comments(root, snapshot.document, brought):
             return text
-        if raise_schema(root):
-            request.findings.inform("upgraded", "Cluster CIB has been upgraded to latest version")
+        if upgraded := raise_schema(root):
+            tell_upgrade(request, upgraded)
             after = serialize(root)
         _refuse_invalid(request, before, root)
         if request.has("dry-run"):
@@ -59,9 +67,8 @@ def edit_cib(request: Request, ports: Ports, change: Change) -> str:
             return text
         if not ports.cib.is_live:
             count_up(root, before)
-        keep_comments(root, snapshot.document)
         try:
-            _push(request, ports, serialize(root), snapshot.version)
+            _push(request, ports, with_comments(root, snapshot.document, brought), snapshot.version)
         except VersionMovedError:
             request.findings.clear()
             for report in kept:
@@ -73,6 +80,12 @@ def edit_cib(request: Request, ports: Ports, change: Change) -> str:
         f"the configuration was changed by others {ATTEMPTS_MAX} times while this "
         "change was being made; nothing was changed, try again",
     )
+
+
+def tell_upgrade(request: Request, changes: tuple[str, ...]) -> None:
+    """Say what an upgrade of the configuration has changed."""
+    for text in changes:
+        request.findings.inform("upgraded", text)
 
 
 def _refuse_invalid(request: Request, before: bytes, root: Element) -> None:

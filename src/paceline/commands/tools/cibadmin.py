@@ -5,10 +5,12 @@ from collections.abc import Sequence
 from lxml import etree
 
 from paceline.cib.patches import VERSION_NAMES
-from paceline.cib.tree import Element
+from paceline.cib.saving import Brought, keep_comments
+from paceline.cib.tree import Element, merge_into, parse_cib
 from paceline.cib.xml_text import EMPTY_CIB
+from paceline.commands.request.snapshots import with_live_status
 from paceline.commands.tools.contract import DANGEROUS, Said, ToolPorts
-from paceline.commands.tools.documents import parse_xml, read_live, xml_text
+from paceline.commands.tools.documents import parse_xml, xml_text
 from paceline.commands.tools.editing import edit
 from paceline.commands.tools.exit_statuses import (
     EXIT_CONFIGURATION,
@@ -142,7 +144,9 @@ def _no_such() -> ToolError:
 
 
 def _query(given: Given, ports: ToolPorts) -> Said:
-    root = read_live(ports)
+    document = with_live_status(ports.cib.read())
+    root = parse_cib(document)
+    keep_comments(root, document)
     if given.has("xpath"):
         found = _select(root, given.get("xpath"))
         if not found:
@@ -185,7 +189,7 @@ def _select(root: Element, xpath: str) -> list[Element]:
     elements: list[Element] = []
     for each in matches:
         element = each if isinstance(each, etree._Element) else _owner(each)
-        if element is not None:
+        if element is not None and isinstance(element.tag, str):
             elements.append(element)
     return elements
 
@@ -207,32 +211,28 @@ def _path(element: Element) -> str:
     return "/" + "/".join(reversed(steps))
 
 
-def _input(given: Given, ports: ToolPorts) -> Element | None:
-    """Return the XML that was given, None where none was. Raises ToolError where it is none."""
+def _input_text(given: Given, ports: ToolPorts) -> bytes:
+    """Return the XML that was given, as it is written. Raises ToolError where there is none."""
     if given.has("xml-text"):
-        content = given.get("xml-text").encode()
-    elif given.has("xml-file"):
+        return given.get("xml-text").encode()
+    if given.has("xml-file"):
         try:
-            content = ports.read_file(given.get("xml-file"))
+            return ports.read_file(given.get("xml-file"))
         except OSError as problem:
             name = given.get("xml-file")
             raise ToolError(f"Couldn't parse input from {name}.", EXIT_CONFIGURATION) from problem
-    elif given.has("xml-pipe"):
-        content = ports.read_input()
-    else:
-        return None
-    return parse_xml(content)
+    if given.has("xml-pipe"):
+        return ports.read_input()
+    raise ToolError("give the XML: -X TEXT, -x FILE or -p", EXIT_USAGE)
 
 
 def _needed_input(given: Given, ports: ToolPorts) -> Element:
-    element = _input(given, ports)
-    if element is None:
-        raise ToolError("give the XML: -X TEXT, -x FILE or -p", EXIT_USAGE)
-    return element
+    return parse_xml(_input_text(given, ports))
 
 
 def _put(command: str, given: Given, ports: ToolPorts) -> Said:
-    new = _needed_input(given, ports)
+    text = _input_text(given, ports)
+    new = parse_xml(text)
 
     def change(root: Element) -> str:
         if new.tag == "cib":
@@ -243,7 +243,7 @@ def _put(command: str, given: Given, ports: ToolPorts) -> Said:
             _put_element(command, root, new, given)
         return ""
 
-    return Said(edit(ports, change))
+    return Said(edit(ports, change, Brought(text, replaces=command == "replace")))
 
 
 def _put_cib(command: str, root: Element, new: Element) -> None:
@@ -276,7 +276,7 @@ def _put_configuration(command: str, root: Element, new: Element) -> None:
     elif command == "replace":
         root.replace(old, new)
     else:
-        _merge(old, new)
+        merge_into(old, new)
 
 
 def _failed_text(new: Element) -> str:
@@ -313,7 +313,7 @@ def _put_element(command: str, root: Element, new: Element, given: Given) -> Non
         if holder is not None:
             holder.replace(existing, new)
     else:
-        _merge(existing, new)
+        merge_into(existing, new)
 
 
 def _parent(root: Element, new: Element, given: Given) -> Element:
@@ -354,21 +354,6 @@ def _find_same(root: Element, new: Element, given: Given) -> Element | None:
         if each.get("id") == new.get("id"):
             return each
     return None
-
-
-def _merge(old: Element, new: Element) -> None:
-    """Set the new attributes and merge the children by tag and id."""
-    for name, value in new.attrib.items():
-        old.set(name, value)
-    for child in list(new):
-        same = next(
-            (each for each in old if each.tag == child.tag and each.get("id") == child.get("id")),
-            None,
-        )
-        if same is None:
-            old.append(child)
-        else:
-            _merge(same, child)
 
 
 def _alike(place: Element, pattern: Element) -> list[Element]:

@@ -166,17 +166,22 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Said:
     """Replace the cluster's configuration by the copy's."""
     if not given.has("force"):
         raise ToolError(DANGEROUS, EXIT_USAGE, is_bare=True)
+    from paceline.cib.old_words import raise_schema
+    from paceline.cib.saving import count_up, with_comments
     from paceline.cib.tree import parse_cib
-    from paceline.commands.tools.documents import xml_text
 
     store = _cluster(ports)
-    snapshot = store.read()
-    root, new = parse_cib(snapshot.document), parse_cib(_read(name, ports))
+    snapshot, shadow = store.read(), _read(name, ports)
+    root, new = parse_cib(snapshot.document), parse_cib(shadow)
     old_part, new_part = root.find("configuration"), new.find("configuration")
     if old_part is None or new_part is None:
         raise ToolError(f"'{name}' holds no configuration")
     root.replace(old_part, new_part)
-    store.push(xml_text(root).encode(), based_on=snapshot.version)
+    for line in raise_schema(root):
+        ports.write_err(line)
+    if not store.is_live:
+        count_up(root, snapshot.document)
+    store.push(with_comments(root, shadow), based_on=snapshot.version)
     return Said(f"Committed '{name}' to the cluster")
 
 

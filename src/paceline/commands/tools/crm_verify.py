@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from paceline.cib.outdated import find_outdated
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.documents import has_watchdogs, read_live
@@ -32,6 +33,7 @@ CRM_VERIFY = Usage(
     ),
 )
 NOT_VALID = "Errors found during check: config not valid"
+DOUBTFUL = "Warnings found during check: config may not be valid"
 
 
 def crm_verify(words: Sequence[str], ports: ToolPorts) -> Said:
@@ -58,7 +60,10 @@ def _checked(given: Given, ports: ToolPorts) -> Said:
         _save(given.get("save-xml"), root, ports)
     is_live = given.has("live-check")
     errors, warnings = findings_of(root, has_watchdogs=has_watchdogs(ports) if is_live else None)
-    return _verdict(errors, warnings, given, is_classic=is_classic)
+    outdated = [] if is_classic else find_outdated(root)
+    return _verdict(
+        errors, [*warnings, *outdated], given, is_classic=is_classic, is_outdated=bool(outdated)
+    )
 
 
 def _source(given: Given, ports: ToolPorts) -> Element:
@@ -86,7 +91,14 @@ def _save(path: str, root: Element, ports: ToolPorts) -> None:
         raise ToolError(f"cannot write {path}: {problem.strerror}") from problem
 
 
-def _verdict(errors: list[str], warnings: list[str], given: Given, *, is_classic: bool) -> Said:
+def _verdict(
+    errors: list[str],
+    warnings: list[str],
+    given: Given,
+    *,
+    is_classic: bool,
+    is_outdated: bool = False,
+) -> Said:
     lines = []
     if given.has("verbose"):
         if is_classic:
@@ -95,9 +107,10 @@ def _verdict(errors: list[str], warnings: list[str], given: Given, *, is_classic
         else:
             lines = [f"(unpack_resources) \terror: {each}" for each in errors]
             lines += [f"(unpack_resources) \twarning: {each}" for each in warnings]
-    if not errors:
+    if not errors and not is_outdated:
         return Said(err="\n".join(lines))
-    lines.append(NOT_VALID if is_classic else f"crm_verify: {NOT_VALID}")
+    verdict = NOT_VALID if errors else DOUBTFUL
+    lines.append(verdict if is_classic else f"crm_verify: {verdict}")
     if not given.has("verbose"):
         lines.append("-V may provide more details")
     return Said(status=EXIT_CONFIGURATION, err="\n".join(lines))

@@ -12,37 +12,43 @@ from paceline.commands.tools.options import ToolError
 from paceline.ports.cib_store import VersionMovedError
 
 if TYPE_CHECKING:
+    from paceline.cib.saving import Brought
     from paceline.cib.tree import Element
 
 ATTEMPTS_MAX = 10
 NOT_CONFORMING = "Call failed: Update does not conform to the configured schema"
 
 
-def edit(ports: ToolPorts, change: "Callable[[Element], str]") -> str:
+def edit(
+    ports: ToolPorts, change: "Callable[[Element], str]", brought: "Brought | None" = None
+) -> str:
     """Change the configuration, again where it moved meanwhile; return what `change` returned.
 
     Raises ToolError where the change brings a new error into the configuration.
     """
     from paceline.cib.old_words import raise_schema
-    from paceline.cib.saving import count_up, keep_comments
+    from paceline.cib.saving import NOTHING_BROUGHT, changes_comments, count_up, with_comments
     from paceline.cib.tree import parse_cib, serialize
 
+    brought = brought or NOTHING_BROUGHT
     for _attempt in range(ATTEMPTS_MAX):
         snapshot = ports.cib.read()
         root = parse_cib(snapshot.document)
         before = serialize(root)
         text = change(root)
-        if serialize(root) == before:
+        if serialize(root) == before and not changes_comments(root, snapshot.document, brought):
             return text
-        raise_schema(root)
+        upgraded = raise_schema(root)
         _refuse_new_problems(before, root)
         if not ports.cib.is_live:
             count_up(root, before)
-        keep_comments(root, snapshot.document)
+        document = with_comments(root, snapshot.document, brought)
         try:
-            ports.cib.push(serialize(root), based_on=snapshot.version)
+            ports.cib.push(document, based_on=snapshot.version)
         except VersionMovedError:
             continue
+        for line in upgraded:
+            ports.write_err(line)
         return text
     raise ToolError("the configuration was changed by others all the time; try again")
 
