@@ -46,3 +46,13 @@ def test_only_so_many_follow_the_notes_and_who_leaves_makes_room(tmp_path: Path)
     log.unsubscribe(following[0])
     assert log.subscribe("info") is not None
     log.close()
+
+
+def test_strangers_read_no_log_also_when_a_new_file_was_begun(tmp_path: Path) -> None:
+    (tmp_path / "paceline.log").write_text("full\n" * 100)
+    settings = Settings(log_dir=tmp_path, log_bytes_max=100)
+    log = NoteLog(settings, node="n1", clock=SystemClock(), is_journal=False)
+    log.say("error", "agent-said", "wrong password hunter2")
+    log.close()
+    modes = {each.name: each.stat().st_mode & 0o777 for each in tmp_path.iterdir()}
+    assert modes == {"paceline.log": 0o640, "paceline.log.1": 0o640}

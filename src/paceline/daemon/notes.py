@@ -8,11 +8,13 @@ and has no processor, the loop waits for both.
 """
 
 import logging
+import os
 import sys
 import threading
 import time
 from collections import deque
 from datetime import UTC, datetime
+from io import TextIOWrapper
 from logging.handlers import RotatingFileHandler
 from typing import NamedTuple
 
@@ -79,6 +81,15 @@ class _Stamps:
         return f"{self._parts[0]}.{rest_ms:03}{self._parts[1]}"
 
 
+class _LogFile(RotatingFileHandler):
+    """The log's files, none of them for strangers: agents may print secrets."""
+
+    def _open(self) -> TextIOWrapper:
+        file = super()._open()
+        os.fchmod(file.fileno(), FILE_MODE)
+        return file
+
+
 class Subscription:
     """The notes that wait for one reader; what does not fit is counted."""
 
@@ -104,14 +115,12 @@ class NoteLog:
     def __init__(self, settings: Settings, *, node: str, clock: Clock, is_journal: bool) -> None:
         """Begin to write. Raises OSError where the folder cannot be used."""
         settings.log_dir.mkdir(mode=0o755, parents=True, exist_ok=True)
-        file = RotatingFileHandler(
+        self._file = _LogFile(
             settings.log_dir / LOG_FILE,
             maxBytes=settings.log_bytes_max,
             backupCount=settings.log_files_max,
             encoding="utf-8",
         )
-        (settings.log_dir / LOG_FILE).chmod(FILE_MODE)
-        self._file = file
         self._journal = logging.StreamHandler(sys.stderr) if is_journal else None
         self._node = node
         self._stamps = _Stamps()
