@@ -1,9 +1,9 @@
 """The watchdog's feeder: a process that feeds until a moment, and no longer."""
 
 import asyncio
-import os
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -21,6 +21,15 @@ async def until(is_so: Callable[[], bool]) -> None:
     async with asyncio.timeout(WAIT_SECONDS_MAX):
         while not is_so():  # noqa: ASYNC110  # a file of another process says nothing by itself
             await asyncio.sleep(0.02)
+
+
+def is_open(path: Path) -> bool:
+    """Say whether any process has this file open."""
+    for process in filter(str.isdigit, (each.name for each in Path("/proc").iterdir())):
+        with suppress(OSError):  # it has ended, or is somebody else's
+            if any(each.readlink() == path for each in Path("/proc", process, "fd").iterdir()):
+                return True
+    return False
 
 
 def run(path: Path, story: Callable[[WatchdogFeeder, list[int]], Awaitable[None]]) -> None:
@@ -75,12 +84,12 @@ def test_watchdog_stays_armed_when_the_daemon_is_gone(tmp_path: Path) -> None:
     async def story(feeder: WatchdogFeeder, armed: list[int]) -> None:
         feeder.feed(now_ms() + WAIT_SECONDS_MAX * 1000)
         await until(lambda: bool(armed))
+        assert is_open(path)
         await feeder.close(is_clean=False)
 
     run(path, story)
     assert b"V" not in path.read_bytes()
-    with pytest.raises(ChildProcessError):  # nobody is left who would go on feeding
-        os.waitpid(-1, os.WNOHANG)
+    assert not is_open(path)  # nobody is left who would go on feeding
 
 
 def test_feeder_does_not_start_when_there_is_no_such_device(tmp_path: Path) -> None:

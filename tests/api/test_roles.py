@@ -41,7 +41,7 @@ pcs     no     no     yes    yes   yes   config checkpoint view 1
 pcs     no     no     yes    yes   yes   cluster uidgid
 pcs     no     no     no     yes   yes   resource meta A priority=1
 pcs     no     no     no     yes   yes   resource update A fake=1
-pcs     no     no     no     no    yes   resource update A fake=1 --agent-validation
+pcs     no     no     no     no    yes   resource update A state=/tmp/A --agent-validation
 pcs     no     no     no     no    yes   resource meta B priority=1
 pcs     no     no     no     no    yes   config checkpoint restore 1
 pcs     no     no     no     no    yes   acl role create all write xpath /cib
