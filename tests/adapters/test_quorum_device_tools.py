@@ -1,12 +1,16 @@
 """The quorum device's tools, with programs that note how they were called."""
 
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
-from paceline.adapters.node_paths import NodePaths
+from paceline.adapters.certificates import NodeCertificates
+from paceline.adapters.node_paths import NodePaths, node_paths
 from paceline.adapters.quorum_device_tools import NssTools
 from paceline.model.errors import UnreachableError
+
+AUTHORITY, _ = NodeCertificates(node_paths({}), name="arbiter").make_authority("arbiter")
 
 
 @pytest.fixture
@@ -39,8 +43,8 @@ def test_a_request_begins_anew_and_is_read_from_where_the_tool_leaves_it(
     script = f'[ $1 = -i ] && mkdir {database} && cp "$3" {database}/ca\n'
     script += f'[ $1 = -r ] && echo "$3" > {database}/qdevice-net-node.crq\nexit 0'
     _program(tmp_path, "corosync-qdevice-net-certutil", script)
-    assert tools.make_request(b"authority", "shop") == b"shop\n"
-    assert (database / "ca").read_bytes() == b"authority"
+    assert tools.make_request(AUTHORITY, "shop") == b"shop\n"
+    assert (database / "ca").read_bytes() == AUTHORITY
     assert not (database / "cert9.db").exists()
     tools.forget()
     assert not database.exists()
@@ -50,7 +54,28 @@ def test_a_first_request_needs_no_folders(tools: NssTools, tmp_path: Path) -> No
     folder = tmp_path / "corosync/qdevice/net"
     script = f"mkdir -p {folder}/nssdb && echo new > {folder}/nssdb/qdevice-net-node.crq"
     _program(tmp_path, "corosync-qdevice-net-certutil", f"cd {folder} && {script}")
-    assert tools.make_request(b"authority", "shop") == b"new\n"
+    assert tools.make_request(AUTHORITY, "shop") == b"new\n"
+
+
+def test_database_stays_where_the_authority_is_no_certificate(
+    tools: NssTools, tmp_path: Path
+) -> None:
+    database = tmp_path / "corosync/qdevice/net/nssdb"
+    database.mkdir(parents=True)
+    with pytest.raises(UnreachableError, match="no certificate"):
+        tools.trust(b"an error page")
+    assert database.exists()
+
+
+def test_requests_of_nodes_that_ask_at_once_are_not_mixed_up(
+    tools: NssTools, tmp_path: Path
+) -> None:
+    database = tmp_path / "corosync/qnetd/nssdb"
+    database.mkdir(parents=True)
+    _program(tmp_path, "corosync-qnetd-certutil", f'cp "$3" {database}/cluster-$5.crt; sleep 0.05')
+    requests = [b"one", b"two", b"three"]
+    with ThreadPoolExecutor(len(requests)) as pool:
+        assert list(pool.map(lambda request: tools.sign(request, "shop"), requests)) == requests
 
 
 def test_the_copy_of_the_key_goes(tools: NssTools, tmp_path: Path) -> None:

@@ -1,20 +1,34 @@
 """A node service on loopback with a folder of its own: real TLS, real files, real client."""
 
 import asyncio
+import socket
 import threading
 from collections.abc import Coroutine
+from contextlib import closing
+from dataclasses import replace
+from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
+from typing import cast
+from urllib.parse import urlencode
+
+from tests.commands.nodes_in_memory import MemoryNetwork, MemoryPeers, Stopped
 
 from paceline.adapters.certificates import NodeCertificates
 from paceline.adapters.node_files import LocalNodeFiles
+from paceline.adapters.node_link import client_context
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.token_book import FileTokenBook
 from paceline.api.client import NodePeers
 from paceline.api.node_calls import NodeCalls
+from paceline.api.pcsd.contract import RoutePorts
+from paceline.api.pcsd.routes import PcsdRoutes
+from paceline.api.pcsd.tasks import PcsdTasks
 from paceline.api.server import NodeServer
 from paceline.api.tls import ServerTls
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
+from paceline.ports.cib_store import CibStore
+from paceline.ports.node import Node
 from paceline.ports.node_calls import (
     Authenticate,
     Authenticated,
@@ -36,6 +50,17 @@ from paceline.ports.node_calls import (
 )
 
 PASSWORD = "correct horse"
+
+
+def post_to_socket(path: Path, body: str, route: str = "/api/v2/task/run") -> tuple[int, str]:
+    """Send a request to pcsd's socket; return status and text."""
+    with closing(HTTPConnection("here")) as link:
+        link.sock = socket.socket(socket.AF_UNIX)
+        link.sock.settimeout(20)
+        link.sock.connect(str(path))
+        link.request("POST", route, body)
+        answer = link.getresponse()
+        return answer.status, answer.read().decode()
 
 
 class LoopbackNode:
@@ -73,20 +98,50 @@ class LoopbackNode:
             self.perform,
             has_authority=lambda: self.files.read(FileName.CLUSTER_CA) is not None,
         )
+        self.network = MemoryNetwork()
+        self.network.add(name)
+        self.node = self.make_node()
+        ports = RoutePorts(
+            node=self.node,
+            cib=cast(CibStore, Stopped()),
+            read_quorum=lambda: "votes",
+            trade_tokens=lambda lent: self.peers.trade_tokens(lent),
+        )
         self.server = NodeServer(
             node_calls,
             ServerTls(self.paths),
+            pcsd_routes=PcsdRoutes(node_calls, ports),
             idle_s_max=idle_s_max,
             body_s_max=body_s_max,
             connections_max=connections_max,
         )
-        self.peers = NodePeers(
+        self.peers: NodePeers = NodePeers(
             local_name=name,
             paths=self.paths,
             files=self.files,
             tokens=self.tokens,
             perform=lambda request: self.perform(request, "here"),
         )
+
+    def make_node(self) -> Node:
+        """Return the node behind pcsd's routes: real files and tokens, the rest in memory."""
+        return replace(self.network.node(self.name), tokens=self.tokens, files=self.files)
+
+    def serve_tasks(self, path: Path) -> None:
+        """Listen for pcsd's tasks too, on a socket whose file lets everybody in."""
+        listener = socket.create_server(str(path), family=socket.AF_UNIX)
+        path.chmod(0o666)
+        tasks = PcsdTasks(self.node, lambda: MemoryPeers(self.network, self.name))
+        self._loop.call_soon_threadsafe(self.server.serve_tasks, listener, tasks)
+
+    def call_route(self, name: str, cookies: str = "", /, **form: str) -> tuple[int, str]:
+        """Call a route of pcsd as pcs does; return status and text."""
+        link = HTTPSConnection("127.0.0.1", self.port, context=client_context(), timeout=20)
+        with closing(link):
+            method = "POST" if form else "GET"
+            link.request(method, f"/remote/{name}", urlencode(form), {"Cookie": cookies})
+            answer = link.getresponse()
+            return answer.status, answer.read().decode()
 
     def start(self) -> None:
         """Listen on a free port of loopback."""

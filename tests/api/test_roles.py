@@ -19,8 +19,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
-from tests.api.node_on_loopback import PASSWORD, LoopbackNode
-from tests.commands.nodes_in_memory import MemoryNetwork
+from tests.api.node_on_loopback import PASSWORD, LoopbackNode, post_to_socket
 from tests.daemon.test_server import Echo, talk
 
 from paceline.adapters.cluster_rights import ClusterRights
@@ -30,7 +29,7 @@ from paceline.adapters.node_paths import node_paths
 from paceline.api.node_actions import perform
 from paceline.cli.tools import run_once
 from paceline.daemon.notes import NoteLog
-from paceline.ports.node import LoginAnswer, LoginVerdict
+from paceline.ports.node import LoginAnswer, LoginVerdict, Node
 from paceline.ports.node_calls import NodeAnswer, NodeRequest
 
 TABLE = """
@@ -65,9 +64,16 @@ socket  no     no     no     no    yes   {"do": "fence", "node": "n1", "user": "
 2224    no     no     no     no    no    get-files {"names": ["corosync authkey"]}
 2224    no     no     no     no    no    get-files {"names": ["cluster authority key"]}
 2224    no     no     no     no    no    get-files {"names": ["resource secret"], "instance": "A:p"}
+route   no     no     no     no    yes   check_host
+route   no     no     no     no    yes   cluster_enable
+behalf  no     no     yes    yes   yes   check_host
+behalf  no     no     no     no    yes   cluster_enable
+behalf  no     no     no     no    yes   cluster_destroy
+task    no     no     no     no    yes   qdevice.client_net_destroy
 """
 """The reader has `read /cib`, the owner also `write id A`. On port 2224 each logs in first, and
-then has a token, but no certificate of the cluster."""
+then has a token, but no certificate of the cluster; so it is with a `route` of pcsd. On `behalf`:
+a pcs with root's token says that it acts for the user."""
 
 HEAD, *ROWS = [line.split(maxsplit=6) for line in TABLE.strip().splitlines()]
 USERS = {"nobody": 64_000, "member": 64_001, "reader": 64_002, "owner": 64_003, "root": 0}
@@ -123,12 +129,11 @@ class Service(LoopbackNode):
     """A node service that does what it is asked, and knows every user's password."""
 
     def __init__(self, folder: Path, rights: ClusterRights) -> None:
+        self._rights = rights
         super().__init__("n1", folder)
-        network = MemoryNetwork()
-        network.add("n1")
-        self.node = replace(
-            network.node("n1"), rights=rights, tokens=self.tokens, files=self.files, login=self
-        )
+
+    def make_node(self) -> Node:
+        return replace(super().make_node(), rights=self._rights, login=self)
 
     def check(self, user: str, password: str, *, source: str) -> LoginAnswer:
         is_in_group = password == PASSWORD and user != str(USERS["nobody"])
@@ -148,9 +153,10 @@ class Cluster:
 
     def may(self, way: str, user: str, what: str) -> bool:
         """Say whether a user gets what he asks for this way."""
-        asking = {"pcs": _ask_pcs, "tool": _ask_tool, "socket": _ask_socket}
-        if way == "2224":
-            return _ask_service(self.service, str(USERS[user]) if USERS[user] else "root", what)
+        asking = {"pcs": _ask_pcs, "tool": _ask_tool, "socket": _ask_socket, "task": _ask_task}
+        from_afar = {"2224": _ask_service, "route": _ask_route, "behalf": _ask_on_behalf}
+        if way in from_afar:
+            return from_afar[way](self.service, str(USERS[user]) if USERS[user] else "root", what)
         return _as_user(USERS[user], user != "nobody", lambda: asking[way](self.folder, what))
 
 
@@ -192,6 +198,7 @@ def cluster(folder: Path) -> Iterator[Cluster]:
         folder / "n1", ClusterRights(node_paths(environment), DaemonClient(environment))
     )
     service.start()
+    service.serve_tasks(folder / "pcsd.socket")
     words = [sys.executable, "-c", SERVER, str(folder / "api.sock"), json.dumps(environment)]
     with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdin is not None and process.stdout is not None
@@ -264,6 +271,20 @@ def _ask_service(service: Service, user: str, what: str) -> bool:
         return False
     name, _, request = what.partition(" ")
     return _post(service, name, request, str(answer["token"]))[0] == 200
+
+
+def _ask_route(service: Service, user: str, what: str) -> bool:
+    _, token = service.call_route("auth", username=user, password=PASSWORD)
+    return service.call_route(what, f"token={token}")[0] == 200
+
+
+def _ask_on_behalf(service: Service, user: str, what: str) -> bool:
+    _, token = service.call_route("auth", username="root", password=PASSWORD)
+    return service.call_route(what, f"CIB_user={user};token={token}")[0] == 200
+
+
+def _ask_task(folder: Path, what: str) -> bool:
+    return post_to_socket(folder / "pcsd.socket", json.dumps({"command_name": what}))[0] == 200
 
 
 def _post(service: Service, name: str, body: str, token: str) -> tuple[int, dict[str, object]]:

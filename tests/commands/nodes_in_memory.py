@@ -279,6 +279,18 @@ class MemoryNode:
     def accept(self, certificate: bytes, cluster: str) -> None:
         self.device_keys += f"; {certificate.decode()}"
 
+    def trust(self, authority: bytes) -> None:
+        self.device_keys = authority.decode()
+
+    def import_key(self, bundle: bytes) -> None:
+        if not self.device_keys:
+            raise UnreachableError("there is no database")
+        self.device_keys += f"; {bundle.decode()}"
+
+    def has_certificate(self, authority: bytes, cluster: str) -> bool:
+        keys = self.device_keys
+        return keys.startswith(f"{authority.decode()};") and keys.endswith(f" of {cluster}")
+
     def forget_device(self) -> None:
         self.device_keys = ""
 
@@ -375,6 +387,8 @@ class _QuorumDevice:
         self.remove_arbiter, self.arbiter_text = node.remove_arbiter, node.arbiter_text
         self.authority, self.sign = node.authority, node.sign_request
         self.make_request, self.accept = node.make_request, node.accept
+        self.trust, self.import_key = node.trust, node.import_key
+        self.has_certificate = node.has_certificate
         self.forget, self.device_text = node.forget_device, node.device_text
 
 

@@ -10,6 +10,12 @@ from paceline.lab.lab import Lab, Member
 
 SETTLED_SECONDS = 60.0
 POLL_SECONDS = 0.2
+PCS_CODE = "/usr/lib/python3/dist-packages/pcs/app.py"
+REAL_PCS = (
+    '/usr/bin/python3 -Es -c \'import sys; from pcs import app; sys.argv[0] = "pcs"; '
+    "sys.exit(app.main())'"
+)
+"""Debian's pcs, also where ours has its name."""
 LOG_TAIL = "tail -n 30 /var/log/paceline/paceline.log"
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import PCS_CODE, REAL_PCS, need_programs, run, settle, status, wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
@@ -12,11 +12,6 @@ from paceline.lab.lab import Lab, Member
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
 CRM = "/usr/sbin/crm"
-PCS_CODE = "/usr/lib/python3/dist-packages/pcs/app.py"
-REAL_PCS = (
-    '/usr/bin/python3 -Es -c \'import sys; from pcs import app; sys.argv[0] = "pcs"; '
-    "sys.exit(app.main())'"
-)
 
 
 @pytest.fixture(scope="module")

@@ -48,6 +48,16 @@ class QuorumTool:
         """Return quorum, votes and members. Raises UnreachableError."""
         return self._run("-s")
 
+    def quorum_text_for_programs(self) -> str:
+        """Return them with all columns, or the tool's own words where Corosync does not run.
+
+        Raises UnreachableError.
+        """
+        if self._program is None:
+            raise UnreachableError(f"{PROGRAM} is not installed")
+        done = run_bounded((self._program, "-p", "-s"), {"LC_ALL": "C"}, ASK_MS_MAX)
+        return (done.out or done.err).decode(errors="replace")
+
     def reload(self) -> None:
         """Run `corosync-cfgtool -R`. Raises UnreachableError with its words where it fails."""
         found = shutil.which(RELOAD_PROGRAM, path=self._path)

@@ -61,6 +61,28 @@ class NodePaths:
         """Where the command line sends its words."""
         return self.runtime / "api.sock"
 
+    # Where others' programs look for pcsd's and Pacemaker's things: beside our folders.
+
+    @property
+    def pcsd_socket(self) -> Path:
+        """Where programs of this machine send tasks for pcsd."""
+        return self.runtime.parent / "pcsd.socket"
+
+    @property
+    def pcsd_known_hosts(self) -> Path:
+        """The hosts that this node may drive, as pcs writes them."""
+        return self.state.parent / "pcsd" / "known-hosts"
+
+    @property
+    def pacemaker_cib(self) -> Path:
+        """What programs edit to change a stopped cluster."""
+        return self.state.parent / "pacemaker" / "cib" / "cib.xml"
+
+    @property
+    def pacemaker_authkey(self) -> Path:
+        """Where programs that set up nodes put the key for remote nodes."""
+        return self.corosync.parent / "pacemaker" / "authkey"
+
 
 def node_paths(environment: Mapping[str, str]) -> NodePaths:
     """Return the usual folders, or those that PACELINE_STATE_DIR and its like name."""

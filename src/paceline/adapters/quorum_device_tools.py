@@ -6,8 +6,11 @@ import os
 import re
 import shutil
 import tempfile
+import threading
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+
+from cryptography import x509
 
 from paceline.adapters.durable_files import read_if_there
 from paceline.adapters.node_paths import NodePaths
@@ -19,6 +22,9 @@ ARBITER_KEYS = "corosync-qnetd-certutil"
 DEVICE_KEYS = "corosync-qdevice-net-certutil"
 ARBITER_TOOL = "corosync-qnetd-tool"
 DEVICE_TOOL = "corosync-qdevice-tool"
+DATABASE_TOOL = "certutil"
+AUTHORITY_NICKNAME, CLUSTER_NICKNAME = "QNet CA", "Cluster Cert"
+"""What DEVICE_KEYS calls the certificates in its database."""
 ARBITER_GROUP = "coroqnetd"
 """As whom corosync-qnetd runs: it has to read its own database."""
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -36,6 +42,7 @@ class NssTools:
         self._arbiter = paths.corosync / "qnetd" / "nssdb"
         self._device = paths.corosync / "qdevice" / "net" / "nssdb"
         self._path = f"{environment.get('PATH', '')}:{SEARCH_PATH}"
+        self._signing = threading.Lock()
 
     # ---- the arbiter ----
 
@@ -72,21 +79,18 @@ class NssTools:
         return content
 
     def sign(self, request: bytes, cluster: str) -> bytes:
-        """Sign a request."""
+        """Sign one request at a time: the tool writes those of a cluster's nodes to one file."""
         _check_name(cluster)
-        with _as_file(request, ".crq") as path:
+        with self._signing, _as_file(request, ".crq") as path:
             self._run(ARBITER_KEYS, "-s", "-c", path, "-n", cluster)
-        return self._read(self._arbiter / f"cluster-{cluster}.crt")
+            return self._read(self._arbiter / f"cluster-{cluster}.crt")
 
     # ---- a node ----
 
     def make_request(self, authority: bytes, cluster: str) -> bytes:
         """Make database, key and request anew."""
         _check_name(cluster)
-        self.forget()
-        self._device.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-        with _as_file(authority, ".crt") as path:
-            self._run(DEVICE_KEYS, "-i", "-c", path)
+        self.trust(authority)
         self._run(DEVICE_KEYS, "-r", "-n", cluster)
         return self._read(self._device / "qdevice-net-node.crq")
 
@@ -96,6 +100,34 @@ class NssTools:
         with _as_file(certificate, ".crt") as path:
             self._run(DEVICE_KEYS, "-M", "-c", path)
         (self._device / "qdevice-net-node.p12").unlink(missing_ok=True)
+
+    def trust(self, authority: bytes) -> None:
+        """Make the database anew; for what is no certificate the old one stays."""
+        if _find_certificate(authority) is None:
+            raise UnreachableError("what was given as the authority is no certificate (PEM)")
+        self.forget()
+        self._device.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+        with _as_file(authority, ".crt") as path:
+            self._run(DEVICE_KEYS, "-i", "-c", path)
+
+    def import_key(self, bundle: bytes) -> None:
+        """Import key and certificate."""
+        with _as_file(bundle, ".p12") as path:
+            self._run(DEVICE_KEYS, "-m", "-c", path)
+
+    def has_certificate(self, authority: bytes, cluster: str) -> bool:
+        """Compare the two certificates of the database with what they should be."""
+        trusted, own = self._find_kept(AUTHORITY_NICKNAME), self._find_kept(CLUSTER_NICKNAME)
+        if trusted is None or own is None or trusted != _find_certificate(authority):
+            return False
+        return own.subject.rfc4514_string() == f"CN={cluster}"
+
+    def _find_kept(self, nickname: str) -> x509.Certificate | None:
+        try:
+            text = self._run(DATABASE_TOOL, "-d", str(self._device), "-L", "-a", "-n", nickname)
+        except UnreachableError:
+            return None
+        return _find_certificate(text.encode())
 
     def forget(self) -> None:
         """Remove the database."""
@@ -126,6 +158,13 @@ class NssTools:
         if content is None:
             raise UnreachableError(f"{path} was not made")
         return content
+
+
+def _find_certificate(pem: bytes) -> x509.Certificate | None:
+    try:
+        return x509.load_pem_x509_certificate(pem)
+    except ValueError:
+        return None
 
 
 def _check_name(cluster: str) -> None:

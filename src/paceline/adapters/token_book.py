@@ -17,6 +17,7 @@ from msgspec import Struct
 
 from paceline.adapters.durable_files import make_folder, read_if_there, replace_file
 from paceline.adapters.node_paths import NodePaths
+from paceline.adapters.pcsd_hosts import write_copy
 from paceline.model.node_name import find_name
 from paceline.ports.node import TokenHolder
 from paceline.ports.node_calls import KnownHost
@@ -169,6 +170,7 @@ class FileTokenBook:
     def _write_hosts(self, hosts: list[KnownHost]) -> None:
         content = msgspec.json.encode(_Hosts(hosts=hosts))
         replace_file(self._paths.known_hosts, content, mode=0o600)
+        write_copy(self._paths.pcsd_known_hosts, hosts)
 
 
 def _without_oldest(tokens: list[_Token], holder: str) -> list[_Token]:

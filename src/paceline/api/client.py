@@ -7,6 +7,7 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from paceline.adapters.certificates import PEM_SIZE_MAX, fingerprint, is_signed_by, name_of
 from paceline.adapters.durable_files import read_if_there
@@ -28,9 +29,11 @@ from paceline.ports.node_calls import (
     Authenticate,
     Authenticated,
     FileName,
+    IssueTokens,
     KnownHost,
     NodeAnswer,
     NodeRequest,
+    TokensIssued,
 )
 from paceline.ports.peers import CALL_MS_MAX, MEANWHILE_S, Greeting, PeerProblem, Place, Trouble
 
@@ -94,9 +97,38 @@ class NodePeers:
     ) -> Iterator[tuple[Greeting, KnownHost | PeerProblem]]:
         """Ask each greeted node for a token, all at once."""
         wanted = Authenticate(user=user, password=password, holder=holder, key=self._own_key())
-        body = msgspec.json.encode(wanted)
-        futures = [(found, self._pool.submit(_authenticate, found, body)) for found in greetings]
+        futures = [(found, self._pool.submit(_authenticate, found, wanted)) for found in greetings]
         return ((found, future.result()) for found, future in futures)
+
+    def trade_tokens(self, lent: Sequence[KnownHost]) -> dict[str, KnownHost | PeerProblem]:
+        """Buy a token for this node at each host, with one that somebody else has there.
+
+        The key that greets is believed, unless another is pinned for that name.
+        """
+        places = [Place(name=host.name, address=host.address, port=host.port) for host in lent]
+        greeted = {place.name: found for place, found in self.greet(places)}
+        own_key, known = self._own_key(), self.known_hosts()
+        own_names = [
+            name
+            for name, found in greeted.items()
+            if isinstance(found, Greeting) and found.fingerprint == own_key
+        ]
+        wanted = IssueTokens(holders=(next(iter(own_names), self._local_name),), keys=(own_key,))
+
+        def trade(host: KnownHost) -> KnownHost | PeerProblem:
+            greeting, pinned = greeted[host.name], _find_host(host.name, known)
+            if isinstance(greeting, PeerProblem):
+                return greeting
+            if host.name in own_names:
+                return replace(host, token="", fingerprint=own_key)
+            if pinned is not None and pinned.fingerprint != greeting.fingerprint:
+                return PeerProblem(trouble=Trouble.OTHER_KEY, address=host.address, port=host.port)
+            issued = _ask_greeted(greeting, wanted, TokensIssued, token=host.token)
+            if isinstance(issued, PeerProblem):
+                return issued
+            return replace(host, token=issued.tokens[0][1], fingerprint=greeting.fingerprint)
+
+        return dict(zip((host.name for host in lent), self._pool.map(trade, lent), strict=True))
 
     def ask(
         self,
@@ -229,25 +261,35 @@ def _greet(place: Place) -> Greeting | PeerProblem:
         return error.problem
 
 
-def _authenticate(greeting: Greeting, body: bytes) -> KnownHost | PeerProblem:
-    """Ask one node for a token. The password goes to the key that greeted, and to no other."""
+def _ask_greeted(
+    greeting: Greeting, request: NodeRequest, answer: type[AnswerT], *, token: str = ""
+) -> AnswerT | PeerProblem:
+    """Ask without our certificate. The request goes to the key that greeted, and to no other."""
     place = Place(name=greeting.name, address=greeting.address, port=greeting.port)
+    name, body = CALL_NAMES[type(request)], msgspec.json.encode(request)
     try:
         link = open_link(place, client_context())
         try:
             if not _is_pinned(link, greeting.fingerprint):
                 raise _refuse_key(place, link)
-            status, content = link.call("authenticate", body, token="", wait_ms_max=CALL_MS_MAX)
-            token = decode_answer(place, status, content, Authenticated).token
+            status, content = link.call(name, body, token=token, wait_ms_max=CALL_MS_MAX)
+            return decode_answer(place, status, content, answer)
         finally:
             link.close()
     except LinkError as error:
         return error.problem
+
+
+def _authenticate(greeting: Greeting, wanted: Authenticate) -> KnownHost | PeerProblem:
+    """Ask one node for a token."""
+    given = _ask_greeted(greeting, wanted, Authenticated)
+    if isinstance(given, PeerProblem):
+        return given
     return KnownHost(
         name=greeting.name,
         address=greeting.address,
         port=greeting.port,
-        token=token,
+        token=given.token,
         fingerprint=greeting.fingerprint,
     )
 

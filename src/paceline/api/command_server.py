@@ -11,15 +11,12 @@ last `{"exit"}`, or `{"in_place"}` where a command needs something of its user's
 
 import contextlib
 import gc
-import grp
 import logging
 import os
 import pkgutil
-import pwd
 import select
 import signal
 import socket
-import struct
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -30,7 +27,9 @@ from typing import NoReturn
 import msgspec
 from msgspec import Struct
 
+from paceline.adapters.accounts import CLUSTER_GROUP
 from paceline.adapters.as_user import UserIds
+from paceline.api.asker import read_asker, read_credentials
 from paceline.api.command_places import CommandPlaces
 from paceline.api.tool_runs import run_served_tool
 from paceline.api.user_ports import make_user_ports
@@ -44,7 +43,6 @@ from paceline.model.errors import InPlaceError
 
 LOG = logging.getLogger("paceline.api")
 
-GROUP = "haclient"
 LINE_BYTES_MAX = 1 << 20
 WORDS_MAX = 10_000
 REQUEST_S_MAX = 10.0
@@ -72,7 +70,6 @@ PROGRAMS = frozenset({"pcs", "paceline"})
 FROM_CLIENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "TZ", "PACELINE_STYLE"})
 """What of the client's environment counts: only how things look. A path of his would let a member
 of haclient run his own programs as root."""
-_CREDENTIALS = struct.Struct("3i")
 
 
 class CommandRequest(Struct, frozen=True, kw_only=True):
@@ -89,26 +86,6 @@ class CommandAnswer(Struct, frozen=True, kw_only=True):
     """What the user answered; None at end of input."""
 
     answer: str | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Asker:
-    """Who is at the other end of the socket, as the kernel says."""
-
-    uid: int
-    gid: int
-    name: str
-    groups: tuple[int, ...]
-
-    @property
-    def is_allowed(self) -> bool:
-        """Say whether he may use the service: root and the members of haclient."""
-        if self.uid == 0:
-            return True
-        try:
-            return grp.getgrnam(GROUP).gr_gid in (self.gid, *self.groups)
-        except KeyError:
-            return False
 
 
 class SocketTerminal:
@@ -205,7 +182,7 @@ class _Door:
 
     def _accept(self) -> _Newcomer:
         link, _ = self._listener.accept()
-        _, user, _ = _credentials(link)
+        _, user, _ = read_credentials(link)
         same = sum(one.user == user for one in self._waiting)
         wait_s = PLACE_S_MAX if same < WAITING_OF_USER_MAX or user == 0 else 0
         return _Newcomer(link=link, user=user, until_s=time.monotonic() + wait_s)
@@ -276,7 +253,7 @@ def _serve_one(
 def _run_one(
     link: socket.socket, environment: Mapping[str, str], on_question: Callable[[bool], None]
 ) -> int:
-    asker = _asker(link)
+    asker = read_asker(link)
     terminal = SocketTerminal(link, on_question)
     line = terminal.read_line(REQUEST_S_MAX)
     try:
@@ -284,7 +261,9 @@ def _run_one(
     except msgspec.DecodeError:
         return _refuse(terminal, "the request is not understood")
     if not asker.is_allowed:
-        return _refuse(terminal, f"user '{asker.name}' is neither root nor in the group '{GROUP}'")
+        return _refuse(
+            terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"
+        )
     if asked.program in TOOLS and len(asked.words) <= WORDS_MAX:
         _end_with(link)
         last = run_served_tool(
@@ -343,23 +322,6 @@ def _refuse(terminal: SocketTerminal, why: str) -> int:
 def _environment(ours: Mapping[str, str], theirs: Mapping[str, str]) -> dict[str, str]:
     kept = {name: value for name, value in ours.items() if name not in FROM_CLIENT}
     return {**kept, **{name: value for name, value in theirs.items() if name in FROM_CLIENT}}
-
-
-def _credentials(link: socket.socket) -> tuple[int, int, int]:
-    """Return process, user and group at the other end, as the kernel says."""
-    raw = link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
-    process, user, group = _CREDENTIALS.unpack(raw)
-    return process, user, group
-
-
-def _asker(link: socket.socket) -> Asker:
-    _, uid, gid = _credentials(link)
-    try:
-        account = pwd.getpwuid(uid)
-    except KeyError:
-        return Asker(uid=uid, gid=gid, name=str(uid), groups=())
-    groups = tuple(os.getgrouplist(account.pw_name, account.pw_gid))
-    return Asker(uid=uid, gid=gid, name=account.pw_name, groups=groups)
 
 
 def _end_with(link: socket.socket) -> None:

@@ -10,17 +10,26 @@ import signal
 import socket
 import sys
 from collections.abc import Mapping
+from pathlib import Path
 
+from paceline.adapters.accounts import CLUSTER_GROUP
 from paceline.adapters.certificates import NodeCertificates
+from paceline.adapters.cib_live import LiveCib
+from paceline.adapters.daemon_client import DaemonClient
+from paceline.adapters.engine_tools import QuorumTool
 from paceline.adapters.free_memory import return_large_blocks
 from paceline.adapters.node_files import LocalNodeFiles
-from paceline.adapters.node_paths import NodePaths, node_paths
-from paceline.api.command_server import GROUP, serve_commands
+from paceline.adapters.node_paths import node_paths
+from paceline.api.command_server import serve_commands
 from paceline.api.node_actions import perform
 from paceline.api.node_calls import NodeCalls
+from paceline.api.pcsd.contract import RoutePorts
+from paceline.api.pcsd.routes import PcsdRoutes
+from paceline.api.pcsd.tasks import PcsdTasks
 from paceline.api.server import NodeServer
 from paceline.api.tls import ServerTls
-from paceline.api.wiring import make_node
+from paceline.api.wiring import make_node, make_peers
+from paceline.ports.node import Node
 from paceline.ports.node_calls import FileName
 from paceline.ports.peers import PORT
 
@@ -39,7 +48,7 @@ def main() -> int:
         for opened in LocalNodeFiles(paths).close_secrets():
             LOG.warning("%s was open to others: what is in it may be known", opened)
         NodeCertificates(paths, name=socket.gethostname().partition(".")[0]).ensure_own()
-        listener = _listen(paths)
+        listener = _listen(paths.command_socket)
         tls = ServerTls(paths)
     except OSError as error:
         LOG.error("the node service cannot start: %s", error)
@@ -61,33 +70,52 @@ def main() -> int:
             os.kill(child, signal.SIGTERM)
 
 
-def _listen(paths: NodePaths) -> socket.socket:
-    """Return the command line's socket: for root and haclient only, from its first moment on."""
-    path = paths.command_socket
+def _listen(path: Path) -> socket.socket:
+    """Return a socket for root and haclient only, from its first moment on."""
     path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
     path.unlink(missing_ok=True)
     listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-    mask = os.umask(0o177)
-    try:
-        listener.bind(str(path))
-    finally:
-        os.umask(mask)
+    os.fchmod(listener.fileno(), 0o600)  # the file gets it; a umask would count for all threads
+    listener.bind(str(path))
     with contextlib.suppress(KeyError, OSError):
-        os.chown(path, -1, grp.getgrnam(GROUP).gr_gid)
+        os.chown(path, -1, grp.getgrnam(CLUSTER_GROUP).gr_gid)
         path.chmod(0o660)
     listener.listen(SOCKET_BACKLOG)
     return listener
 
 
-async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> int:
-    """Serve the nodes until told to stop, or until the command line's process ends."""
-    node = make_node(environment)
+def _make_server(node: Node, tls: ServerTls, environment: Mapping[str, str]) -> NodeServer:
     calls = NodeCalls(
         node.tokens,
         lambda request, source: perform(request, node, source=source),
         has_authority=lambda: node.files.read(FileName.CLUSTER_CA) is not None,
     )
-    server = NodeServer(calls, tls)
+    ports = RoutePorts(
+        node=node,
+        cib=LiveCib(DaemonClient(environment), user="root", client="pcsd"),
+        read_quorum=QuorumTool(environment).quorum_text_for_programs,
+        trade_tokens=lambda lent: make_peers(environment).trade_tokens(lent),
+    )
+    return NodeServer(calls, tls, pcsd_routes=PcsdRoutes(calls, ports))
+
+
+def _serve_tasks(server: NodeServer, node: Node, environment: Mapping[str, str]) -> None:
+    """Serve pcsd's socket, unless a real pcsd does. Nothing of ours needs it."""
+    path = node_paths(environment).pcsd_socket
+    try:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as link:
+            if link.connect_ex(str(path)) == 0:
+                LOG.warning("%s is another program's", path)
+                return
+        server.serve_tasks(_listen(path), PcsdTasks(node, lambda: make_peers(environment)))
+    except OSError as error:
+        LOG.warning("%s cannot be served: %s", path, error.strerror or error)
+
+
+async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> int:
+    """Serve the nodes until told to stop, or until the command line's process ends."""
+    node = make_node(environment)
+    server = _make_server(node, tls, environment)
     ended = asyncio.Event()
     status = 0
     loop = asyncio.get_running_loop()
@@ -103,6 +131,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     child_handle = os.pidfd_open(child)
     loop.add_reader(child_handle, child_ended)
     await server.start(hosts=(), port=PORT)
+    _serve_tasks(server, node, environment)
     _tell_ready(environment)
     LOG.info("serving port %d", PORT)
     await ended.wait()

@@ -12,6 +12,7 @@ from paceline.model.rights import Right
 from paceline.ports.node import LoginVerdict, Node
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
+    FILE_BYTES_MAX,
     NAMES_MAX,
     Authenticate,
     Authenticated,
@@ -167,6 +168,8 @@ def _authenticate(request: Authenticate, node: Node, source: str) -> Authenticat
 def _put_files(request: PutFiles, node: Node) -> Done:
     if len(request.files) > FILES_MAX:
         raise refusal("too-many", f"more than {FILES_MAX} files in one request")
+    if any(len(file.content) > FILE_BYTES_MAX for file in request.files):
+        raise refusal("too-large", f"a file has at most {FILE_BYTES_MAX} bytes")
     if request.instead_of and not _says_the_same(request.instead_of, node):
         raise refusal(
             "changed-meanwhile",

@@ -4,6 +4,7 @@ import hmac
 from collections.abc import Callable
 from dataclasses import dataclass
 from http import HTTPStatus
+from typing import Protocol
 
 import msgspec
 
@@ -32,12 +33,16 @@ Perform = Callable[[NodeRequest, str], NodeAnswer]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Caller:
-    """Who asks: address, the token's header, and name and key in his certificate ("" without)."""
+    """Who asks: address, the token's header, and name and key in his certificate ("" without).
+
+    `user` is for whom it is done, where the kernel or the host says so: he needs the right too.
+    """
 
     address: str
     authorization: str
     certified_name: str
     certified_key: str = ""
+    user: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,6 +52,23 @@ class Answer:
     status: int
     body: bytes
     note: str
+    content_type: str = "application/json"
+
+
+class Calls(Protocol):
+    """A family of calls that the server serves: our own, or some of pcsd's."""
+
+    def is_open(self, name: str) -> bool:
+        """Say whether strangers may make this call."""
+        ...
+
+    def find_refusal(self, name: str, caller: Caller) -> Answer | None:
+        """Return why the caller may not call, or None where he may. May block."""
+        ...
+
+    def answer(self, name: str, body: bytes, caller: Caller) -> Answer:
+        """Return the answer to one call. Blocks while it is done."""
+        ...
 
 
 class NodeCalls:
@@ -57,6 +79,10 @@ class NodeCalls:
     ) -> None:
         """Keep how things are done; `has_authority` says whether this node is in a cluster."""
         self._tokens, self._perform, self._has_authority = tokens, perform, has_authority
+
+    def is_open(self, name: str) -> bool:
+        """Say whether a call needs no token."""
+        return name in OPEN_CALLS
 
     def answer(self, name: str, body: bytes, caller: Caller) -> Answer:
         """Return the answer to one call. Blocks while the call is done."""
@@ -87,8 +113,10 @@ class NodeCalls:
         if name not in _REQUESTS:
             words = f"there is no call '{name}'"
             return _refuse(HTTPStatus.NOT_FOUND, "unknown-call", words, "a call")
-        if name in OPEN_CALLS:
-            return None
+        return None if self.is_open(name) else self.find_token_refusal(name, caller)
+
+    def find_token_refusal(self, name: str, caller: Caller) -> Answer | None:
+        """Return why the caller's token does not count, or None where it does."""
         token = caller.authorization.removeprefix(_BEARER)
         holder = self._tokens.find(token) if token != caller.authorization else None
         if holder is None:

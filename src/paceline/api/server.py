@@ -1,8 +1,8 @@
 """HTTPS on 2224 for the other nodes: bounded in size, time and number; TLS only.
 
-The server decides nothing: it reads a request within its limits, has `NodeCalls` answer it in a
+The server decides nothing: it reads a request within its limits, has `Calls` answer it in a
 thread (calls block: PAM, services, disks), and sends the answer. Who shows no token gets nothing
-read but a few words.
+read but a few words. pcsd's routes and its unix socket are served within the same limits.
 
 A connection has a place from the moment that it is accepted: handshake, header and body have their
 time, and who is silent has to give way (`places`).
@@ -16,6 +16,7 @@ import socket
 import ssl
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from http import HTTPStatus
 from typing import TypeVar, cast
 
@@ -25,10 +26,11 @@ from aiohttp.abc import AbstractStreamWriter
 from aiohttp.http import RawRequestMessage
 
 from paceline.adapters.certificates import fingerprint, name_of
-from paceline.api.node_calls import REQUEST_BYTES_MAX, Answer, Caller, NodeCalls
+from paceline.api.asker import read_asker, read_credentials
+from paceline.api.node_calls import REQUEST_BYTES_MAX, Answer, Caller, Calls
 from paceline.api.places import Place, Places, source_of
 from paceline.api.tls import ServerTls
-from paceline.ports.node_calls import OPEN_CALLS, CallRefused
+from paceline.ports.node_calls import CallRefused
 
 LOG = logging.getLogger("paceline.api")
 STRANGERS = logging.getLogger("paceline.api.strangers")
@@ -53,17 +55,21 @@ OPEN_CALLS_WAITING_MAX = 64
 """Calls without a token that may wait for a thread: strangers cannot fill the queue."""
 SHUTDOWN_S_MAX = 2.0
 
+OWN_CALLS, PCSD_ROUTES, PCSD_TASKS = "/v1", "/remote", "/api/v2/task"
+"""What stands before the name in the path of a call."""
+
 AnswerT = TypeVar("AnswerT")
 
 
 class NodeServer:
-    """Serves `POST /v1/NAME`."""
+    """Serves `POST /v1/NAME` and pcsd's `/remote/NAME`; on a unix socket, pcsd's tasks."""
 
     def __init__(
         self,
-        calls: NodeCalls,
+        calls: Calls,
         tls: ServerTls,
         *,
+        pcsd_routes: Calls,
         idle_s_max: float = IDLE_S_MAX,
         body_s_max: float = BODY_S_MAX,
         connections_max: int = CONNECTIONS_MAX,
@@ -73,7 +79,9 @@ class NodeServer:
 
         A connection has `idle_s_max` to finish a header and `body_s_max` for the body.
         """
-        self._calls, self._tls = calls, tls
+        self._tls = tls
+        self._on_port = {OWN_CALLS: calls, PCSD_ROUTES: pcsd_routes}
+        self._on_socket: dict[str, Calls] = {}
         self._idle_s_max, self._body_s_max = idle_s_max, body_s_max
         self._places = Places(count_max=connections_max, of_source_max=connections_of_source_max)
         self._open: dict[asyncio.BaseTransport, Place] = {}
@@ -106,6 +114,13 @@ class NodeServer:
         number: int = self._listeners[0].getsockname()[1]
         return number
 
+    def serve_tasks(self, listener: socket.socket, tasks: Calls) -> None:
+        """Serve a unix socket too, once started: without TLS, the kernel says who asks."""
+        listener.setblocking(False)
+        self._on_socket[PCSD_TASKS] = tasks
+        self._listeners.append(listener)
+        self._begin(self._accept(listener))
+
     async def stop(self) -> None:
         """Close every connection; what runs in threads ends by itself."""
         for task in tuple(self._tasks):
@@ -136,7 +151,11 @@ class NodeServer:
                 LOG.warning("no connection can be accepted: %s", error)
                 await asyncio.sleep(ACCEPT_PAUSE_S)
                 continue
-            self._begin(self._open_connection(link, source_of(address[0])))
+            if _is_local(link):
+                _, user, _ = read_credentials(link)
+                self._begin(self._open_connection(link, f"user {user}"))
+            else:
+                self._begin(self._open_connection(link, source_of(address[0])))
 
     async def _open_connection(self, link: socket.socket, source: str) -> None:
         """Give the connection a place and do its handshake; then its protocol takes over."""
@@ -154,8 +173,8 @@ class NodeServer:
             await asyncio.get_running_loop().connect_accepted_socket(
                 lambda: connection,
                 link,
-                ssl=self._tls.context,
-                ssl_handshake_timeout=HANDSHAKE_S_MAX,
+                ssl=None if _is_local(link) else self._tls.context,
+                ssl_handshake_timeout=None if _is_local(link) else HANDSHAKE_S_MAX,
             )
         except (OSError, asyncio.CancelledError) as error:
             LOG.debug("%s: no handshake: %s", source, error)
@@ -205,7 +224,7 @@ class NodeServer:
         try:
             answer = await self._read_and_answer(request, place)
             level = logging.DEBUG if answer.note == "hello" else logging.INFO
-            LOG.log(level, "%s: %s", request.remote, answer.note)
+            LOG.log(level, "%s: %s", request.remote or place.source, answer.note)
             return _respond(answer)
         finally:
             if transport in self._open and not transport.is_closing():
@@ -215,14 +234,21 @@ class NodeServer:
     async def _read_and_answer(self, request: web.BaseRequest, place: Place) -> Answer:
         """Look at who asks, then read what he wants, then do it."""
         begin, _, name = request.path.rpartition("/")
-        if begin != "/v1":
+        link = request.get_extra_info("socket")
+        calls = (self._on_socket if _is_local(link) else self._on_port).get(begin)
+        if calls is None:
             return _refused(HTTPStatus.NOT_FOUND, "there is no such path")
-        if request.method != "POST":
+        # pcs says GET where it has no fields to send.
+        if request.method != "POST" and (request.method, begin) != ("GET", PCSD_ROUTES):
             return _refused(HTTPStatus.METHOD_NOT_ALLOWED, "a call is a POST")
-        caller = _caller(request)
-        is_open = name in OPEN_CALLS
+        caller = _local_caller(link) if _is_local(link) else _caller(request)
+        if begin == PCSD_ROUTES:
+            if request.query_string:
+                return _refused(HTTPStatus.BAD_REQUEST, "fields come in the body of a POST")
+            caller = _with_cookies(caller, request)
+        is_open = calls.is_open(name)
         if not is_open:
-            refusal = await self._in_thread(self._threads, self._calls.find_refusal, name, caller)
+            refusal = await self._in_thread(self._threads, calls.find_refusal, name, caller)
             if refusal is not None:
                 return refusal
             self._places.begin(place)
@@ -232,7 +258,7 @@ class NodeServer:
         if isinstance(body, Answer):
             return body
         self._places.begin(place)
-        return await self._answer(name, body, caller)
+        return await self._answer(calls, name, body, caller)
 
     async def _read(self, request: web.BaseRequest, bytes_max: int) -> bytes | Answer:
         """Return the body, or why it is not read."""
@@ -250,14 +276,14 @@ class NodeServer:
             return _refused(HTTPStatus.REQUEST_TIMEOUT, "the request came too slowly")
         return bytes(body)
 
-    async def _answer(self, name: str, body: bytes, caller: Caller) -> Answer:
-        if name not in OPEN_CALLS:
-            return await self._in_thread(self._threads, self._calls.answer, name, body, caller)
+    async def _answer(self, calls: Calls, name: str, body: bytes, caller: Caller) -> Answer:
+        if not calls.is_open(name):
+            return await self._in_thread(self._threads, calls.answer, name, body, caller)
         if self._open_waiting >= OPEN_CALLS_WAITING_MAX:
             return _refused(HTTPStatus.SERVICE_UNAVAILABLE, "too many callers at once")
         self._open_waiting += 1
         try:
-            return await self._in_thread(self._open_threads, self._calls.answer, name, body, caller)
+            return await self._in_thread(self._open_threads, calls.answer, name, body, caller)
         finally:
             self._open_waiting -= 1
 
@@ -347,6 +373,25 @@ def _listen(hosts: tuple[str, ...], port: int) -> list[socket.socket]:
     return found
 
 
+def _is_local(link: socket.socket | None) -> bool:
+    return link is not None and link.family == socket.AF_UNIX
+
+
+def _local_caller(link: socket.socket) -> Caller:
+    """Return the user at a unix socket; one who may not use the cluster is nobody."""
+    asker = read_asker(link)
+    user = asker.name if asker.is_allowed else ""
+    return Caller(address="", authorization="", certified_name="", user=user)
+
+
+def _with_cookies(caller: Caller, request: web.BaseRequest) -> Caller:
+    """Return the caller with what pcs says in cookies: its token, and for whom it acts."""
+    token, user = request.cookies.get("token", ""), request.cookies.get("CIB_user", "")
+    if not f"{token}{user}".isprintable():
+        token = user = ""
+    return replace(caller, authorization=f"Bearer {token}", user=user)
+
+
 def _caller(request: web.BaseRequest) -> Caller:
     transport = request.transport
     certificate = _certificate(transport) if transport is not None else b""
@@ -379,5 +424,5 @@ def _refused(status: HTTPStatus, message: str) -> Answer:
 def _respond(answer: Answer) -> web.Response:
     headers = {"Cache-Control": "no-store"}
     return web.Response(
-        status=answer.status, body=answer.body, content_type="application/json", headers=headers
+        status=answer.status, body=answer.body, content_type=answer.content_type, headers=headers
     )

@@ -19,13 +19,13 @@ from paceline.commands.request.contract import Ports
 from paceline.ports.cib_store import CibStore
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
+    from paceline.api.client import NodePeers
     from paceline.ports.agents import AgentRunner
     from paceline.ports.checkpoints import Checkpoints
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.managers import Managers
     from paceline.ports.node import Node
-    from paceline.ports.peers import Peers
     from paceline.ports.report_files import ReportFiles
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
@@ -138,7 +138,7 @@ def make_report_files(environment: Mapping[str, str]) -> "ReportFiles":
     return LocalReportFiles(environment)
 
 
-def make_peers(environment: Mapping[str, str]) -> "Peers":
+def make_peers(environment: Mapping[str, str]) -> "NodePeers":
     """Return the other nodes, and this one in place."""
     from paceline.adapters.node_paths import node_paths
     from paceline.adapters.own_name import own_name

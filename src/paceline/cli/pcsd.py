@@ -5,6 +5,22 @@ from collections.abc import Sequence
 
 from paceline import PCS_RELEASE
 
+CAPABILITIES = (
+    "cluster.destroy",
+    "corosync.config.get",
+    "corosync.config.set",
+    "corosync.quorum.status",
+    "node.start-stop-enable-disable",
+    "node.start-stop-enable-disable.stop-component",
+    "pcs.auth.known-host-change",
+    "pcs.auth.server",
+)
+"""What of pcsd's interface is there (`paceline.api.pcsd`), by pcsd's names.
+
+The tasks for a quorum device's certificates are left out on purpose: where they are promised,
+Ansible's role imports pcs's own Python package, which a node of ours need not have.
+"""
+
 
 def main() -> int:
     """Answer the words of the command line."""
@@ -12,12 +28,12 @@ def main() -> int:
 
 
 def run_pcsd(words: Sequence[str]) -> int:
-    """Say the release; with `--full` also what of pcsd's interface is there: an empty line."""
+    """Say the release; with `--full` also what of pcsd's interface is there."""
     if "--version" not in words:
         sys.stderr.write(
             "Error: pcsd is a part of Paceline here, and systemd starts it:  "
             "systemctl start paceline-api\n"
         )
         return 1
-    sys.stdout.write(f"{PCS_RELEASE}\n" + "\n" * ("--full" in words))
+    sys.stdout.write(f"{PCS_RELEASE}\n" + f"{' '.join(CAPABILITIES)}\n" * ("--full" in words))
     return 0

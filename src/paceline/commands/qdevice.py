@@ -1,5 +1,6 @@
 """`pcs qdevice`: the arbiter of quorum devices (corosync-qnetd) on this machine."""
 
+import base64
 from collections.abc import Callable
 
 from paceline.commands.request.contract import (
@@ -17,6 +18,8 @@ from paceline.ports.node import Node
 from paceline.ports.node_calls import Service, ServiceAction
 
 MODELS = ("net",)
+INPUT_LINES_MAX = 2000
+"""A key with its certificates has about a hundred."""
 _SETUP_WORDS = 2
 _DOING = {
     ServiceAction.START: ("Starting quorum device...", "quorum device started"),
@@ -94,6 +97,48 @@ def forget_client(request: Request, ports: Ports) -> Outcome:
         message = f"certificates cannot be removed: {error.strerror or error}{where}"
         raise refusal("file-not-removed", message) from error
     return Outcome()
+
+
+def set_up_client(request: Request, ports: Ports) -> Outcome:
+    """`qdevice net-client setup`."""
+    return _take_input(request, ports.open_node().quorum_device.trust, "the arbiter's certificate")
+
+
+def import_certificate(request: Request, ports: Ports) -> Outcome:
+    """`qdevice net-client import-certificate`."""
+    return _take_input(request, ports.open_node().quorum_device.import_key, "the node's key")
+
+
+def _take_input(request: Request, take: Callable[[bytes], None], what: str) -> Outcome:
+    """Hand on what comes as base64 on standard input."""
+    if request.arguments:
+        raise UsageError
+    try:
+        content = base64.b64decode(_read_input(request), validate=True)
+    except ValueError:
+        content = b""
+    if not content:
+        raise refusal(
+            "no-certificate",
+            f"{what} has to come on standard input, as base64",
+            advice=f"  base64 FILE | {request.program} {' '.join(request.words)}",
+        )
+    try:
+        take(content)
+    except (OSError, UnreachableError) as error:
+        raise refusal("device-keys-failed", f"{what} cannot be kept: {error}") from error
+    return Outcome()
+
+
+def _read_input(request: Request) -> str:
+    """Return all lines of standard input as one."""
+    lines = []
+    for _ in range(INPUT_LINES_MAX):
+        try:
+            lines.append(request.ask("", False).strip())
+        except UsageError:  # the end of it
+            return "".join(lines)
+    raise refusal("too-long", f"no certificate has {INPUT_LINES_MAX} lines")
 
 
 def _doer(action: ServiceAction) -> Callable[[Request, Ports], Outcome]:
@@ -233,6 +278,25 @@ COMMANDS = (
         right=Right.EVERYTHING,
         arguments=_MODEL,
         help="Do not start the quorum device provider when this machine boots.",
+    ),
+    Command(
+        words="qdevice net-client setup",
+        handler=set_up_client,
+        needs=Needs.NOTHING,
+        right=Right.EVERYTHING,
+        help="Let this node trust a quorum device provider; its earlier certificates go.",
+        details="The certificate of the provider's authority comes on standard input, as base64. "
+        "'quorum device add' does it on all nodes; this is for programs that set up nodes one by "
+        "one.",
+    ),
+    Command(
+        words="qdevice net-client import-certificate",
+        handler=import_certificate,
+        needs=Needs.NOTHING,
+        right=Right.EVERYTHING,
+        help="Keep this node's key and certificate for a quorum device.",
+        details="They come on standard input, as base64 of a PKCS #12 file without a password, "
+        "after 'qdevice net-client setup'.",
     ),
     Command(
         words="qdevice net-client destroy",

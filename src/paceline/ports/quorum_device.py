@@ -43,6 +43,18 @@ class QuorumDeviceTools(Protocol):
         """Keep the certificate that the arbiter gave for the request."""
         ...
 
+    def trust(self, authority: bytes) -> None:
+        """Begin anew on this node, with that authority and no key."""
+        ...
+
+    def import_key(self, bundle: bytes) -> None:
+        """Keep a key with its certificate that somebody else had made (PKCS #12, no password)."""
+        ...
+
+    def has_certificate(self, authority: bytes, cluster: str) -> bool:
+        """Say whether this node trusts that authority, and has a certificate for that cluster."""
+        ...
+
     def forget(self) -> None:
         """Remove key and certificates of this node's end. Raises OSError."""
         ...

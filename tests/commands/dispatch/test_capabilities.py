@@ -39,9 +39,12 @@ def test_nothing_is_promised_twice() -> None:
     assert len(names) == len(set(names))
 
 
-def test_pcsd_says_its_release_and_promises_no_routes(capsys: pytest.CaptureFixture[str]) -> None:
+def test_pcsd_says_its_release_and_what_it_can_do(capsys: pytest.CaptureFixture[str]) -> None:
     assert run_pcsd(["--version", "--full"]) == 0
-    assert capsys.readouterr().out == f"{PCS_RELEASE}\n\n"
+    version, capabilities = capsys.readouterr().out.splitlines()
+    assert version == PCS_RELEASE
+    assert "pcs.auth.server" in capabilities.split()
+    assert "certificates" not in capabilities, "Ansible's role would want pcs's Python package"
 
 
 def test_pcsd_started_by_hand_names_the_service(capsys: pytest.CaptureFixture[str]) -> None:
