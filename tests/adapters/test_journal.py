@@ -3,6 +3,7 @@
 import asyncio
 import errno
 import os
+import tracemalloc
 from pathlib import Path
 
 import pytest
@@ -344,3 +345,14 @@ def test_configuration_that_lost_has_a_file_of_its_own_and_the_oldest_go(tmp_pat
     kept = sorted((tmp_path / "cib.superseded").iterdir())
     assert len(kept) == SUPERSEDED_MAX
     assert (tmp_path / "cib.superseded" / "cib-6.9.ab_c.xml").read_bytes() == b"<cib n='9'/>"
+
+
+def test_small_journal_is_read_with_little_memory(tmp_path: Path) -> None:
+    written(tmp_path, entry(1, b"one"))
+    tracemalloc.start()
+    try:
+        JournalFile(tmp_path).open()
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak < 16 * 1024 * 1024

@@ -183,7 +183,8 @@ class JournalFile:
         make_folder(self._folder)
         try:
             with self._path.open("rb") as file:
-                raw = file.read(JOURNAL_BYTES_MAX)
+                # Python takes the memory for all that is asked for, however little is there.
+                raw = file.read(min(os.fstat(file.fileno()).st_size, JOURNAL_BYTES_MAX))
         except FileNotFoundError:
             raw = b""
         check_format(raw)
