@@ -1,8 +1,26 @@
 """A CIB in a file (`-f FILE`): compare and set by content, replaced whole."""
 
+import os
+from collections.abc import Mapping
+
 from paceline.adapters.local_files import packed_like, read_bytes, replace_file
 from paceline.model.errors import refusal
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
+
+
+def _provide_stopped_cib(path: str, environment: Mapping[str, str]) -> None:
+    """Where `path` is that of Pacemaker's cib.xml, let it be this node's configuration.
+
+    Raises OSError.
+    """
+    if not os.path.abspath(path).endswith("/pacemaker/cib/cib.xml"):
+        return
+    from paceline.adapters.node_paths import node_paths  # slow to load, and rarely needed
+    from paceline.adapters.stopped_cib import StoppedCib
+
+    stopped = StoppedCib(node_paths(environment))
+    if os.path.realpath(path) == os.path.realpath(stopped.path):
+        stopped.hand_out()
 
 
 class CibFile:
@@ -10,12 +28,20 @@ class CibFile:
 
     is_live = False
 
-    def __init__(self, path: str, *, shown_path: str, if_missing: bytes | None = None) -> None:
+    def __init__(
+        self,
+        path: str,
+        *,
+        shown_path: str,
+        if_missing: bytes | None = None,
+        environment: Mapping[str, str] | None = None,
+    ) -> None:
         """Use the file at `path`; messages call it `shown_path`, as the user wrote it.
 
-        With `if_missing` a file that is not there has this content; a push makes it.
+        With `if_missing` a file that is not there has this content; a push makes it. With
+        `environment`, which names the node's folders, Pacemaker's cib.xml stands for our own.
         """
-        self._path = path
+        self._path, self._environment = path, environment
         self._if_missing = if_missing
         self._shown_path = shown_path
         self._document: bytes | None = None
@@ -24,6 +50,8 @@ class CibFile:
     def read(self) -> CibSnapshot:
         """Return the file's content. Raises InvalidRequestError where it cannot be read."""
         try:
+            if self._environment is not None:
+                _provide_stopped_cib(self._path, self._environment)
             document = read_bytes(self._path)
         except FileNotFoundError as error:
             if self._if_missing is None:

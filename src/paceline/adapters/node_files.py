@@ -9,6 +9,7 @@ from pathlib import Path
 
 from paceline.adapters.durable_files import make_folder, read_if_there, replace_file, sync_folder
 from paceline.adapters.node_paths import NodePaths
+from paceline.adapters.stopped_cib import StoppedCib
 from paceline.model.corosync_conf import is_package_example
 from paceline.model.plain_name import is_plain_name
 from paceline.ports.node_calls import FILE_BYTES_MAX, INSTANCE_LENGTH_MAX, FileName
@@ -72,7 +73,10 @@ class LocalNodeFiles:
 
     def read(self, name: FileName, instance: str = "") -> bytes | None:
         """Return the content; None where there is no such file."""
-        return read_if_there(self._place(name, instance).path, size_max=FILE_BYTES_MAX)
+        content = read_if_there(self._place(name, instance).path, size_max=FILE_BYTES_MAX)
+        if content is None and name is FileName.REMOTE_AUTHKEY:
+            return read_if_there(self._paths.pacemaker_authkey, size_max=FILE_BYTES_MAX)
+        return content
 
     def write(self, name: FileName, content: bytes, instance: str = "") -> None:
         """Replace the file as a whole."""
@@ -154,6 +158,7 @@ class LocalNodeFiles:
                 self._places[name].path.unlink()
         with contextlib.suppress(FileNotFoundError):
             sync_folder(self._paths.corosync)
+        StoppedCib(self._paths).clear()
         for path in tuple(self._cluster_state()):
             if path.is_dir() and not path.is_symlink():
                 shutil.rmtree(path)

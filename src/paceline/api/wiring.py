@@ -39,7 +39,9 @@ def make_ports(places: Places) -> Ports:
     cib: CibStore
     if places.cib_file is not None:
         path = files.absolute(places.cib_file)
-        cib = CibFile(path, shown_path=places.cib_file, if_missing=EMPTY_CIB)
+        cib = CibFile(
+            path, shown_path=places.cib_file, if_missing=EMPTY_CIB, environment=session.environment
+        )
     else:
         cib = LiveCib(daemon, user=session.user, client=session.program)
     return Ports(

@@ -117,7 +117,7 @@ def _store(daemon: DaemonClient, name: str) -> CibStore:
     if path:
         from paceline.adapters.cib_file import CibFile
 
-        return CibFile(path, shown_path=path)
+        return CibFile(path, shown_path=path, environment=os.environ)
     return _cluster(daemon, name)
 
 

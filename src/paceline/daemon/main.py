@@ -30,6 +30,7 @@ from paceline.adapters.loop_turns import LoopTurns
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.scheduler_process import SchedulerProcess
+from paceline.adapters.stopped_cib import StoppedCib
 from paceline.adapters.urgency import Urgency, go_first, is_engine_urgent
 from paceline.adapters.watchdog_device import can_be_disarmed
 from paceline.adapters.watchdog_feeder import WatchdogFeeder
@@ -37,6 +38,7 @@ from paceline.daemon.alerts import AlertSender
 from paceline.daemon.answers import Answerer
 from paceline.daemon.checking import check_configuration
 from paceline.daemon.driver import Driver
+from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.loop import StallMeter, make_loop
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.notify import ServiceNotifier
@@ -181,13 +183,14 @@ class Daemon:
             stored = structs.replace(stored, started=executor.started())
             self._feeder = self._start_feeder(engine, inlet)
             driver = self._make_driver(Replica(identity, stored))
-            driver.attach(engine=engine, executor=executor, journal=journal, planner=planner)
+            edit = LateEdit(StoppedCib(node_paths(os.environ)), planner, self._notes)
+            driver.attach(engine=engine, executor=executor, journal=journal, planner=edit)
 
             def figures() -> dict[str, str]:
                 agents = executor.internals() if executor is not None else {}
                 return {**engine.internals(), **agents, **planner.internals()}
 
-            return await self._serve(driver, identity, inlet, figures)
+            return await self._serve(driver, identity, inlet, figures, edit)
         finally:
             self._notifier.tell("STOPPING=1")
             if executor is not None:
@@ -327,6 +330,7 @@ class Daemon:
         identity: Identity,
         inlet: Inlet,
         figures: Callable[[], dict[str, str]],
+        edit: LateEdit,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -349,6 +353,7 @@ class Daemon:
         keepers = [
             asyncio.ensure_future(self._feed_watchdog()),
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
+            asyncio.ensure_future(edit.bring_in(driver, answerer)),
         ]
         is_clean = False
         try:

@@ -167,3 +167,12 @@ def test_known_hosts_are_there_for_ansible_unless_a_real_pcs_has_its_own(nodes: 
     path.write_text('{"known_hosts": {}}')
     hand_over(one, {two: log_in(two)})
     assert path.read_text() == '{"known_hosts": {}}'
+
+
+def test_key_in_pacemakers_place_counts_until_one_is_sent(one: LoopbackNode) -> None:
+    one.paths.pacemaker_authkey.parent.mkdir()
+    one.paths.pacemaker_authkey.write_bytes(b"of a playbook")
+    assert one.files.read(FileName.REMOTE_AUTHKEY) == b"of a playbook"
+    sent = {**KEY, "type": "pcmk_remote_authkey", "rewrite_existing": True}
+    call(one, "put_file", data_json=json.dumps({"k": sent}))
+    assert one.files.read(FileName.REMOTE_AUTHKEY) == b"key"

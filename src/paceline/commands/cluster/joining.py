@@ -175,7 +175,11 @@ def prepare(ports: Ports, peers: Peers, name: str) -> tuple[File, ...]:
     contents = {key: node.files.read(key) for key in _KEYS}
     missing = [key.value for key, content in contents.items() if content is None]
     if missing:
-        raise refusal("keys-missing", f"this node does not have: {', '.join(missing)}")
+        # A cluster that another program has set up has no authority yet.
+        advice = "  first:  pcs pcsd sync-certificates" * (FileName.CLUSTER_CA.value in missing)
+        raise refusal(
+            "keys-missing", f"this node does not have: {', '.join(missing)}", advice=advice
+        )
     files = [File(name=key, content=content or b"") for key, content in contents.items()]
     asked: list[tuple[str, NodeRequest]] = [(name, MakeCertificateRequest())]
     for _, answer in peers.ask(asked, CertificateRequested):

@@ -1,0 +1,99 @@
+"""What was edited while the cluster was stopped becomes a change as soon as there is a quorum."""
+
+import asyncio
+import os
+
+import msgspec
+
+from paceline.adapters.stopped_cib import Edit, StoppedCib
+from paceline.cib.late_edit import with_edit
+from paceline.daemon.answers import Answerer, Peer
+from paceline.daemon.driver import Driver
+from paceline.daemon.notes import NoteLog
+from paceline.daemon.requests import AskConfigure
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.ports.planner import Planner
+from paceline.replica.effects import ComputePlan
+
+HOLD_S_MAX = 10.0
+"""How long plans wait for the edit: a cluster that cannot take it has to run all the same."""
+LOOK_MS = 60_000
+RETRY_S = 0.1
+PASSING = frozenset({"version-moved", "no-quorum", "no-view", "no-answer", "busy"})
+"""Answers after which it is tried again."""
+
+
+class LateEdit:
+    """Submits the edit that waits on this node, if any.
+
+    It stands before the planner: the edit may be what keeps a resource from starting, so this node
+    makes no plan for a quorate cluster until it is in.
+    """
+
+    def __init__(self, files: StoppedCib, planner: Planner, notes: NoteLog) -> None:
+        """Look whether an edit waits."""
+        self._files, self._planner, self._notes = files, planner, notes
+        self._edit: Edit | None = None
+        try:
+            self._edit = files.find_edit()
+        except OSError as problem:
+            notes.say("warning", "edit-unreadable", f"no edit is looked for: {problem}")
+        self._is_holding = self._edit is not None
+        self._held: ComputePlan | None = None
+
+    def compute(self, request: ComputePlan) -> None:
+        """Have a plan computed, now or after the edit; the replica drops one that is outdated."""
+        if self._is_holding and request.status.is_quorate:
+            self._held = request
+            asyncio.get_running_loop().call_later(HOLD_S_MAX, self._let_plan)
+        else:
+            self._held = None
+            self._planner.compute(request)
+
+    async def close(self) -> None:
+        """End the planner."""
+        await self._planner.close()
+
+    async def bring_in(self, driver: Driver, answerer: Answerer) -> None:
+        """Submit the edit until it is taken or refused; the log says which."""
+        if self._edit is None:
+            return
+        what = f"the edit of {self._files.path}"
+        try:
+            while not await _submit(self._edit, driver, answerer):  # noqa: ASYNC110  # a pause between attempts
+                await asyncio.sleep(RETRY_S)
+        except InvalidRequestError as problem:
+            kept = await asyncio.to_thread(self._files.put_aside)
+            self._notes.say("error", "edit-refused", f"{what} is left in {kept.name}: {problem}")
+        else:
+            await asyncio.to_thread(self._files.clear)
+            self._notes.say("notice", "edit-taken", f"{what} is in the configuration")
+        self._let_plan()
+
+    def _let_plan(self) -> None:
+        self._is_holding = False
+        if self._held is not None:
+            self.compute(self._held)
+
+
+async def _submit(edit: Edit, driver: Driver, answerer: Answerer) -> bool:
+    """Try once; say whether the configuration has the edit now. Raises InvalidRequestError."""
+    replica = driver.replica
+
+    def can_change() -> bool:
+        status = replica.status()
+        return status.is_quorate and bool(status.coordinator)
+
+    if not await driver.wait_until(can_change, timeout_ms=LOOK_MS):
+        return False
+    await driver.wait_for_whole()
+    running, version = replica.configuration, replica.version
+    merged = await asyncio.to_thread(with_edit, running, before=edit.before, after=edit.after)
+    if merged is None:
+        return True
+    ask = AskConfigure(configuration=merged.decode(), based_on=version, client="cib.xml")
+    me = Peer(uid=os.getuid(), pid=os.getpid(), is_trusted=True)
+    answer = msgspec.json.decode(await answerer.answer(ask, me), type=dict[str, object])
+    if not answer["ok"] and answer["code"] not in PASSING:
+        raise refusal(str(answer["code"]), str(answer["message"]))
+    return bool(answer["ok"])
