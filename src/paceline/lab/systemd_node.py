@@ -143,12 +143,16 @@ class SystemdNode:
         for node in (self, other):
             node.run("ip link set cable master service0 up")
 
+    @property
+    def entering(self) -> tuple[str, ...]:
+        """The words before a program that is to run in the node."""
+        return ("nsenter", "-t", str(self._first), "-m", "-p", "-u", "-i", "-n", "-C")
+
     def run(self, line: str) -> "subprocess.CompletedProcess[str]":
         """Run a line in the node."""
-        enter = ["nsenter", "-t", str(self._first), "-m", "-p", "-u", "-i", "-n", "-C"]
         environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
         return subprocess.run(
-            [*enter, "bash", "-c", line],
+            [*self.entering, "bash", "-c", line],
             capture_output=True,
             text=True,
             timeout=120,
