@@ -106,7 +106,7 @@ def test_service_that_does_not_stop_is_killed_when_its_cluster_is_destroyed() ->
     network = MemoryNetwork()
     network.add("n1")
     own = network.nodes["n1"]
-    own.enabled[Service.QDEVICE] = True
+    own.enabled |= dict.fromkeys((Service.PACELINE, Service.QDEVICE, Service.COROSYNC), True)
     node = network.node("n1")
     perform(PutFiles(files=(CONF,)), node)
     done = []

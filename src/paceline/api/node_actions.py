@@ -294,11 +294,12 @@ def _read_sbd(request: ReadSbd, node: Node) -> SbdRead:
     )
 
 
-def _services_to_destroy(node: Node) -> tuple[Service, ...]:
-    (device,) = node.services.states((Service.QDEVICE,))
-    has_device = device.active == "active" or device.enabled == "enabled"
-    devices = (Service.QDEVICE,) if has_device else ()
-    return (Service.PACELINE, *devices, Service.COROSYNC)
+def _services_to_destroy(node: Node) -> list[Service]:
+    """Leave out what is off for sure: to disable one, systemd reads all its units anew."""
+    states = node.services.states((Service.PACELINE, Service.QDEVICE, Service.COROSYNC))
+    return [
+        each.service for each in states if (each.active, each.enabled) != ("inactive", "disabled")
+    ]
 
 
 def _destroy(node: Node) -> Done:
