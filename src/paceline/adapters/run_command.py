@@ -122,7 +122,7 @@ def _wait(pid: int, streams: Sequence[_Stream], timeout_ms: int) -> tuple[int, b
             if pidfd in ready:
                 _drain(streams)
                 return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), has_timed_out
-            if not ready and time.monotonic() >= deadline:
+            if time.monotonic() >= deadline:
                 has_timed_out = True
                 _signal_group(pid, signals.pop(0) if signals else signal.SIGKILL)
                 deadline = time.monotonic() + TERM_GRACE_MS / 1000
