@@ -71,11 +71,11 @@ def replace_file(path: str, content: bytes) -> None:
     So it is after a power loss, too. Mode and owner stay as they are; a link is followed.
     Raises OSError.
     """
-    target = os.path.realpath(path)
-    if os.path.exists(target) and not os.path.isfile(target):
-        with open(target, "wb") as device:
+    if os.path.exists(path) and not os.path.isfile(path):
+        with open(path, "wb") as device:  # by this name: the pipe behind /dev/stdout has no other
             device.write(content)
         return
+    target = os.path.realpath(path)
     aside = f"{target}.new-{os.getpid()}"
     try:
         descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
