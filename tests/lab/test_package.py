@@ -21,7 +21,7 @@ ADDRESS = "192.168.77.30"
 PLACES = (
     "/usr/local/share/man/man8/paceline-resource.8*",
     "/usr/local/share/man/man8/crm_mon.8*",
-    "/usr/local/share/bash-completion/completions/pcs",
+    "/usr/local/share/bash-completion/completions/paceline",
     "/usr/sbin/crm_mon",
 )
 """What every way of installing brings: pages, completion, and tools where exporters look."""
