@@ -1,22 +1,31 @@
 """A user's files are touched with his rights, and ours come back afterwards."""
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 
-from paceline.adapters.as_user import SETPRIV, UserFiles, UserIds, words_as_user
+from paceline.adapters.as_user import SETPRIV, UserFiles, UserIds, UserReportFiles, words_as_user
 from paceline.adapters.local_files import LocalFiles
+from paceline.adapters.report_files import LocalReportFiles
 
 ANN = UserIds(uid=64_998, gid=64_997, groups=(64_996,))
 
 root_only = pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
 
 
+@pytest.fixture
+def tmp_path() -> Iterator[Path]:
+    """A folder that other users reach, as they do not pytest's."""
+    with TemporaryDirectory() as name:
+        Path(name).chmod(0o755)
+        yield Path(name)
+
+
 @root_only
 def test_files_are_read_and_written_with_the_users_rights(tmp_path: Path) -> None:
-    for folder in (tmp_path, *list(tmp_path.parents)[:3]):
-        folder.chmod(0o755)
     own = tmp_path / "home"
     own.mkdir()
     os.chown(own, ANN.uid, ANN.gid)
@@ -49,3 +58,16 @@ def test_program_is_run_with_his_groups_and_no_others() -> None:
     assert words_as_user(("id", "-u"), ANN) == (*start, "--groups=64996", "--", "id", "-u")
     alone = UserIds(uid=64_998, gid=64_997, groups=())
     assert words_as_user(("id",), alone) == (*start, "--clear-groups", "--", "id")
+
+
+@root_only
+def test_reports_and_backups_reach_no_file_of_roots(tmp_path: Path) -> None:
+    log = tmp_path / "paceline.log"
+    log.write_text("for root")
+    log.chmod(0o600)
+    files = UserReportFiles(LocalReportFiles({"PACELINE_LOG_DIR": str(tmp_path)}), ANN)
+    with pytest.raises(PermissionError):
+        files.read(str(log), bytes_max=100)
+    with pytest.raises(PermissionError):
+        files.write(str(log), b"hers", replaces=True)
+    assert f"{log}.unreadable"[1:] in dict(files.collect(0, 1))

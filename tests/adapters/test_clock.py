@@ -39,6 +39,9 @@ def test_boot_id_may_stand_in_a_file(tmp_path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setenv(BOOT_ID_FILE_VARIABLE, str(path))
     with pytest.raises(UnreachableError, match="cannot read the boot id"):
         read_boot_id()
+    path.write_bytes(b"\xff")
+    with pytest.raises(UnreachableError, match="cannot read the boot id"):
+        read_boot_id()
     path.write_text("\n")
     with pytest.raises(UnreachableError, match="is empty"):
         read_boot_id()

@@ -189,3 +189,13 @@ def test_folders_for_corosyncs_log_are_told_where_they_are(
 ) -> None:
     monkeypatch.setattr(host_look, "COROSYNC_LOG_FOLDERS", (f"{tmp_path}/none", str(tmp_path)))
     assert look.facts(()).log_folders == (str(tmp_path),)
+
+
+@pytest.mark.parametrize("wait_ms", [300, 10**9])
+def test_datagrams_are_spread_over_the_time_that_is_asked_for_up_to_a_limit(
+    look: LocalHostLook, monkeypatch: pytest.MonkeyPatch, wait_ms: int
+) -> None:
+    pauses: list[float] = []
+    monkeypatch.setattr(host_look, "time", SimpleNamespace(sleep=pauses.append))
+    look.try_datagrams(TryDatagrams(role=Datagrams.SEND, token="t", port=1, wait_ms=wait_ms))
+    assert 0 < sum(pauses) * 1000 < min(wait_ms, host_look.DATAGRAM_WAIT_MS_MAX)

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from tests.forgetful_disk import ForgetfulDisk
 
 from paceline.adapters.cib_on_disk import (
+    SUPERSEDED_FOLDER,
     SUPERSEDED_MAX,
     check_cib_files,
     read_cib_copy,
@@ -356,3 +357,72 @@ def test_small_journal_is_read_with_little_memory(tmp_path: Path) -> None:
     finally:
         tracemalloc.stop()
     assert peak < 16 * 1024 * 1024
+
+
+def no_room(_file: int) -> None:
+    raise OSError(errno.ENOSPC, "no room")
+
+
+@pytest.mark.parametrize(("checkpoint", "records"), [(None, (b"one", b"two")), (b"all", (b"two",))])
+def test_refused_batch_keeps_its_place_before_what_came_meanwhile(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    checkpoint: bytes | None,
+    records: tuple[bytes, ...],
+) -> None:
+    monkeypatch.setattr("paceline.adapters.journal.RETRY_SECONDS", 0.01)
+
+    async def play() -> None:
+        events: asyncio.Queue[JournalWritten | JournalFailed] = asyncio.Queue()
+        journal = FileJournal(events.put_nowait, tmp_path, on_problem=pytest.fail)
+        journal.read()
+        with monkeypatch.context() as full:
+            full.setattr(os, "fdatasync", no_room)
+            journal.write(entry(1, b"one"))
+            journal.write(entry(2, b"two", checkpoint=checkpoint))
+            assert isinstance(await events.get(), JournalFailed)
+        assert await events.get() == JournalWritten(sequence=2)
+        await journal.close()
+
+    asyncio.run(asyncio.wait_for(play(), 20))
+    assert JournalFile(tmp_path).open().records == records
+
+
+def test_daemon_can_end_on_a_full_disk_and_the_journal_is_as_it_was(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    written(tmp_path, entry(1, b"one"))
+    events: list[JournalWritten | JournalFailed] = []
+
+    async def play() -> None:
+        journal = FileJournal(events.append, tmp_path, on_problem=pytest.fail)
+        journal.read()
+        monkeypatch.setattr(os, "fdatasync", no_room)
+        journal.write(entry(2, checkpoint=b"all"))
+        await journal.close()
+
+    asyncio.run(asyncio.wait_for(play(), 20))
+    assert [type(each) for each in events] == [JournalFailed]
+    assert [path.name for path in tmp_path.iterdir()] == ["journal"]
+    assert JournalFile(tmp_path).open().records == (b"one",)
+
+
+def test_what_a_crash_left_of_a_checkpoint_is_not_in_the_next_one(tmp_path: Path) -> None:
+    written(tmp_path, entry(1, b"one"))
+    (tmp_path / "journal.new").write_bytes(b"half of it")
+    written(tmp_path, entry(2, checkpoint=b"all"))
+    stored = JournalFile(tmp_path).open()
+    assert (stored.checkpoint, stored.was_damaged) == (b"all", False)
+
+
+def test_configuration_that_lost_and_cannot_be_kept_is_told(tmp_path: Path) -> None:
+    (tmp_path / SUPERSEDED_FOLDER).touch()
+
+    async def play() -> None:
+        problems: asyncio.Queue[str] = asyncio.Queue()
+        journal = FileJournal(print, tmp_path, on_problem=problems.put_nowait)
+        journal.keep_cib(KeepCib(configuration=b"<cib/>", version="1"))
+        assert "cannot keep a copy" in await problems.get()
+        await journal.close()
+
+    asyncio.run(asyncio.wait_for(play(), 20))

@@ -2,10 +2,18 @@
 
 import errno
 import http.client
+import socket
+import threading
 
 import pytest
 
-from paceline.adapters.node_link import LinkError, _why_broken, decode_answer
+from paceline.adapters.node_link import (
+    LinkError,
+    _why_broken,
+    client_context,
+    decode_answer,
+    open_link,
+)
 from paceline.ports.node_calls import Hello
 from paceline.ports.peers import Place, Trouble
 
@@ -45,8 +53,28 @@ def test_who_is_not_let_in_is_told_from_who_asks_wrongly(status: int, trouble: T
         (OSError(errno.ETIMEDOUT, "x"), "went down, or was cut off"),
         (OSError(errno.ECONNRESET, "x"), "went down, or was cut off"),
         (OSError(errno.EPIPE, "Broken pipe"), "Broken pipe"),
+        (http.client.CannotSendRequest(), "CannotSendRequest"),
         (http.client.IncompleteRead(b""), "IncompleteRead"),
     ],
 )
 def test_broken_call_says_what_became_of_the_node(error: OSError, words: str) -> None:
     assert words in _why_broken(error, 2000)
+
+
+def _failure(listener: socket.socket, wait_ms_max: int) -> tuple[Trouble, bool]:
+    place = Place(name="n2", address="127.0.0.1", port=listener.getsockname()[1])
+    with pytest.raises(LinkError) as failed:
+        open_link(place, client_context(), wait_ms_max=wait_ms_max)
+    return failed.value.problem.trouble, failed.value.is_handshake
+
+
+def test_silence_is_no_refused_certificate() -> None:
+    """After a refused one the call is made again without it: nobody waits twice for silence."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        assert _failure(listener, 20) == (Trouble.SILENT, False)
+
+
+def test_who_hangs_up_in_the_handshake_may_have_refused_the_certificate() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=lambda: listener.accept()[0].close(), daemon=True).start()
+        assert _failure(listener, 20_000) == (Trouble.NO_SPEAKER, True)

@@ -51,3 +51,10 @@ def test_reader_neither_changes_nodes_nor_gets_their_keys(
     answer = Done if isinstance(call, DestroyCluster) else FilesRead
     with pytest.raises(InvalidRequestError, match=right):
         peers.ask([("n1", ReadServices()), ("n1", call)], answer)
+
+
+def test_reader_neither_forgets_hosts_nor_gets_tokens_for_them(peers: CheckedPeers) -> None:
+    with pytest.raises(InvalidRequestError, match="everything"):
+        peers.forget_hosts(["n1"])
+    with pytest.raises(InvalidRequestError, match="everything"):
+        peers.authenticate([], user="hacluster", password="secret", holder="n1")

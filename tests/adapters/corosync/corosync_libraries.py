@@ -87,7 +87,12 @@ class CorosyncLibraries:
     # cfg
 
     def _cfg_initialize(self, _handle: object, callbacks: Any) -> None:
-        self.model = callbacks._obj
+        self.model = callbacks and callbacks._obj
+
+    def _cfg_node_status_get(self, _handle: object, _node: int, _version: int, status: Any) -> None:
+        status._obj.reachable = 1
+        link = status._obj.links[1]
+        link.enabled, link.mtu, link.source, link.destination = 1, 1397, b"here", b"there"
 
     def _cfg_dispatch(self, handle: object, how: int) -> int | None:
         return self._dispatch(handle, how)

@@ -1,6 +1,7 @@
 """The engine on a made-up Corosync: what it tells, what it sends, how it comes back."""
 
 import asyncio
+import os
 import random
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
@@ -286,3 +287,28 @@ def test_before_corosync_is_there_nothing_is_known(monkeypatch: pytest.MonkeyPat
         assert member.events == []
 
     asyncio.run(story())
+
+
+def test_what_waited_for_a_lost_corosync_is_dropped(play: Play) -> None:
+    async def story(corosync: CorosyncInMemory, member: Member) -> None:
+        corosync.is_busy = True
+        member.engine.send(b"for a ring that is no more")
+        corosync.break_down()
+        await until(lambda: bool(member.told(EngineLost)))
+        assert member.engine.internals()["entries-to-send"] == "0"
+
+    play(story)
+
+
+def test_who_closes_while_he_is_let_in_leaves_again_and_tells_nothing(play: Play) -> None:
+    async def story(corosync: CorosyncInMemory, _member: Member) -> None:
+        late = Member()
+        late.engine.start()
+        while len(corosync.joined) < 2:
+            os.sched_yield()  # its thread connects, and the loop does not hear of it yet
+        connection = corosync.joined[1]
+        late.engine.close()
+        await until(lambda: connection.is_closed)
+        assert (len(corosync.joined), late.events) == (1, [])
+
+    play(story)

@@ -1,13 +1,16 @@
 """What Corosync's libraries are asked and what their answers mean; real ones: `test_engine`."""
 
 import ctypes
+import os
 import struct
+import threading
 
 import pytest
 from corosync_libraries import TRY_AGAIN, CorosyncLibraries
 
-from paceline.adapters.corosync import cmap, cpg, quorum, shutdown, votequorum
+from paceline.adapters.corosync import cfg, cmap, cpg, quorum, shutdown, votequorum
 from paceline.adapters.corosync.cmap import Cmap
+from paceline.adapters.corosync.connection import Connection, ConnectionCallbacks
 from paceline.adapters.corosync.cpg import Cpg, CpgCallbacks
 from paceline.adapters.corosync.library import CorosyncError, Library, Result, RingIdStructure
 from paceline.adapters.corosync.quorum import Quorum
@@ -22,7 +25,7 @@ from paceline.replica.events import Departure, MemberAddress, RingId
 def libraries(monkeypatch: pytest.MonkeyPatch) -> CorosyncLibraries:
     """Return libraries that are made up, in the place of the real ones."""
     libraries = CorosyncLibraries()
-    for module in (cmap, cpg, quorum, shutdown, votequorum):
+    for module in (cfg, cmap, cpg, quorum, shutdown, votequorum):
         monkeypatch.setattr(module, "Library", libraries)
     return libraries
 
@@ -275,3 +278,71 @@ def test_unknown_node_has_no_votes_and_a_lost_corosync_is_an_error(
     libraries.answers["votequorum_getinfo"] = Result.LIBRARY
     with pytest.raises(CorosyncError):
         connection.find_votes(NodeId(1))
+
+
+# Links
+
+
+def test_links_that_are_enabled_are_told_and_an_error_is_no_dead_link(
+    libraries: CorosyncLibraries,
+) -> None:
+    asking, node = cfg.Cfg(), NodeId(2)
+    link = cfg.LinkStatus(
+        number=1, is_connected=False, mtu=1397, source="here", destination="there"
+    )
+    assert asking.find_links(node) == cfg.NodeLinks(node_id=node, is_reachable=True, links=(link,))
+    libraries.answers["corosync_cfg_node_status_get"] = Result.NOT_EXIST
+    assert asking.find_links(node) is None
+    libraries.answers["corosync_cfg_node_status_get"] = Result.LIBRARY
+    with pytest.raises(CorosyncError):
+        asking.find_links(node)
+    asking.close()
+    assert libraries.finalized == 1
+
+
+# All of them as one connection
+
+HANDLES = 5
+
+
+def connect(stopping: threading.Event | None = None) -> Connection:
+    told = CpgCallbacks(deliver=print, group=print, ring=print)
+    callbacks = ConnectionCallbacks(cpg=told, quorum=print, nodes=print)
+    return Connection("group", callbacks, stopping or threading.Event())
+
+
+def test_connection_follows_the_nodes_joins_and_leaves_once(libraries: CorosyncLibraries) -> None:
+    connection = connect()
+    assert connection.address == MemberAddress(node_id=NodeId(3), pid=os.getpid())
+    assert len(connection.filenos()) == len(connection.dispatchers())
+    for _ in range(2):
+        connection.leave()
+        connection.close()
+    assert [name for name, _ in libraries.calls] == ["track", "track", "track", "join", "leave"]
+    assert libraries.finalized == HANDLES
+
+
+def test_connection_that_is_not_let_in_leaves_nothing_open(libraries: CorosyncLibraries) -> None:
+    libraries.answers["cpg_join"] = TRY_AGAIN
+    stopping = threading.Event()
+    stopping.set()
+    with pytest.raises(CorosyncError, match="cpg_join"):
+        connect(stopping)
+    assert libraries.finalized == HANDLES
+
+
+@pytest.mark.usefixtures("libraries")
+@pytest.mark.parametrize("speaking", [Cpg, Quorum])
+def test_unread_word_on_the_group_or_on_quorum_is_seen(
+    monkeypatch: pytest.MonkeyPatch, speaking: type
+) -> None:
+    """Nothing is started while one waits: it may say that quorum is lost."""
+    descriptors = {kind: os.eventfd(0) for kind in (Cpg, Quorum)}
+    for kind in descriptors:
+        monkeypatch.setattr(kind, "fileno", lambda self: descriptors[type(self)])
+    connection = connect()
+    assert not connection.has_waiting()
+    os.eventfd_write(descriptors[speaking], 1)
+    assert connection.has_waiting()
+    for each in descriptors.values():
+        os.close(each)

@@ -150,3 +150,14 @@ def test_a_corosync_that_takes_nothing_for_long_is_told_once_and_so_is_its_end(
         assert told == [True, False] and not len(queue)
         queue.close()
     loop.close()
+
+
+def test_loop_gets_its_turn_when_sending_has_taken_its_time(
+    ring: Ring, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sending, "TURN_SECONDS_MAX", -1)
+    ring.queue.put(b"one")
+    assert ring.frames == []
+    monkeypatch.setattr(sending, "TURN_SECONDS_MAX", 60)
+    ring.loop.run_until_complete(asyncio.sleep(0.01))
+    assert ring.entries() == [b"one"]

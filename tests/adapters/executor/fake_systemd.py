@@ -25,6 +25,8 @@ class Unit(ServiceInterface):
         self.is_up = False
         """It runs, whatever comes of a start."""
         self.job = 0
+        self.looks = 0
+        """How often it was asked for its state."""
 
     @dbus_property(access=PropertyAccess.READ)
     def LoadState(self) -> "s":  # type: ignore[name-defined]  # noqa: F821
@@ -32,6 +34,7 @@ class Unit(ServiceInterface):
 
     @dbus_property(access=PropertyAccess.READ)
     def ActiveState(self) -> "s":  # type: ignore[name-defined]  # noqa: F821
+        self.looks += 1
         return self.active_state
 
     @dbus_property(access=PropertyAccess.READ)

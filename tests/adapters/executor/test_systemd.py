@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
+from dbus_fast.aio import MessageBus
 from fake_systemd import Manager, Unit, fake_systemd
 
 from paceline.adapters.executor.systemd import SystemdUnits
@@ -119,6 +120,7 @@ def test_monitor_waits_while_the_unit_is_on_its_way(tmp_path: Path) -> None:
         await asyncio.sleep(0.1)
         unit.active_state = "active"
         assert (await asking).rc == 0
+        assert unit.looks <= 3, "systemd is not asked without a pause"
 
     play(tmp_path, story, unit)
 
@@ -150,5 +152,23 @@ def test_bus_that_is_not_there_is_an_error(tmp_path: Path) -> None:
         systemd = SystemdUnits(tmp_path, bus_address=f"unix:path={tmp_path}/none")
         answer = await systemd.run("web", "monitor", timeout_ms=1000)
         assert answer.outcome is OperationOutcome.ERROR
+        assert "cannot reach systemd over D-Bus" in answer.reason
 
     asyncio.run(run())
+
+
+@pytest.mark.parametrize("error", [EOFError, BrokenPipeError])
+def test_bus_that_goes_away_in_a_call_does_not_end_the_daemon(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, error: type[Exception]
+) -> None:
+    async def gone(*_given: object) -> None:
+        raise error
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        assert "is done" in await systemd.settle("web", wait_seconds=20)
+        monkeypatch.setattr(MessageBus, "call", gone)
+        answer = await systemd.run("web", "stop", timeout_ms=TIMEOUT_MS)
+        assert answer.outcome is OperationOutcome.ERROR
+        assert "cannot be looked at" in await systemd.settle("web", wait_seconds=20)
+
+    play(tmp_path, story, Unit("web.service"))
