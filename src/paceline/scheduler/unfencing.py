@@ -35,7 +35,8 @@ def make_unfence_actions(work: Work) -> None:
     changed = [rsc.changed_on for rsc in work.primitives() if rsc.is_fence_device]
     for node in work.nodes:
         # What is left unmanaged on a node that is down asks for nothing.
-        is_there = node.is_online or node.is_remote
+        # A member without its daemon cannot let itself in, and may just have been shut out.
+        is_there = (node.is_online and not node.is_pending) or node.is_remote
         if node.name in asking and is_there and not (node.is_unclean or node.is_shutting_down):
             if _is_let_in(work, node) and node not in changed:
                 continue
