@@ -255,6 +255,19 @@ def test_leave_is_kept_when_the_replica_says_it_twice() -> None:
     run(replica, story)
 
 
+def test_daemon_leaves_only_when_all_of_the_event_is_carried_out() -> None:
+    rest = (Send(payload=b"last"),) * 100
+    replica = FakeReplica(lambda event: (Leave(exit_status=1), *rest))
+
+    async def story(driver: Driver, hands: FakeHands, clock: FakeClock) -> None:
+        hands.clock = clock
+        driver.feed(JournalWritten(sequence=1))
+        await driver.leaving
+        assert len(hands.sent) >= len(rest)
+
+    run(replica, story)
+
+
 class LongReplica(FakeReplica):
     """Decides on what the journal wrote in three steps, with many effects each."""
 

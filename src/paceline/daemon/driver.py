@@ -98,6 +98,7 @@ class Driver:
         self._replies: dict[RequestId, list[asyncio.Future[RequestAnswer]]] = {}
         self._watchers: list[tuple[Callable[[], bool], asyncio.Future[None]]] = []
         self._handled: Counter[str] = Counter()
+        self._leave: Leave | None = None
         self.leaving: asyncio.Future[Leave] = loop.create_future()
         meter.on_stall = self._on_stall
 
@@ -189,6 +190,9 @@ class Driver:
             self._on_note(note)
             yield
         self._handled[name] += 1
+        if self._leave is not None and not self.leaving.done():
+            # Not earlier: the rest of this event needs the journal, which is closed then.
+            self.leaving.set_result(self._leave)
 
     # Effects
 
@@ -229,8 +233,7 @@ class Driver:
             case RaiseAlert():
                 self._on_alert(effect)
             case Leave():
-                if not self.leaving.done():
-                    self.leaving.set_result(effect)
+                self._leave = self._leave or effect
             case _:
                 assert_never(effect)
 
