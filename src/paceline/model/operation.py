@@ -64,3 +64,4 @@ class FenceResult(Struct, frozen=True, gc=False, kw_only=True):
     rc: int
     output: str = ""
     exit_reason: str = ""
+    exec_ms: int = 0

@@ -80,3 +80,32 @@ def test_agent_is_taken_to_know_every_action_when_it_says_nothing(site: Site) ->
 
     asyncio.run(play())
     assert notes.read_text().split() == ["action=metadata", "action=reboot", "action=list"]
+
+
+def test_agent_is_asked_again_what_it_has_when_it_was_cut_off(site: Site) -> None:
+    once = site.folder / "once"
+    script = f"test -e {once} || {{ touch {once}; kill -9 $$; }}\necho '{METADATA}'"
+    site.agent("fence_test", script, kind="fence")
+
+    async def play() -> None:
+        executor = site.executor()
+        executor.fence(operation("status"))
+        await site.wait_for(1)
+        executor.fence(operation("reboot"))
+        event = (await site.wait_for(2))[-1]
+        assert isinstance(event, FenceFinished)
+        assert event.result.outcome is OperationOutcome.NOT_SUPPORTED
+
+    asyncio.run(play())
+
+
+def test_agent_is_told_to_leave_time_limits_to_the_cluster(site: Site) -> None:
+    site.agent("fence_test", 'test "$PCMK_service" = pacemaker-fenced', kind="fence")
+
+    async def play() -> None:
+        site.executor().fence(operation("off"))
+        event = (await site.wait_for(1))[0]
+        assert isinstance(event, FenceFinished)
+        assert event.result.rc == 0
+
+    asyncio.run(play())

@@ -119,6 +119,7 @@ class AgentExecutor:
                 rc=answer.rc,
                 output=answer.output,
                 exit_reason=answer.exit_reason,
+                exec_ms=answer.exec_ms,
             )
             self._handler(FenceFinished(result=result))
 

@@ -17,6 +17,9 @@ CONTROL_PREFIX = "pcmk_"
 _CONTROL_NAMES = frozenset({"priority", "provides", "stonith-timeout"})
 LIST_BYTES_MAX = 4 * 1024 * 1024
 """What an agent lists is kept whole: a node may stand anywhere among 100,000 machines."""
+_AS_FENCER = {"PCMK_service": "pacemaker-fenced"}
+"""Agents then leave time limits to the cluster (`disable_timeout` in their manuals). Their own are
+20 or 30 s: less than slow devices take, and than sbd's `msgwait` often is."""
 _LINE_BREAK = re.compile(r"[\r\n]")
 _AGENT_NAME = re.compile(r"[A-Za-z0-9_.-]+")
 
@@ -41,7 +44,7 @@ def fence_command(
     """Return how to run a fence agent for this task; `target` is for the diagnosis."""
     return Command(
         argv=(str(path),),
-        environment={**base, OPERATION_VARIABLE: operation_id},
+        environment={**base, **_AS_FENCER, OPERATION_VARIABLE: operation_id},
         timeout_ms=timeout_ms,
         name=f"{path.name}_{task}_{target or 'device'}",
         input=_input(agent_options(task, dict(parameters))),

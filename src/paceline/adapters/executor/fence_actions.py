@@ -1,7 +1,8 @@
 """What fence agents can do: some have no `reboot`, some no `list` or `status`.
 
 An agent is asked for its metadata once, as soon as a device of its kind is looked at on this node,
-so that no fencing waits for it. One that does not answer in time is taken to know every action.
+so that no fencing waits for it. One that does not come to its end is taken to know every action,
+and is asked again the next time.
 """
 
 from collections.abc import Callable
@@ -11,11 +12,11 @@ from pathlib import Path
 from paceline.cib.read_agent_metadata import parse_metadata
 from paceline.model.agent_name import AgentName
 
-METADATA_MS_MAX = 2000
-"""A fencing may wait for it: ten times what agents take."""
+METADATA_MS_MAX = 10_000
+"""A fencing may wait for it. Agents take 0.2 s, and some seconds on a machine that just boots."""
 ASKED_FOR = frozenset({"reboot", "list", "status"})
 """What not every agent has; all switch off."""
-MetadataAsker = Callable[[Path, Callable[[bytes], None]], None]
+MetadataAsker = Callable[[Path, Callable[[bytes | None], None]], None]
 
 
 @dataclass(slots=True)
@@ -32,7 +33,7 @@ class FenceActions:
     """The actions of this node's fence agents."""
 
     def __init__(self, ask: MetadataAsker) -> None:
-        """`ask` runs an agent and gives what it prints as metadata, later; nothing if it fails."""
+        """`ask` runs an agent and gives what it prints as metadata, later; None if cut off."""
         self._ask = ask
         self._known: dict[Path, _Known] = {}
 
@@ -47,10 +48,12 @@ class FenceActions:
             known = self._known[path] = _Known(changed_ns)
             self._ask(path, lambda text: self._learn(path, known, text))
 
-    def _learn(self, path: Path, known: _Known, text: bytes) -> None:
+    def _learn(self, path: Path, known: _Known, text: bytes | None) -> None:
+        if text is None:
+            self._known.pop(path, None)
         try:
             metadata = parse_metadata(
-                AgentName(standard="stonith", provider="", type=path.name), text
+                AgentName(standard="stonith", provider="", type=path.name), text or b""
             )
             known.actions = frozenset(action.name for action in metadata.actions)
         except ValueError:

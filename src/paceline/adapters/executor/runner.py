@@ -211,7 +211,7 @@ class AgentRunner:
         else:
             self._fence_actions.when_known(path, operation.task, run)
 
-    def _ask_fence_metadata(self, path: Path, on_text: Callable[[bytes], None]) -> None:
+    def _ask_fence_metadata(self, path: Path, on_text: Callable[[bytes | None], None]) -> None:
         command = fence_command(
             path,
             operation_id=f"{path} metadata",
@@ -225,8 +225,8 @@ class AgentRunner:
             f"{path} metadata",
             "metadata",
             command,
-            lambda how: on_text(how.output),
-            lambda _answer: on_text(b""),
+            lambda how: on_text(None if how.has_timed_out or how.signal else how.output),
+            lambda _answer: on_text(None),
         )
 
     def _with_secrets(self, resource: ResourceId, task: str, parameters: Pairs) -> Pairs:
