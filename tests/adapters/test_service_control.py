@@ -43,6 +43,11 @@ def test_what_is_asked_is_passed_on(services: SystemctlServices, log: Path) -> N
     assert log.read_text().splitlines() == ["stop paceline.service", "enable corosync.service"]
 
 
+def test_daemon_needs_sbd_when_that_is_enabled(services: SystemctlServices, log: Path) -> None:
+    assert services.act(ServiceAction.ENABLE, Service.SBD) == ""
+    assert log.read_text() == "enable sbd.service\nadd-requires paceline.service sbd.service\n"
+
+
 def test_a_failure_comes_in_one_line(services: SystemctlServices) -> None:
     words = services.act(ServiceAction.START, Service.COROSYNC)
     assert words == "Job for corosync.service failed. See more."

@@ -60,6 +60,8 @@ After=corosync.service network-online.target time-sync.target
 # An administrator hangs there what agents need and the cluster does not start: iSCSI, NFS, LVM.
 Wants=resource-agents-deps.target
 After=resource-agents-deps.target
+# 'pcs stonith sbd enable' makes it a requirement.
+After=sbd.service
 
 [Service]
 Type=notify

@@ -38,6 +38,11 @@ _PROCESSES: dict[Service, str] = {
     Service.BOOTH: "boothd",
 }
 """What the kernel calls each service's process (`/proc/PID/comm`, at most 15 characters)."""
+_REQUIRE_SBD = ("add-requires", f"{Service.PACELINE.value}.service", f"{Service.SBD.value}.service")
+"""A node without its sbd must run nothing: it would count as fenced by a message that nobody reads.
+
+sbd's own unit says so for pacemaker.service only. Disabling sbd takes it back.
+"""
 _LIMITS_MS: dict[ServiceAction, int] = {
     ServiceAction.START: START_MS_MAX,
     ServiceAction.STOP: STOP_MS_MAX,
@@ -64,6 +69,8 @@ class SystemctlServices:
         limit = _LIMITS_MS.get(action, ASK_MS_MAX)
         unit = f"{service.value}@{instance}" if instance else service.value
         done = self._run((*_WORDS[action], f"{unit}.service"), limit)
+        if done.rc == 0 and (action, service) == (ServiceAction.ENABLE, Service.SBD):
+            done = self._run(_REQUIRE_SBD, limit)
         if done.has_timed_out:
             return (
                 f"'systemctl {action.value} {service.value}' did not end within {limit // 1000} s"
