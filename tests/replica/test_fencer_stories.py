@@ -1,6 +1,7 @@
 """Who fences a node: a member that may use its devices and can reach them; three nodes."""
 
 import msgspec
+import pytest
 from replica_bus import Bus
 from replica_stories import DEVICE, configure, options
 from test_real_scheduler_stories import real
@@ -17,13 +18,13 @@ AVOIDS = (
 SERVICE = b'<primitive id="IP" class="ocf" provider="heartbeat" type="Dummy"/>'
 
 
-def fencing_cluster(constraints: bytes = b"<constraints/>") -> Bus:
+def fencing_cluster(constraints: bytes = b"<constraints/>", device: bytes = DEVICE) -> Bus:
     """Start three nodes, of which worker1 coordinates, with one device for all."""
     bus = Bus(*NAMES, scheduler=real)
     bus.start(*NAMES)
     bus.settle()
     change = configure(
-        bus, "worker1", resources=SERVICE + DEVICE, properties=options(stonith_enabled="true")
+        bus, "worker1", resources=SERVICE + device, properties=options(stonith_enabled="true")
     )
     document = change.configuration.replace(b"<constraints/>", constraints)
     bus.ask("worker1", msgspec.structs.replace(change, configuration=document))
@@ -72,3 +73,35 @@ def test_next_member_tries_at_once_when_the_first_cannot_reach_the_device() -> N
         ("worker1", "failed"),
         ("worker2", "done"),
     ]
+
+
+@pytest.mark.parametrize(
+    ("cut_off", "outcome"), [(("worker1",), Outcome.ACKNOWLEDGED), (NAMES, Outcome.FAILED)]
+)
+def test_each_member_tries_once_when_a_person_asks(
+    cut_off: tuple[str, ...], outcome: Outcome
+) -> None:
+    bus = fencing_cluster()
+    bus.fence_agent = lambda operation: int(operation.operation_id.startswith(cut_off))
+    answer = bus.ask("worker1", FenceNode(target=NodeName("worker3"), task="off", client="me"))
+    bus.settle()
+    assert bus["worker1"].replies[answer].outcome is outcome
+    records = bus.replica("worker1").status().fencing
+    assert [each.executor for each in records] == ["worker1", "worker2"]
+
+
+def shut_out() -> Bus:
+    """Return a cluster whose worker3 was shut out of a disk; its Corosync runs on."""
+    meta = b'<meta_attributes id="m"><nvpair id="m1" name="provides" value="unfencing"/>'
+    bus = fencing_cluster(
+        device=DEVICE.replace(b"</primitive>", meta + b"</meta_attributes></primitive>")
+    )
+    bus.ask("worker1", FenceNode(target=NodeName("worker3"), task="off", client="me"))
+    bus.settle()
+    bus.tick(1000)
+    return bus
+
+
+def test_node_that_was_shut_out_is_not_planned_to_be_let_in() -> None:
+    records = shut_out().replica("worker1").status().fencing
+    assert [each.action for each in records if each.target == "worker3"] == ["on", "off"]

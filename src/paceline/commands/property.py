@@ -39,6 +39,10 @@ from paceline.display.configuration.resources import quote, set_lines
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
 
+_NO_WATCHDOG = (
+    "  it needs a watchdog that tells its time limit and counts on when its feeder dies:\n"
+    "  name one by PACELINE_WATCHDOG in /etc/paceline/paceline.conf, and start the cluster anew"
+)
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 SET_TAG = "cluster_property_set"
 SET_ID = "cib-bootstrap-options"
@@ -150,6 +154,7 @@ def _check_watchdog_timeout(request: Request, ports: Ports, value: str) -> None:
         request.findings.error(
             "watchdog-without-sbd",
             f"{WATCHDOG_TIMEOUT} can only be unset or set to 0 while SBD is disabled",
+            advice=_NO_WATCHDOG if ports.cib.is_live else "",
         )
     elif timeout_ms < 2 * own_ms:
         request.findings.error(

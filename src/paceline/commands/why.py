@@ -9,6 +9,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.dates import date_text
 from paceline.display.reasons.explanation import node_text, why_text
+from paceline.display.reasons.fencing import last_tries
 from paceline.display.reasons.scores import score_blocks
 from paceline.display.status.history import task_text
 from paceline.display.status.sections import outcome_text
@@ -70,15 +71,19 @@ def why(request: Request, ports: Ports) -> Outcome:
         if explanation is None:
             continue
         lines = list(why_text(_without_failures(explanation), each.id, node))
+        for cause in explanation.causes:
+            if cause.code in ("waits-for-fencing", "unfenced"):
+                lines.extend(last_tries(view.fencing, dict(cause.facts)["node"]))
         lines.extend(_failures(each, view, node))
         blocks.append("\n".join(lines))
     return Outcome(text=with_program("\n\n".join(blocks), request.program))
 
 
 def _node(whole: Snapshot, name: str) -> str:
-    """Return what happens to a node, and why."""
+    """Return what happens to a node, why, and who tried to fence it."""
     found = [node_text(each) for each in explain_nodes(whole) if each.node == name]
-    return "\n".join(found) or f"Nothing is to be done with {name}; `pcs status nodes` shows it."
+    found = found or [f"Nothing is to be done with {name}; `pcs status nodes` shows it."]
+    return "\n".join((*found, *last_tries(whole.status.fencing, name)))
 
 
 def _scores(whole: Snapshot, names: set[ResourceId], node: str | None) -> Iterator[str]:

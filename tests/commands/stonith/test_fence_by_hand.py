@@ -8,7 +8,8 @@ import pytest
 from tests.commands.nodes_in_memory import MemoryNetwork, ask, ports_of
 
 from paceline.commands.request.contract import Ports, UsageError
-from paceline.commands.stonith.fence import confirm, fence, forget_history, record_line
+from paceline.commands.stonith.fence import confirm, fence, forget_history
+from paceline.display.reasons.fencing import last_tries, record_line
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName
 from paceline.model.status import FencingRecord
@@ -114,3 +115,25 @@ def test_record_says_who_fenced_whom_and_how_it_ended() -> None:
     failed = msgspec.structs.replace(record, state="failed", exit_reason="no link")
     assert "was NOT able to" in record_line(failed)
     assert record_line(failed).endswith(": no link")
+
+
+def test_only_the_newest_tries_for_a_node_are_told() -> None:
+    records = [
+        FencingRecord(
+            target=NodeName("n0"),
+            action="off",
+            state="failed",
+            origin="n1",
+            executor=f"n{n}",
+            client="",
+        )
+        for n in range(1, 8)
+    ]
+    assert [line.split()[0] for line in last_tries(records, "n0")[1:]] == [
+        "n3",
+        "n4",
+        "n5",
+        "n6",
+        "n7",
+    ]
+    assert last_tries(records, "n1") == ()

@@ -12,12 +12,11 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.status.status import read_view
-from paceline.display.dates import date_text
+from paceline.display.reasons.fencing import record_line
 from paceline.model.errors import refusal
 from paceline.model.json import JsonRecord
 from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
-from paceline.model.status import FencingRecord
 
 FENCE_MS_MAX = 300_000
 """A fencing with retries over several levels may take minutes; after this the answer is unknown."""
@@ -81,18 +80,6 @@ def update_history(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError()
     return Outcome(text="gather fencing-history from all nodes")
-
-
-def record_line(record: FencingRecord) -> str:
-    """Return one fencing as a sentence."""
-    when = date_text(record.completed_ms) if record.completed_ms else ""
-    by = record.delegate or "the cluster"
-    on_behalf = f"on behalf of {record.client or 'the cluster'} from {record.origin}"
-    if record.state == "pending":
-        return f"{by} is to {record.action} node {record.target} {on_behalf}"
-    word = "was able to" if record.state == "done" else "was NOT able to"
-    why = f": {record.exit_reason}" if record.exit_reason else ""
-    return f"{by} {word} {record.action} node {record.target} {on_behalf} at {when}{why}"
 
 
 def _only_node(request: Request) -> str:

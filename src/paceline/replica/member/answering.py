@@ -1,7 +1,6 @@
 """Clients' requests on their way: sent into each view until applied, answered when safe."""
 
-from paceline.cib.fence_devices import order_fencers
-from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.identifiers import NodeId, RequestId
 from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
 from paceline.replica.identity import Identity
@@ -14,6 +13,7 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
+from paceline.replica.member.fence_relay import FenceRelay
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.pending_requests import (
     REFUSALS,
@@ -24,9 +24,6 @@ from paceline.replica.member.pending_requests import (
 )
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import ConfirmOff, FenceNode, Outcome, RequestAnswer
-
-WITH_FENCERS = 2
-"""From this feature level on an order to fence names who can carry it out."""
 
 
 class Answering:
@@ -41,6 +38,7 @@ class Answering:
         self._outlet = outlet
         self._settings = settings
         self._pending = PendingRequests(identity.node)
+        self._relay = FenceRelay(log, settings)
         self._vouched: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
         self._deadline = Timer(name="requests", owner=self._give_up_overdue)
         self._disks = Timer(name="disks", owner=self._answer_all)
@@ -53,6 +51,8 @@ class Answering:
     def submitted(self, event: Submitted) -> None:
         """Take a request; asked again, it gets the answer that it had."""
         request_id = event.request_id
+        if self._relay.is_handed_on(request_id):
+            return
         at_once = self._pending.ask(request_id, event.request, self._outlet.now_ms)
         if at_once is not None:
             self.reply(request_id, at_once)
@@ -63,7 +63,7 @@ class Answering:
 
     def reply(self, request_id: RequestId, answer: RequestAnswer) -> None:
         """Answer a client."""
-        self._outlet.emit(Reply(request_id=request_id, answer=answer))
+        self._outlet.emit(Reply(request_id=self._relay.end(request_id), answer=answer))
 
     def _give_up_overdue(self) -> None:
         """Some waited too long for a view."""
@@ -91,6 +91,11 @@ class Answering:
         for request_id, request in self._pending.unsent(view.id, is_quorate=view.is_quorate):
             if request_id in state.answers:
                 continue  # It was applied before this view, and waits for disks or a device.
+            fencers = (
+                self._relay.begin(request_id, request.target)
+                if isinstance(request, FenceNode)
+                else ()
+            )
             made = make_entry(
                 request_id,
                 request,
@@ -102,7 +107,7 @@ class Answering:
                 is_quorum_ignored=not view.is_quorate and policy == "ignore",
                 is_fencing_on=settings.is_fencing_on,
                 wall_ms=self._outlet.wall_ms,
-                fencers=self._fencers(request.target) if isinstance(request, FenceNode) else (),
+                fencers=fencers,
             )
             if isinstance(made, RequestAnswer):
                 self._pending.answered(request_id)
@@ -110,16 +115,6 @@ class Answering:
                 self.reply(request_id, refusal_of(request, made, is_open=is_open))
             else:
                 self._outlet.send(made)
-
-    def _fencers(self, target: NodeName) -> tuple[NodeName, ...]:
-        """Return who can fence a node, where all members know what to do with that."""
-        view, state = self._log.view, self._log.state
-        configuration = self._settings.whole()
-        if view is None or configuration is None or state.core.value.level < WITH_FENCERS:
-            return ()
-        members = sorted(view.nodes, key=lambda node: node != view.coordinator)
-        attributes = state.attributes.get(target) or ()
-        return order_fencers(configuration, target, attributes, members, state.fencing.value)
 
     def _vouch(self) -> None:
         """Where no view comes without a node's copy: say that a person vouches for its being off.
@@ -174,8 +169,15 @@ class Answering:
     def _answer(self, request_id: RequestId) -> None:
         """Answer a request if its answer stands: applied, and as safe as it can be now."""
         answered = self._log.state.answers.get(request_id)
-        if answered is None or answered.fence_ref or self._pending.find(request_id) is None:
+        request = self._pending.find(request_id)
+        if answered is None or answered.fence_ref or request is None:
             return
+        if isinstance(request, FenceNode) and answered.answer.outcome is Outcome.FAILED:
+            next_id = self._relay.hand_on(request_id, request)
+            if next_id is not None:
+                self._pending.answered(request_id)
+                self.submitted(Submitted(request_id=next_id, request=request))
+                return
         answer: RequestAnswer | None = answered.answer
         if answered.lineage is not None:
             answer = self._safe_answer(request_id, answered.answer, answered.lineage)

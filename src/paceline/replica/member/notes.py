@@ -57,7 +57,8 @@ class Notes:
 
     def fencing_ended(self, happening: FencingEnded) -> None:
         """Say how a fencing ended."""
-        word = "was fenced" if happening.is_done else "could not be fenced"
+        deed = "let in" if happening.action == "on" else "fenced"
+        word = f"was {deed}" if happening.is_done else f"could not be {deed}"
         device = f", {happening.device}" if happening.device else ""
         by = f"{happening.action} by {happening.executor}{device}"
         text = f"{happening.target} {word} ({by}) {happening.exit_reason}".rstrip()

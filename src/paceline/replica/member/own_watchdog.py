@@ -219,7 +219,7 @@ class OwnWatchdog:
         if any(hello.is_two_node for hello in view.proposal.hellos):
             return "two nodes without a quorum device both go on after a cut"
         if not reset_ms:
-            return "its time limit is not known (PACELINE_WATCHDOG_TIMEOUT)"
+            return "it does not tell its time limit, or stops counting when its feeder dies"
         if not is_long_enough(Watchdog(boot_id="", incarnation=0, reset_ms=reset_ms), settings):
             return (
                 f"stonith-watchdog-timeout ({settings.watchdog_timeout_ms} ms) must be at least "

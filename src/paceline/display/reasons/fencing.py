@@ -1,0 +1,29 @@
+"""Fencings as sentences: who tried, with which devices, for how long, and how it ended."""
+
+from collections.abc import Sequence
+
+from paceline.display.dates import date_text
+from paceline.model.status import FencingRecord
+
+TRIES_MAX = 5
+"""A device may fail for hours; `stonith history` has all of it."""
+
+
+def record_line(record: FencingRecord) -> str:
+    """Return one fencing as a sentence."""
+    when = date_text(record.completed_ms) if record.completed_ms else ""
+    by = record.delegate or "the cluster"
+    on_behalf = f"on behalf of {record.client or 'the cluster'} from {record.origin}"
+    if record.state == "pending":
+        return f"{by} is to {record.action} node {record.target} {on_behalf}"
+    word = "was able to" if record.state == "done" else "was NOT able to"
+    why = f": {record.exit_reason}" if record.exit_reason else ""
+    return f"{by} {word} {record.action} node {record.target} {on_behalf} at {when}{why}"
+
+
+def last_tries(records: Sequence[FencingRecord], node: str) -> tuple[str, ...]:
+    """Return lines on the newest fencings of a node, oldest first; none where there were none."""
+    lines = [f"  {record_line(each)}" for each in records if each.target == node]
+    return (
+        (f"The last tries to fence {node}, or to let it in:", *lines[-TRIES_MAX:]) if lines else ()
+    )
