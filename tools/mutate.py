@@ -54,7 +54,7 @@ TESTS = tuple(
         "replica", "scheduler",
     )
 )  # fmt: skip
-MARKS = "not (lab or real_corosync or large or seeds)"
+MARKS = "not (lab or real_corosync or large or long or seeds)"
 KEPT = REPO / "build" / "mutations"
 """Which tests call which function, and what went unnoticed."""
 TESTS_MAX = 60
@@ -67,6 +67,7 @@ MEMORY_MAX = 4 << 30
 FILE_MAX = 1 << 30
 NO_TESTS = 5
 """pytest's exit status where all tests have marks that leave them out."""
+NO_END, BROKEN_OFF = "a test that did not end", "the end of all tests"
 FAILED = re.compile(r"^(?:FAILED|ERROR) (.+?)(?: - .*)?$", re.MULTILINE)
 RIGHTS = ("CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SETGID", "SETUID")
 """What root keeps in the enclosure: the tests run agents as other users."""
@@ -137,22 +138,31 @@ class Enclosure:
         return recorded, FAILED.findall(done.stdout)
 
     def show(self, mistake: Mistake, tests: Sequence[str]) -> str:
-        """Make a mistake, run the tests, mend it; return the test that noticed it, or ""."""
+        """Make a mistake, run the tests, mend it; return the test that noticed it, or "".
+
+        Tests that break off, or do not end, have noticed it only if they pass without it.
+        """
         path = self._folder / mistake.path
         source = path.read_bytes()
         path.write_bytes(mistake.made_in(source))
         # Python takes compiled code of the same size and second for that of this text.
         os.utime(path, (next(self._times),) * 2)
         try:
-            done = self._run(("-x", "-p", "no:xdist", "-m", MARKS, *tests), seconds_max=SECONDS_MAX)
-        except subprocess.TimeoutExpired:
-            return "a test that did not end"
+            found = self._first_failure(tests)
         finally:
             path.write_bytes(source)
+        return "" if found in (NO_END, BROKEN_OFF) and self._first_failure(tests) else found
+
+    def _first_failure(self, tests: Sequence[str]) -> str:
+        """Run tests until one fails; return it, or ""."""
+        try:
+            done = self._run(("-x", "-p", "no:xdist", "-m", MARKS, *tests), seconds_max=SECONDS_MAX)
+        except subprocess.TimeoutExpired:
+            return NO_END
         if done.returncode in (0, NO_TESTS):
             return ""
         failed = FAILED.findall(done.stdout)
-        return str(failed[0]) if failed else f"the end of all tests ({done.returncode})"
+        return str(failed[0]) if failed else BROKEN_OFF
 
     def _run(
         self, words: Sequence[str], *, seconds_max: int | None
@@ -215,7 +225,7 @@ def functions_called(recorded: "CoverageData") -> Calls:
         for line, contexts in recorded.contexts_by_lineno(file).items():
             for context in filter(None, contexts):
                 if line in at:
-                    called[context.partition("|")[0]].add(f"{path}:{at[line]}")
+                    called[context.rpartition("|")[0]].add(f"{path}:{at[line]}")
     return {test: sorted(found) for test, found in sorted(called.items())}
 
 

@@ -86,5 +86,6 @@ def test_mistake_is_noticed_in_the_copy_and_nothing_else_is_changed(tmp_path: Pa
     assert found.startswith("tests/daemon/test_notify.py::")
     harmless = Mistake(path=MODULE, line=1, start=0, end=0, old="", new="", function="")
     assert enclosure.show(harmless, tests) == ""
+    assert enclosure.show(harmless, [f"{tests[0]}::test_that_is_gone"]) == ""
     assert (CHECKOUT / MODULE).read_bytes() == before
     assert (tmp_path / MODULE).read_bytes() == before
