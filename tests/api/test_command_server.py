@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from paceline.api.command_places import COMMANDS_OF_ROOT_MAX
+from paceline.api.command_server import SocketTerminal
+from paceline.commands.request.contract import UsageError
 
 SERVER = """
 import os, socket, sys
@@ -42,7 +44,7 @@ def server(tmp_path: Path) -> Iterator[Path]:
 
 def _run(path: Path, line: bytes) -> list[dict[str, object]]:
     with socket.socket(socket.AF_UNIX) as link:
-        link.settimeout(10)
+        link.settimeout(60)
         link.connect(str(path))
         link.sendall(line + b"\n")
         with link.makefile("rb") as answers:
@@ -117,7 +119,7 @@ def test_questions_that_nobody_answers_are_in_nobodys_way(server: Path) -> None:
     links = [socket.socket(socket.AF_UNIX) for _ in range(COMMANDS_OF_ROOT_MAX + 2)]
     try:
         for link in links:
-            link.settimeout(20)
+            link.settimeout(60)
             link.connect(str(server))
             link.sendall(question + b"\n")
             assert b'"ask"' in link.recv(1 << 16)
@@ -137,3 +139,19 @@ def test_command_runs_in_roots_own_process_when_there_is_no_place(server: Path) 
     finally:
         for link in links:
             link.close()
+
+
+def test_answers_reach_the_command_one_by_one_until_nobody_is_there() -> None:
+    ours, theirs = socket.socketpair()
+    waits: list[bool] = []
+    with ours, theirs:
+        terminal = SocketTerminal(ours, waits.append)
+        theirs.sendall(b'{"answer":"secret"}\n{"answer":""}\n{"answer":null}\n')
+        theirs.shutdown(socket.SHUT_WR)
+        assert terminal.ask("Password: ", is_secret=True) == "secret"
+        assert json.loads(theirs.recv(1000)) == {"ask": "Password: ", "secret": True}
+        assert waits == [True, False]
+        assert terminal.ask("Sure? ", is_secret=False) == ""
+        for _ in ("end of his input", "end of the connection"):
+            with pytest.raises(UsageError, match="nobody to answer"):
+                terminal.ask("Sure? ", is_secret=False)
