@@ -110,7 +110,8 @@ def _node_state(node: NodeStatus, cib_id: str, feature_set: str) -> Element:
         state.set("crmd", "online" if node.is_online else "offline")
         state.set("crm-debug-origin", "paceline")
         state.set("join", "member" if is_joined else "pending" if node.is_online else "down")
-        state.set("expected", "member" if node.is_expected else "down")
+        # "down" tells readers, DRBD's fencing among them, that it is known to be off.
+        state.set("expected", "member" if node.is_expected or node.is_unclean else "down")
     else:
         state.set("remote_node", "true")
         state.set("in_ccm", _flag(node.is_member))
