@@ -32,6 +32,7 @@ def tool_ports(daemon: DaemonClient, name: str) -> ToolPorts:
         write_file=_write_file,
         remove_file=os.unlink,
         now_ms=lambda: time.time_ns() // 1_000_000,
+        pause=lambda wait_ms: time.sleep(wait_ms / 1000),
         load_agents=_load_agents,
         load_runner=_load_runner,
         open_node=_open_node,

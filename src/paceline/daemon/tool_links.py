@@ -14,6 +14,7 @@ TOOL_PREFIXES = (
     "attrd_updater",
     "cibadmin",
     "pacemakerd",
+    "dlm_stonith",
     "stonith_admin",
     "pcs",
     "paceline",

@@ -12,6 +12,7 @@ if TYPE_CHECKING:  # these bring the scheduler, which loads slowly
     from paceline.display.status.view import StatusView
     from paceline.model.snapshot import Snapshot
     from paceline.model.status import ClusterStatus
+    from paceline.scheduler.options import Options
 
 
 def status_of(read: CibSnapshot, now_ms: int, root: Element | None = None) -> "ClusterStatus":
@@ -35,6 +36,15 @@ def cluster_of(read: CibSnapshot, now_ms: int) -> "Snapshot":
 
     root = parse_cib(read.document)
     return Snapshot(configuration=read_configuration(root), status=status_of(read, now_ms, root))
+
+
+def options_of(root: Element, now_ms: int) -> "Options":
+    """Return the cluster's options as the scheduler takes them now."""
+    from paceline.cib.read import read_configuration
+    from paceline.scheduler.options import read_options
+    from paceline.scheduler.rules import Moment
+
+    return read_options(read_configuration(root), Moment(now_ms))
 
 
 def with_configuration(cluster: "Snapshot", root: Element) -> "Snapshot":

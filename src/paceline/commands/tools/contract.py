@@ -45,6 +45,10 @@ def _refuse_nodes() -> NoReturn:
     raise InPlaceError("nodes")
 
 
+def _refuse_to_pause(_wait_ms: int) -> None:
+    raise InPlaceError("waiting")
+
+
 class ToolPorts(NamedTuple):
     """The outside, as tools reach it."""
 
@@ -67,6 +71,8 @@ class ToolPorts(NamedTuple):
     """This node's files and services."""
     open_peers: "Callable[[], Peers]" = _refuse_nodes
     """All nodes' services."""
+    pause: Callable[[int], None] = _refuse_to_pause
+    """Waits so many milliseconds: in the user's own process only."""
 
 
 Tool = Callable[[Sequence[str], ToolPorts], Said]

@@ -47,6 +47,7 @@ TOOLS = {
     "crm_mon": Row("crm_mon", Right.READ, Runs.SERVED_RECORDS, usage="crm_mon_options"),
     "crm_resource": Row("crm_resource.tool", Right.WRITE, Runs.SERVED_RECORDS),
     "stonith_admin": Row("stonith_admin", Right.WRITE, Runs.SERVED_RECORDS),
+    "dlm_stonith": Row("dlm_stonith", Right.ROOT, Runs.ALONE),
     "crm_error": Row("crm_error", Right.NOTHING, Runs.ALONE),
     "crm_simulate": Row("crm_simulate", Right.READ, Runs.SERVED_RECORDS),
     "crmadmin": Row("crmadmin", Right.READ, Runs.ALONE),
