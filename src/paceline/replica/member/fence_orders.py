@@ -202,9 +202,19 @@ class FenceOrders:
         for event in heard:
             self._outlet.emit(*self._go_on_with(event, view, may_go))
         for run in self._runs.values() if may_go else ():
-            if run.is_waiting and not run.is_resetting and run.outcome is None:
+            if run.outcome is None and self._is_at_rest(run):
                 self._outlet.emit(*self._begin_or_abandon(run))
         self._outlet.want(Turn.FENCINGS)
+
+    def _is_at_rest(self, run: FenceRun) -> bool:
+        """Say whether only time is waited for; a watchdog's is cut short by a confirmation."""
+        if run.is_resetting:
+            return self._is_confirmed(run)
+        return run.is_waiting or run.is_delayed
+
+    def _is_confirmed(self, run: FenceRun) -> bool:
+        row = self._state.nodes.get(run.target)
+        return row is not None and row.presence is Presence.OFF and not run.life.is_over
 
     def _begin_or_abandon(self, run: FenceRun) -> tuple[Effect, ...]:
         """Begin what has waited its time; what became needless ends at once, delay or not."""
@@ -280,19 +290,19 @@ class FenceOrders:
             return ""
         if (row.boot_id, row.incarnation) != (run.life.boot_id, run.life.incarnation):
             return f"{run.target} came back"
-        if row.presence is Presence.OFF and not run.life.is_over:
+        if self._is_confirmed(run):
             return f"{run.target} is confirmed off by now"
         return ""
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Results are told anew, running watchdogs looked at; what nobody awaits is dropped.
 
-        Not where a device was asked already.
+        Not where a device was asked already, unless the next one only waits for its delay.
         """
         view = happening.view
         self._sent.clear()
         for ref, run in list(self._runs.items()):
-            if ref not in self._state.flights and not run.is_committed:
+            if ref not in self._state.flights and (run.is_delayed or not run.is_committed):
                 del self._runs[ref]
             elif run.outcome is None and run.is_resetting:
                 self._outlet.emit(*self._look_at_reset(run, view))

@@ -85,6 +85,8 @@ class FenceRun:
         self.is_committed = False
         self.is_waiting = True
         """No device was asked for anything yet."""
+        self.is_delayed = False
+        """A later device waits for its own delay; none is being asked."""
         self.is_paused = False
         self.is_resetting = False
         self.outcome: FenceOutcome | None = None
@@ -128,7 +130,7 @@ class FenceRun:
 
     def go_on(self) -> tuple[Effect, ...]:
         """The delay is over, and this member may fence: begin, or go on with the next device."""
-        self.is_waiting = self.is_paused = False
+        self.is_waiting = self.is_delayed = self.is_paused = False
         return self._act(self._steps[0]) if self._steps else self._next_level()
 
     def await_reset(self) -> tuple[Effect, ...]:
@@ -147,7 +149,7 @@ class FenceRun:
         self._succeed()
 
     def abandon(self, why: str, *, is_needless: bool = False) -> None:
-        """Nothing was sent to a device yet, and the reason to fence is gone."""
+        """No device is being asked, and the reason to fence is gone."""
         self.outcome = FenceOutcome(is_done=False, is_needless=is_needless, exit_reason=why)
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
@@ -236,6 +238,7 @@ class FenceRun:
             self._has_waited.add(device.id)
             delay_ms = self._delay_of(device)
             if delay_ms > 0:
+                self.is_delayed = True
                 self._current = self._next_id()
                 return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
         self.is_committed = True
