@@ -180,7 +180,8 @@ def test_device_is_asked_one_thing_at_a_time_unless_it_says_otherwise() -> None:
 def fencers(*, constraints: str = "", options: str = "", failed: tuple[str, ...] = ()) -> list[str]:
     """Return who of n2 and n3 may fence node1 with one device."""
     document = (
-        f"<cib><configuration><crm_config>{options}</crm_config><nodes/><resources>{device('a')}"
+        f"<cib><configuration><crm_config>{options}</crm_config><nodes/><resources>"
+        f"<group id='g'>{device('a')}</group>"
         f"</resources><constraints>{constraints}</constraints></configuration></cib>"
     )
     records = [
@@ -212,3 +213,15 @@ def test_only_named_members_fence_in_an_opt_in_cluster() -> None:
 def test_member_that_failed_comes_after_those_that_did_not() -> None:
     assert fencers(failed=("n2",)) == ["n3", "n2"]
     assert fencers(failed=("n2", "n3")) == ["n2", "n3"]
+
+
+@pytest.mark.parametrize("what", ['rsc="a"', 'rsc="g"', 'rsc-pattern="^g"', 'rsc-pattern="!^x"'])
+def test_ban_counts_however_it_names_the_device_and_whatever_else_likes_the_node(what: str) -> None:
+    likes = '<rsc_location id="k" rsc="a" node="n2" score="INFINITY"/>'
+    away = f'<rsc_location id="l" {what} node="n2" score="-INFINITY"/>'
+    assert fencers(constraints=likes + away) == ["n3"]
+
+
+def test_device_in_a_disabled_group_is_not_used() -> None:
+    off = '<meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>'
+    assert levels(f'<group id="g">{device("a")}{off}</meta_attributes></group>') == []

@@ -7,8 +7,9 @@ pcmk_TASK_retries, pcmk_host_argument, priority). Source: man pacemaker-fenced.
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from enum import StrEnum
+from functools import reduce
 
 from msgspec import Struct
 
@@ -27,6 +28,7 @@ from paceline.model.configuration import (
 from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_name import find_name, is_same_name
+from paceline.model.scores import add_scores
 from paceline.model.status import FencingRecord
 
 RETRIES = 2
@@ -40,6 +42,7 @@ _SPECIAL = re.compile(r"pcmk_\w+|priority|provides|stonith-timeout")
 _ESCAPED = re.compile(r"\\(.)")
 _MAPPED = re.compile(r"((?:\\.|[^\s;:=])+)\s*[:=]\s*((?:\\.|[^\s;])+)")
 _SEPARATORS = re.compile(r"[\s,;]+")
+_Parents = tuple[Group | Clone | Bundle, ...]
 
 
 class HostCheck(StrEnum):
@@ -61,6 +64,8 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
     priority: int = 0
     is_unfencing: bool = False
     """It shuts nodes out (of a disk, a network) and lets them in again; they may run on."""
+    parents: tuple[ResourceId, ...] = ()
+    """The group and the clone that it is in, the outermost last."""
 
     def find_special(self, name: str) -> str | None:
         """Return a special parameter's value."""
@@ -149,10 +154,10 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
 def read_devices(configuration: Configuration) -> tuple[FenceDevice, ...]:
     """Return the devices that are not disabled, by priority (highest first), then as configured."""
     found = [
-        _device(primitive)
+        _device(primitive, parents)
         for resource in configuration.resources
-        for primitive in _primitives(resource)
-        if primitive.agent.agent_class == "stonith" and not _is_disabled(primitive)
+        for primitive, parents in _primitives(resource)
+        if primitive.agent.agent_class == "stonith" and not _is_disabled(primitive, parents)
     ]
     return tuple(sorted(found, key=lambda device: -device.priority))
 
@@ -244,46 +249,56 @@ def _usable_by(
     Where a device runs as a resource is no matter. Rules are not looked at: they may speak of the
     time, and of attributes that a lost node has no more.
     """
-    scores: Counter[str] = Counter()
-    named: set[str] = set()
-    for each in configuration.constraints:
-        if isinstance(each, LocationConstraint) and is_same_name(each.node, node):
-            resources = (*each.resources, *(name for one in each.sets for name in one.resources))
-            named.update(resources)
-            scores.update(dict.fromkeys(resources, each.score))
-    words = _flatten(configuration.options)
-    is_opt_in = not parse_flag(words.get("symmetric-cluster"), True)
-    return tuple(
-        device
-        for device in devices
-        if scores[device.id] >= 0 and (device.id in named or not is_opt_in)
-    )
+    here = [
+        each
+        for each in configuration.constraints
+        if isinstance(each, LocationConstraint) and is_same_name(each.node, node)
+    ]
+    is_opt_in = not parse_flag(_flatten(configuration.options).get("symmetric-cluster"), True)
+
+    def is_usable(device: FenceDevice) -> bool:
+        scores = [each.score for each in here if _is_about(each, device)]
+        return reduce(add_scores, scores) >= 0 if scores else not is_opt_in
+
+    return tuple(filter(is_usable, devices))
+
+
+def _is_about(constraint: LocationConstraint, device: FenceDevice) -> bool:
+    """Say whether it names the device or what that is in; a pattern is for the outermost."""
+    names = (device.id, *device.parents)
+    if pattern := constraint.pattern:
+        return _matches(pattern.removeprefix("!"), names[-1]) != pattern.startswith("!")
+    named = (*constraint.resources, *(name for one in constraint.sets for name in one.resources))
+    return any(name in named for name in names)
+
+
+def _matches(pattern: str, name: str) -> bool:
+    try:
+        return re.search(pattern, name) is not None
+    except re.error:
+        return False
 
 
 def _is_for(level: FencingLevel, target: NodeName, attributes: tuple[tuple[str, str], ...]) -> bool:
     if level.target:
         return is_same_name(level.target, target)
     if level.target_pattern:
-        try:
-            return re.search(level.target_pattern, target) is not None
-        except re.error:
-            return False
+        return _matches(level.target_pattern, target)
     return dict(attributes).get(level.target_attribute) == level.target_value
 
 
-def _primitives(resource: ConfiguredResource) -> tuple[Primitive, ...]:
-    match resource:
-        case Primitive():
-            return (resource,)
-        case Group():
-            return resource.members
-        case Clone():
-            return _primitives(resource.child)
-        case Bundle():
-            return (resource.child,) if resource.child is not None else ()
+def _primitives(
+    resource: ConfiguredResource, parents: _Parents = ()
+) -> Iterator[tuple[Primitive, _Parents]]:
+    if isinstance(resource, Primitive):
+        yield resource, parents
+        return
+    for child in resource.members if isinstance(resource, Group) else (resource.child,):
+        if child is not None:
+            yield from _primitives(child, (resource, *parents))
 
 
-def _device(primitive: Primitive) -> FenceDevice:
+def _device(primitive: Primitive, parents: _Parents) -> FenceDevice:
     words = _flatten(primitive.parameters)
     special = {name: value for name, value in words.items() if _SPECIAL.fullmatch(name)}
     priority = special.get("priority", "0").strip()
@@ -296,11 +311,13 @@ def _device(primitive: Primitive) -> FenceDevice:
         special=tuple(sorted(special.items())),
         priority=int(priority) if priority.lstrip("-").isdigit() else 0,
         is_unfencing=_flatten(primitive.meta).get("provides") == "unfencing",
+        parents=tuple(each.id for each in parents),
     )
 
 
-def _is_disabled(primitive: Primitive) -> bool:
-    return _flatten(primitive.meta).get("target-role", "").lower() == "stopped"
+def _is_disabled(primitive: Primitive, parents: _Parents) -> bool:
+    sets = (*primitive.meta, *(one for parent in parents for one in parent.meta))
+    return _flatten(sets).get("target-role", "").lower() == "stopped"
 
 
 def _flatten(sets: tuple[AttributeSet, ...]) -> dict[str, str]:
