@@ -15,7 +15,7 @@ COMMENT_BEGINS = b"<!--"
 
 def count_up(root: Element, before: bytes) -> None:
     """Give a file its next version, as the cluster does: by what was changed since `before`."""
-    is_same = _configuration(serialize(root)) == _configuration(before)
+    is_same = _configuration(root) == _configuration(parse_cib(before))
     name = "num_updates" if is_same else "epoch"
     number = root.get(name, "0")
     root.set(name, str(int(number) + 1 if number.isdigit() else 1))
@@ -23,14 +23,12 @@ def count_up(root: Element, before: bytes) -> None:
         root.set("num_updates", "0")
 
 
-def _configuration(document: bytes) -> bytes:
+def _configuration(root: Element) -> tuple[list[tuple[str, str]], list[bytes]]:
     """Return what a new epoch is for: all but the status and the version itself."""
-    root = parse_cib(document)
-    for name in VERSION_NAMES:
-        root.attrib.pop(name, "")
-    for status in root.findall("status"):
-        root.remove(status)
-    return serialize(root)
+    return (
+        [(name, value) for name, value in root.items() if name not in VERSION_NAMES],
+        [serialize(part).strip() for part in root if part.tag != "status"],
+    )
 
 
 class Brought(NamedTuple):

@@ -7,6 +7,7 @@ from paceline.cib.agent_metadata import AgentMetadata
 from paceline.cib.names import already_exists, check_new_id
 from paceline.cib.nvsets import update_first_set
 from paceline.cib.operations import (
+    TRUE_WORDS,
     OperationOptions,
     check_operation_ids,
     check_operations,
@@ -14,7 +15,6 @@ from paceline.cib.operations import (
     normalize,
 )
 from paceline.cib.parameters import check_new_parameters, check_unique
-from paceline.cib.read_attributes import parse_flag
 from paceline.cib.remote_nodes import GUEST_NAME, REMOTE_AGENT, check_address, check_guest
 from paceline.cib.resources import create_primitive, find_resource, inner_resources, wrap_in_clone
 from paceline.cib.tree import Element, add_element, get_section, has_id
@@ -297,7 +297,7 @@ def _check_special(
         "globally-unique": agent.name.standard in SERVICES,
     }
     for option, is_impossible in impossible.items():
-        if is_impossible and parse_flag(wanted.wrapper_meta.get(option), False):
+        if is_impossible and wanted.wrapper_meta.get(option, "").strip().lower() in TRUE_WORDS:
             reports.append(
                 Report(
                     code="agent-not-cloned-so",
