@@ -26,7 +26,7 @@ def count_up(root: Element, before: bytes) -> None:
 def _configuration(root: Element) -> tuple[list[tuple[str, str]], list[bytes]]:
     """Return what a new epoch is for: all but the status and the version itself."""
     return (
-        [(name, value) for name, value in root.items() if name not in VERSION_NAMES],
+        [(str(name), str(value)) for name, value in root.items() if name not in VERSION_NAMES],
         [serialize(part).strip() for part in root if part.tag != "status"],
     )
 
