@@ -9,7 +9,7 @@ from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.replica.effects import ExecuteFence, WaitFenceDelay
 from paceline.replica.log.entries import Flight
-from paceline.replica.member.fence_run import FenceRun, Levels, Life
+from paceline.replica.member.fence_run import FenceOutcome, FenceRun, Levels, Life
 
 HERE, TARGET = NodeName("n1"), NodeName("n2")
 LACKS = OperationOutcome.NOT_SUPPORTED
@@ -30,6 +30,12 @@ def device(name: str, *, is_unfencing: bool = False, **special: str) -> FenceDev
 
 def fence(task: str, levels: Levels, agent: Agent) -> tuple[list[str], bool]:
     """Fence a node; return what the devices were asked, in order, and whether it worked."""
+    asked, outcome = play(task, levels, agent)
+    return asked, outcome.is_done
+
+
+def play(task: str, levels: Levels, agent: Agent) -> tuple[list[str], FenceOutcome]:
+    """Each answer takes 0.4 s, or what is left of the limit of 1 s."""
     action = PlannedAction(id=ActionId(1), kind=ActionKind.FENCE, task=task, node=TARGET)
     flight = Flight(
         ref="v/1/1", executor=HERE, action=action, boot_id="b", incarnation=1, position=1
@@ -60,9 +66,11 @@ def fence(task: str, levels: Levels, agent: Agent) -> tuple[list[str], bool]:
             operation_id=operation.operation_id,
             outcome=OperationOutcome.DONE if is_status else answer,
             rc=answer if is_status else 3,
+            exec_ms=min(400, operation.timeout_ms),
         )
         effects.extend(run.finish(result, why_not=""))
-    return asked, run.outcome is not None and run.outcome.is_done
+    assert run.outcome is not None
+    return asked, run.outcome
 
 
 def test_node_is_shut_out_when_the_agent_cannot_reboot() -> None:
@@ -107,3 +115,21 @@ def test_each_device_waits_for_its_own_delay() -> None:
         ["one off", "wait", "two off"],
         True,
     )
+
+
+def test_tries_share_one_time_limit_and_all_go_on_record() -> None:
+    answers = {"mute": OperationOutcome.TIMED_OUT, "bad": 1, "good": 0}
+    levels = tuple((device(name, pcmk_host_list="n2", pcmk_off_retries="9"),) for name in answers)
+    _, outcome = play("off", levels, lambda name, _: answers[name])
+    assert outcome.exit_reason.split("; ") == [
+        "mute: off failed after 0.4 s (timed-out)",
+        "bad: off failed after 0.4 s (exit status 1)",
+        "bad: off failed after 0.4 s (exit status 1)",
+        "bad: off failed after 0.2 s (exit status 1)",
+        "good: off took 0.4 s",
+    ]
+
+
+def test_device_that_is_out_of_reach_is_not_said_not_to_know_the_node() -> None:
+    _, outcome = play("off", ((device("far"),),), lambda *_: OperationOutcome.TIMED_OUT)
+    assert outcome.exit_reason == "far: status failed after 0.4 s (timed-out)"

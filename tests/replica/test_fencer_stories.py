@@ -105,3 +105,12 @@ def shut_out() -> Bus:
 def test_node_that_was_shut_out_is_not_planned_to_be_let_in() -> None:
     records = shut_out().replica("worker1").status().fencing
     assert [each.action for each in records if each.target == "worker3"] == ["on", "off"]
+
+
+def test_no_other_member_lets_a_node_in_when_a_person_asks() -> None:
+    bus = shut_out()
+    before = len(bus["worker1"].fences)
+    answer = bus.ask("worker1", FenceNode(target=NodeName("worker3"), task="on", client="me"))
+    bus.settle()
+    assert bus["worker1"].replies[answer].outcome is Outcome.FAILED
+    assert len(bus["worker1"].fences) == before

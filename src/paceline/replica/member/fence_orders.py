@@ -2,11 +2,11 @@
 
 from paceline.cib.fence_devices import count_failures, levels_for, unfencing_level
 from paceline.model.identifiers import NodeName
-from paceline.model.plan import ActionKind
+from paceline.model.plan import ActionKind, PlannedAction
 from paceline.replica.effects import Effect, Note
 from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_fencing import OFF_TASKS
+from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS
 from paceline.replica.log.entries import FenceReported, Flight
 from paceline.replica.log.happenings import FlightBegan, ViewEstablished
 from paceline.replica.log.log import Log
@@ -92,7 +92,7 @@ class FenceOrders:
             facts=flight.action.facts,
             position=self._state.core.value.position,
         )
-        levels = self._levels(target, flight.action.task)
+        levels = self._levels(flight.action)
         delay_ms = self._delay_ms(flight, levels) + self._patience_ms(flight, view, levels)
         self._outlet.emit(began, *run.begin(levels, delay_ms=delay_ms))
 
@@ -101,7 +101,7 @@ class FenceOrders:
         configuration = self._settings.whole()
         return configuration is not None and bool(unfencing_level(configuration, target))
 
-    def _levels(self, target: NodeName, task: str) -> Levels:
+    def _levels(self, action: PlannedAction) -> Levels:
         """Return the devices that this node may use for another now.
 
         Who was shut out is let in by itself: by all devices that do so, and by nobody else.
@@ -109,13 +109,18 @@ class FenceOrders:
         configuration = self._settings.whole()
         if configuration is None:
             return ()
-        is_member = target in self._state.nodes
-        if task == "on" and (target == self._identity.node or not is_member):
-            level = unfencing_level(configuration, target)
-            if level:
-                return (level,)
+        target, task = action.node, action.task
+        row, me = self._state.nodes.get(target), self._identity.node
         attributes = self._state.attributes.get(target) or ()
-        return levels_for(configuration, target, attributes, executor=self._identity.node)
+        levels = levels_for(configuration, target, attributes, executor=me)
+        letting_in = unfencing_level(configuration, target) if task == "on" else ()
+        if not letting_in:
+            return levels
+        if target == me or row is None or row.node_id == NO_NODE_ID:
+            return (letting_in,)
+        # A person may switch its power on. A disk would take this node for the other one.
+        powers = (tuple(each for each in level if not each.is_unfencing) for level in levels)
+        return tuple(filter(None, powers)) if _is_by_hand(action) else ()
 
     def _look_at_devices(self) -> tuple[Effect, ...]:
         """Where a person changed the devices that failed, the next try need not wait."""
@@ -125,10 +130,7 @@ class FenceOrders:
         self._looked_at = document
         effects: list[Effect] = []
         for run in self._runs.values():
-            if (
-                run.is_waiting
-                and (levels := self._levels(run.target, run.flight.action.task)) != run.levels
-            ):
+            if run.is_waiting and (levels := self._levels(run.flight.action)) != run.levels:
                 delay_ms = self._delay_ms(run.flight, levels)
                 effects.extend(run.begin(levels, delay_ms=delay_ms))
         return tuple(effects)
@@ -155,7 +157,7 @@ class FenceOrders:
         Not where a person orders it: they see what came of it, and chose who fences whom.
         """
         action = flight.action
-        if any(name == "client" for name, _ in action.meta):
+        if _is_by_hand(action):
             return 0
         rank, ranks = self._rank()
         first = levels[0][0] if levels and levels[0] else None
@@ -337,3 +339,8 @@ class FenceOrders:
                     time_ms=ended_ms,
                 )
             )
+
+
+def _is_by_hand(action: PlannedAction) -> bool:
+    """Say whether a person or a tool ordered it, not a plan."""
+    return any(name == "client" for name, _ in action.meta)

@@ -3,7 +3,7 @@
 new --delay--> delayed --over--> paused;  new --no delay--> paused
 paused --inbox empty, a view and its own Corosync quorate--> asking --can fence--> acting
 acting --ok--> next step
-asking --cannot--> next device;  acting --failed--> again (a few times), else next level
+asking --cannot--> next device;  acting --failed--> again (in its time), else next level
 asking, acting --a device with a delay of its own is next--> delayed
 asking, acting --failed, and no view or the target's life is over by then--> failed
 last step ok--> done;  no level left--> failed, or, where the target's own watchdog counts:
@@ -24,6 +24,7 @@ from paceline.model.status import WATCHDOG, OperationOutcome
 from paceline.replica.effects import Effect, ExecuteFence, Note, WaitFenceDelay
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Flight
+from paceline.replica.member.fence_account import account, answer_text, is_success
 
 Levels = tuple[tuple[FenceDevice, ...], ...]
 """The devices to try, level by level; each level's go together."""
@@ -40,7 +41,7 @@ class Step(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
-    """How the run ended."""
+    """How the run ended; `exit_reason` tells what the devices did, also where it is done."""
 
     is_done: bool
     is_needless: bool = False
@@ -96,19 +97,17 @@ class FenceRun:
         self._number = number
         self._timeout_ms = timeout_ms
         self._reset_ms = reset_ms
-        self._why_no_reset = (
-            f", nor does its watchdog count: {why_no_reset}" if why_no_reset else ""
-        )
+        self._why_no_reset = why_no_reset and f"nor does its watchdog count: {why_no_reset}"
         self._delay_of = delay_of
         self._has_waited: set[str] = set()
         self._runs = 0
         self._steps: list[Step] = []
-        self._tries = 0
+        self._tries = self._spent_ms = 0
         self._asked: set[str] = set()
         self._asking = ""
         self._current = OperationId("")
         self._used: list[str] = []
-        self._reasons: list[str] = []
+        self._said: list[str] = []
 
     def begin(self, levels: Levels, *, delay_ms: int) -> tuple[Effect, ...]:
         """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
@@ -150,12 +149,14 @@ class FenceRun:
 
     def abandon(self, why: str, *, is_needless: bool = False) -> None:
         """No device is being asked, and the reason to fence is gone."""
-        self.outcome = FenceOutcome(is_done=False, is_needless=is_needless, exit_reason=why)
+        self.outcome = FenceOutcome(
+            is_done=False, is_needless=is_needless, exit_reason=account(self._said, why)
+        )
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
         """A device answered; `why_not` says why no device may be asked to act any more."""
         step = self._steps[0]
-        is_ok = result.outcome is OperationOutcome.DONE and result.rc == 0
+        is_ok = is_success(result)
         if self._asking and why_not:
             return self._fail(why_not)
         if self._asking:
@@ -165,21 +166,23 @@ class FenceRun:
             # It stays off then, or shut out, until somebody lets it in again.
             self._steps[0] = Step(device=step.device, task="off")
             return self._act(self._steps[0])
+        self._said.append(answer_text(step.device.id, step.task, result))
         if is_ok or step.is_optional:
             if is_ok:
                 self._used.append(step.device.id)
             self._steps.pop(0)
-            self._tries = 0
+            self._tries = self._spent_ms = 0
             if self._steps and why_not and not self._steps[0].is_optional:
                 return self._fail(why_not)
             return self._next_step() if self._steps else self._succeed()
-        reason = result.exit_reason or result.output.strip().splitlines()[-1:] or [""]
-        text = reason if isinstance(reason, str) else reason[0]
-        self._reasons.append(f"{step.device.id}: {text or result.outcome.value}")
         self._tries += 1
+        self._spent_ms += result.exec_ms
         if why_not:
-            return self._fail(self._in_words(why_not))
-        if self._tries < step.device.retries(step.task):
+            return self._fail(why_not)
+        has_time = (
+            result.outcome is not OperationOutcome.TIMED_OUT and self._rest_ms(step, step.task) > 0
+        )
+        if has_time and self._tries < step.device.retries(step.task):
             return self._act(step)
         return self._next_level()
 
@@ -189,11 +192,11 @@ class FenceRun:
         if not self._levels and self._reset_ms:
             return self.await_reset()
         if not self._levels:
-            nobody = f"no fence device can fence {self.target}{self._why_no_reset}"
-            return self._fail(self._in_words() or nobody)
+            nobody = "" if self._said else f"no fence device can fence {self.target}"
+            return self._fail(", ".join(filter(None, (nobody, self._why_no_reset))))
         self._steps = list(self._levels.pop(0))
         self._used = []
-        self._tries = 0
+        self._tries = self._spent_ms = 0
         return self._next_step()
 
     def _next_step(self) -> tuple[Effect, ...]:
@@ -205,7 +208,7 @@ class FenceRun:
         if check is HostCheck.STATIC:
             if find_name(self.target, device.hosts):
                 return self._act(step)
-            self._reasons.append(f"{device.id}: its host list has no {self.target}")
+            self._said.append(f"{device.id}: its host list has no {self.target}")
             return self._next_level()
         self._asking = "list" if check is HostCheck.DYNAMIC else "status"
         return self._run(step, self._asking)
@@ -229,7 +232,8 @@ class FenceRun:
         if is_able:
             self._asked.add(step.device.id)
             return self._act(step)
-        self._reasons.append(f"{step.device.id}: it does not know {self.target}")
+        unknown = f"{step.device.id}: it does not know {self.target}"
+        self._said.append(unknown if is_ok else answer_text(step.device.id, asked, result))
         return self._next_level()
 
     def _act(self, step: Step) -> tuple[Effect, ...]:
@@ -256,11 +260,15 @@ class FenceRun:
                     task=device.action_for(task),
                     target=self.target,
                     parameters=device.parameters_for(self.target),
-                    timeout_ms=device.timeout_ms(task, self._timeout_ms),
+                    timeout_ms=self._rest_ms(step, task),
                     at_once=device.at_once,
                 )
             ),
         )
+
+    def _rest_ms(self, step: Step, task: str) -> int:
+        """Return what earlier tries of this step left of its time limit."""
+        return step.device.timeout_ms(task, self._timeout_ms) - self._spent_ms
 
     def _next_id(self) -> OperationId:
         self._runs += 1
@@ -270,16 +278,13 @@ class FenceRun:
             f"fence-{self._number}-{self._runs}"
         )
 
-    def _in_words(self, *first: str) -> str:
-        """Return what went wrong last, each thing once."""
-        return "; ".join(dict.fromkeys((*first, *self._reasons[-4:])))
-
     def _succeed(self) -> tuple[Effect, ...]:
-        self.outcome = FenceOutcome(is_done=True, device=",".join(dict.fromkeys(self._used)))
+        used = ",".join(dict.fromkeys(self._used))
+        self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=account(self._said))
         return ()
 
     def _fail(self, why: str) -> tuple[Effect, ...]:
-        self.outcome = FenceOutcome(is_done=False, exit_reason=why)
+        self.abandon(why)
         return ()
 
 

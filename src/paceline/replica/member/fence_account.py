@@ -1,0 +1,32 @@
+"""What the devices of one fencing did, in the words that go on record with it."""
+
+from collections.abc import Sequence
+
+from paceline.model.operation import FenceResult
+from paceline.model.status import OperationOutcome
+
+SAID_MAX = 8
+"""So many of the last answers go on record; the executor's log has all."""
+REASON_CHARACTERS_MAX = 200
+
+
+def is_success(result: FenceResult) -> bool:
+    """Say whether the agent ended by itself, and well."""
+    return result.outcome is OperationOutcome.DONE and result.rc == 0
+
+
+def answer_text(device: str, task: str, result: FenceResult) -> str:
+    """Return `ipmi: off took 2.3 s`, or `ipmi: off failed after 20.1 s (the agent's words)`."""
+    time = f"{result.exec_ms // 1000}.{result.exec_ms % 1000 // 100} s"
+    if is_success(result):
+        return f"{device}: {task} took {time}"
+    is_own_end = result.outcome is OperationOutcome.DONE
+    reason = result.exit_reason or (
+        f"exit status {result.rc}" if is_own_end else result.outcome.value
+    )
+    return f"{device}: {task} failed after {time} ({reason[:REASON_CHARACTERS_MAX]})"
+
+
+def account(said: Sequence[str], end: str = "") -> str:
+    """Return the last answers in their order, and what else ended the fencing."""
+    return "; ".join(each for each in (*said[-SAID_MAX:], end) if each)
