@@ -83,6 +83,39 @@ TasksMax=infinity
 WantedBy=multi-user.target
 """
 
+STAND_IN = "pacemaker.service"
+STAND_IN_DESCRIPTION = "Paceline, under Pacemaker's name"
+STAND_IN_UNIT = f"""\
+# An alias would be in no list of running services, and never count as enabled or disabled.
+[Unit]
+Description={STAND_IN_DESCRIPTION}
+Documentation=man:paceline(8)
+Requires=corosync.service
+After=corosync.service
+Wants=paceline.service
+# So a stop returns when the node has left, and what is ordered before this is before Paceline.
+Before=paceline.service
+StopWhenUnneeded=yes
+PropagatesReloadTo=paceline.service
+
+[Service]
+ExecStart=/bin/sleep infinity
+ExecReload=/bin/true
+
+[Install]
+WantedBy=multi-user.target
+Also=paceline.service
+"""
+TIES_TO_STAND_IN = f"""
+[Unit]
+Requires={STAND_IN}
+Upholds={STAND_IN}
+
+[Install]
+Also={STAND_IN}
+"""
+"""The end of the daemon's unit where Pacemaker's name is free."""
+
 API_UNIT = """\
 [Unit]
 Description=Paceline's node service: for the command line and the other nodes
@@ -105,7 +138,7 @@ PAM_OTHER = "auth include system-auth\naccount include system-auth\n"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Unit:
-    """A unit that is written, and the name that people know it by (an alias where it is free)."""
+    """A unit that is written, and the name that people know it by (ours too where it is free)."""
 
     name: str
     text: str
@@ -144,6 +177,7 @@ class Installation:
         finally:
             self._write_manifest()
         self._run_tool(("systemctl", "daemon-reload"))
+        self._enable_stand_in()
         if is_beside:
             lines.append(BESIDE)
         return tuple(lines) or ("Everything is in its place already.",)
@@ -207,7 +241,9 @@ class Installation:
 
     def _is_ours(self, alias: str, name: str) -> bool:
         link = self._root / UNIT_FOLDER / alias
-        return link.is_symlink() and Path(os.readlink(link)).name == name
+        if link.is_symlink():
+            return Path(os.readlink(link)).name == name
+        return link.is_file() and STAND_IN_DESCRIPTION.encode() in link.read_bytes()
 
     def _accounts(self) -> list[str]:
         lines = []
@@ -240,12 +276,23 @@ class Installation:
         lines = []
         for unit in UNITS:
             text = unit.text.format(programs=f"/{PROGRAM_FOLDER}")
-            lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
             if self._has_foreign_unit(unit.alias, unit.name):
                 lines.append(f"{unit.alias} is another package's: left alone, use {unit.name}")
+            elif unit.alias == STAND_IN:
+                lines += self._write(f"{UNIT_FOLDER}/{STAND_IN}", STAND_IN_UNIT, 0o644)
+                text += TIES_TO_STAND_IN
             else:
                 lines += self._link(f"{UNIT_FOLDER}/{unit.alias}", unit.name)
+            lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
         return lines
+
+    def _enable_stand_in(self) -> None:
+        """Let both names say the same where the daemon was enabled before it had a stand-in."""
+        daemon = UNITS[0].name
+        if self._is_ours(STAND_IN, daemon):
+            status, _ = self._run_tool(("systemctl", "is-enabled", "--quiet", daemon))
+            if status == 0:
+                self._run_tool(("systemctl", "enable", STAND_IN))
 
     def _has_foreign_unit(self, alias: str, name: str) -> bool:
         if self._is_ours(alias, name):
