@@ -42,6 +42,10 @@ missing() {
 missing_large() {
     have crm || say crmsh crmsh "its command line, over our tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || have dnf || say pcs pcs "its command line, over our tools"
+    [ -d /usr/lib/python3/dist-packages/ansible_collections ] || have dnf ||
+        say ansible ansible "playbooks that make a cluster"
+    have ha_cluster_exporter || have dnf ||
+        say prometheus-hacluster-exporter - "metrics of a cluster, over our tools"
     have nginx || say nginx-light nginx "a web server as a resource"
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
@@ -131,6 +135,7 @@ services() {
             open-iscsi) say open-iscsi iscsid iscsid.socket ;;
             drbd-utils) say drbd ;;
             dlm-controld) say dlm ;;
+            prometheus-hacluster-exporter) say ha_cluster_exporter ;;
             nginx-light) say nginx ;;
             redis-server | postgresql) say "$package" ;;
         esac

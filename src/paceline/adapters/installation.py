@@ -83,6 +83,22 @@ TasksMax=infinity
 WantedBy=multi-user.target
 """
 
+API_UNIT = """\
+[Unit]
+Description=Paceline's node service: for the command line and the other nodes
+Documentation=man:paceline(8)
+After=network-online.target
+
+[Service]
+Type=notify
+ExecStart={programs}/paceline-api
+Restart=on-failure
+RuntimeDirectoryPreserve=yes
+
+[Install]
+WantedBy=multi-user.target
+"""
+
 STAND_IN = "pacemaker.service"
 STAND_IN_DESCRIPTION = "Paceline, under Pacemaker's name"
 STAND_IN_UNIT = f"""\
@@ -115,22 +131,6 @@ Upholds={STAND_IN}
 Also={STAND_IN}
 """
 """The end of the daemon's unit where Pacemaker's name is free."""
-
-API_UNIT = """\
-[Unit]
-Description=Paceline's node service: for the command line and the other nodes
-Documentation=man:paceline(8)
-After=network-online.target
-
-[Service]
-Type=notify
-ExecStart={programs}/paceline-api
-Restart=on-failure
-RuntimeDirectoryPreserve=yes
-
-[Install]
-WantedBy=multi-user.target
-"""
 
 PAM_DEBIAN = "@include common-auth\n@include common-account\n"
 PAM_OTHER = "auth include system-auth\naccount include system-auth\n"

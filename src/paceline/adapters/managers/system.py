@@ -3,6 +3,7 @@
 import shutil
 from collections.abc import Callable
 
+from paceline.adapters.installation import STAND_IN_DESCRIPTION
 from paceline.adapters.run_command import run_bounded
 from paceline.adapters.service_control import SEARCH_PATH
 from paceline.model.errors import UnreachableError
@@ -80,8 +81,10 @@ class ManagerUnits:
             output_of(self._run, "systemctl", verb, *there)
 
     def _show(self, unit: str) -> dict[str, str]:
-        """Return a unit's properties; none where it is absent, masked, or another one's alias."""
-        asked = "--property=Id,LoadState,ActiveState,UnitFileState"
+        """Return a unit's properties; none where it is absent, masked, or a name for another."""
+        asked = "--property=Id,Description,LoadState,ActiveState,UnitFileState"
         lines = output_of(self._run, "systemctl", "show", asked, unit).splitlines()
         found = dict(line.split("=", 1) for line in lines if "=" in line)
+        if found.get("Description") == STAND_IN_DESCRIPTION:
+            return {}
         return found if (found.get("Id"), found.get("LoadState")) == (unit, "loaded") else {}
