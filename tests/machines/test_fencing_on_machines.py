@@ -1,0 +1,164 @@
+"""Fencing by unchanged agents.
+
+Three machines. worker1 coordinates, serves the disks and is never fenced; a service likes worker3.
+"""
+
+import re
+from collections.abc import Iterator
+
+import pytest
+from on_machines import boots, cluster_of_machines, done, wait_for
+
+from paceline.lab.lab import Lab
+from paceline.lab.machines.controller import fence_options
+
+pytestmark = pytest.mark.machines
+
+VICTIM = "worker3"
+RARELY = "op monitor interval=1h timeout=120s op start timeout=120s"
+SETTLE = "crm_resource --wait --timeout 200s"
+TIME = r"\d+\.\d s"
+TARGET = "iqn.2020-01.test.lab:disks"
+DISK, OTHER_DISK = (
+    f"/dev/disk/by-path/ip-192.168.222.31:3260-iscsi-{TARGET}-lun-{n}" for n in "01"
+)
+SERVE_DISKS = f"""
+modprobe -a target_core_mod iscsi_target_mod
+targetcli <<END
+/backstores/fileio create a /srv/a 8M
+/backstores/fileio create b /srv/b 8M
+/iscsi create {TARGET}
+cd /iscsi/{TARGET}/tpg1
+luns/ create /backstores/fileio/a
+luns/ create /backstores/fileio/b
+set attribute generate_node_acls=1 cache_dynamic_acls=1 demo_mode_write_protect=0
+END"""
+PREPARE_NODE = f"""set -e
+echo InitiatorName=iqn.2020-01.test.lab:$(hostname) >/etc/iscsi/initiatorname.iscsi
+mkdir -p /etc/modprobe.d
+echo options softdog nowayout=0 >/etc/modprobe.d/softdog.conf
+cat >/etc/systemd/system/devices.service <<END
+[Unit]
+Before=resource-agents-deps.target sbd.service
+Wants=iscsid.service
+After=iscsid.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=modprobe -a softdog iscsi_tcp sd_mod
+ExecStart=iscsiadm -m discovery -t st -p 192.168.222.31 --login
+ExecStart=udevadm wait {DISK} {OTHER_DISK}
+[Install]
+RequiredBy=resource-agents-deps.target
+END
+systemctl enable --now devices
+sync"""
+"""At a boot the daemon has to wait for this, or the node could not let itself in."""
+IPMI = " ".join(("fence_ipmilan", *fence_options(VICTIM), "power_wait=0"))
+
+
+def prepare(lab: Lab) -> None:
+    run(lab, SERVE_DISKS)
+    lab.shell_everywhere(PREPARE_NODE)
+    run(lab, f"pcs resource create service ocf:heartbeat:Dummy {RARELY}")
+    run(lab, f"pcs constraint location service prefers {VICTIM}=100")
+
+
+@pytest.fixture(scope="module")
+def three() -> Iterator[Lab]:
+    with cluster_of_machines(3, has_ipmi=False) as made:
+        prepare(made)
+        yield made
+
+
+@pytest.fixture
+def lab(three: Lab) -> Lab:
+    """All three are online, without a fence device and with nothing on record."""
+    three.heal()
+    wait_for_all(three)
+    run(
+        three,
+        """pcs stonith level clear
+        devices=$(pcs stonith config | awk '$1 == "Resource:" { print $2 }')
+        [ -z "$devices" ] || pcs stonith delete $devices --force
+        pcs stonith history cleanup""",
+    )
+    return three
+
+
+def run(lab: Lab, script: str) -> str:
+    return done(lab.nodes[0], script)
+
+
+def create(lab: Lab, **devices: str) -> None:
+    for name, words in devices.items():
+        run(lab, f"pcs stonith create {name} {words} {RARELY}")
+    run(lab, SETTLE)
+
+
+def wait_for_all(lab: Lab) -> None:
+    wait_for(lab.nodes[0], "crm_mon -1", r"Online: \[ worker1 worker2 worker3 \]")
+    run(lab, SETTLE)
+
+
+def wait_for_service(lab: Lab, nodes: str) -> None:
+    wait_for(lab.nodes[0], "crm_mon -1", rf"service\s.*Started {nodes}$")
+
+
+def wait_for_history(lab: Lab, pattern: str) -> str:
+    return wait_for(lab.nodes[0], "pcs stonith history", pattern)
+
+
+def runners(lab: Lab, *names: str) -> list[str]:
+    """Return where the service really runs, whatever the cluster thinks."""
+    look = "ls /run/*/Dummy-service.state"
+    return [name for name in names if lab.node(name).shell(look).is_ok]
+
+
+def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab) -> None:
+    ask = ". $OCF_ROOT/lib/heartbeat/ocf-shellfuncs; hostname worker1.lab.test; ocf_local_nodename"
+    assert run(three, f"OCF_ROOT=/usr/lib/ocf unshare --uts bash -c '{ask}'") == "worker1\n"
+
+
+# Power switches
+
+
+def test_nothing_is_recovered_until_some_node_reaches_the_power_switch(lab: Lab) -> None:
+    create(lab, ipmi=f"{IPMI} pcmk_reboot_timeout=15s")
+    wait_for_service(lab, VICTIM)
+    before = boots(lab, VICTIM)
+    lab.cut("worker1", "bmc3")
+    lab.cut("worker2", "bmc3")
+    lab.hang(VICTIM)
+    failed = rf"was NOT able to reboot node worker3 .*: ipmi: reboot failed after {TIME} \(.+\)"
+    wait_for(lab.nodes[0], "paceline why worker3", rf"worker1 {failed}\n  worker2 {failed}")
+    assert re.search(f"worker2 {failed}", run(lab, "paceline why service"))
+    assert (runners(lab, "worker1", "worker2"), boots(lab, VICTIM)) == ([], before)
+    lab.heal("worker2")
+    wait_for_history(lab, rf"^worker2 was able to reboot node worker3 .*ipmi: reboot took {TIME}")
+    assert boots(lab, VICTIM) > before
+
+
+def test_next_node_tries_when_a_person_asks_and_a_banned_one_never(lab: Lab) -> None:
+    create(lab, ipmi=f"{IPMI} pcmk_off_timeout=15s")
+    lab.cut("worker1", "bmc3")
+    run(lab, f"pcs stonith fence {VICTIM} --off")
+    assert lab.state.power(VICTIM) == "off"
+    lab.heal()
+    run(lab, f"pcs constraint location ipmi avoids worker1; stonith_admin --reboot {VICTIM}")
+    assert lab.state.power(VICTIM) == "on"
+    assert re.findall(r"^(.*) node worker3", run(lab, "pcs stonith history"), re.MULTILINE) == [
+        "worker1 was NOT able to off",
+        "worker2 was able to off",
+        "worker2 was able to reboot",
+    ]
+
+
+def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_once(lab: Lab) -> None:
+    lab.shell_everywhere("printf on >/run/liar")
+    create(lab, liar=f"fence_dummy status_file=/run/liar pcmk_host_list={VICTIM}")
+    wait_for_service(lab, VICTIM)
+    run(lab, f"pcs stonith fence {VICTIM}")
+    wait_for(lab.node(VICTIM), "journalctl -b -u paceline", "was said to be off, and is not")
+    wait_for_all(lab)
+    assert runners(lab, *lab.spec.node_names) == [VICTIM]
