@@ -3,6 +3,7 @@
     ./dev bench                          list them
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
     ./dev bench failover crash stop      only these
+    ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
     ./dev bench ring                     entries, writes and a cluster at rest
     ./dev bench scheduler, small_files   the scheduler alone
@@ -31,7 +32,17 @@ from whole_report import rewrite_report
 
 HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 10
-PROGRAMS = ("scale", "ring", "scheduler", "small_files", "simulation", "cli", "spawning", "crowd")
+PROGRAMS = (
+    "machines",
+    "scale",
+    "ring",
+    "scheduler",
+    "small_files",
+    "simulation",
+    "cli",
+    "spawning",
+    "crowd",
+)
 """Benchmarks of their own, each with its own words."""
 
 

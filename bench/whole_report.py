@@ -21,13 +21,14 @@ def report(folder: Path = HERE) -> str:
     import small_files
 
     import cli
+    import machines
     import scheduler
 
     sections = (
         results.report(results.read_all(folder / "results")),
         *(
             part.section()
-            for part in (scale, ring, scheduler, small_files, simulation, cli, agreement)
+            for part in (machines, scale, ring, scheduler, small_files, simulation, cli, agreement)
         ),
     )
     return "\n".join(section for section in sections if section)

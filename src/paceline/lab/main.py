@@ -7,6 +7,7 @@ from pathlib import Path
 
 from paceline.lab import cluster, terminal
 from paceline.lab.campaign import main as campaign
+from paceline.lab.demo import on_machines
 from paceline.lab.lab import Lab, LabError, Member, all_labs
 from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
@@ -15,6 +16,7 @@ from paceline.lab.upgrade import main as upgrade
 
 Words = argparse.Namespace
 CAMPAIGN_NAME = "campaign"
+REHEARSAL_NAME = "rehearsal"
 UPGRADE_NAME = "upgrade"
 
 
@@ -77,6 +79,9 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "upgrade":
             upgrade.add_arguments(one)
             one.set_defaults(name=UPGRADE_NAME)
+        case "rehearse":
+            on_machines.add_arguments(one)
+            one.set_defaults(name=REHEARSAL_NAME)
         case "heal":
             one.add_argument("node", nargs="?", default="")
         case "spoil":
@@ -240,6 +245,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "probe": (_probe, "watch a URL or an address from the client; print each outage"),
     "campaign": (campaign.run, "random faults on a lab of its own, and a judge of what it keeps"),
     "upgrade": (upgrade.run, "an older release upgraded node by node, under a client's eyes"),
+    "rehearse": (on_machines.run, "a package installed on two machines, a cluster, five faults"),
     "ledger": (_ledger, "show what the power switch did, and who asked"),
 }
 

@@ -31,6 +31,12 @@ class StepFailedError(Exception):
         super().__init__(what)
         self.what, self.expected, self.came = what, expected, came
 
+    @property
+    def report(self) -> str:
+        """The three parts, as the last lines of a story."""
+        came = "".join(f"\n    {line}" for line in self.came.splitlines())
+        return f"\nThis step did not hold: {self.what}\n  expected: {self.expected}\n  came:{came}"
+
 
 class Answer(Protocol):
     """What a command in a node answered."""
@@ -97,6 +103,7 @@ class Stage:
     run_in_node: RunInNode
     out: TextIO = field(default_factory=lambda: sys.stdout)
     fail_overs: list[FailOver] = field(default_factory=list)
+    poll_seconds: float = POLL_SECONDS
     steps_done: int = 0
     chapters_begun: int = 0
 
@@ -181,7 +188,7 @@ class Stage:
                 raise StepFailedError(
                     f"{command} on {node}", f"within {seconds:g} s: {missing}", output
                 )
-            time.sleep(POLL_SECONDS)
+            time.sleep(self.poll_seconds)
         if is_shown:
             self._line(f"\n[root@{node} ~]# {command}")
             self._show(output, 60)

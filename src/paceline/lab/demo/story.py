@@ -51,11 +51,7 @@ def play(scene: Scene) -> int:
         for chapter in CHAPTERS:
             chapter(scene)
     except StepFailedError as failure:
-        print(f"\nThis step did not hold: {failure.what}", file=sys.stderr)
-        print(f"  expected: {failure.expected}", file=sys.stderr)
-        print("  came:", file=sys.stderr)
-        for line in failure.came.splitlines() or [""]:
-            print(f"    {line}", file=sys.stderr)
+        print(failure.report, file=sys.stderr)
         return 1
     stage.chapter("What it cost, and where it stands")
     stage.table()

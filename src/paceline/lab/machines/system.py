@@ -54,9 +54,11 @@ TasksMax=infinity
 SendSIGHUP=yes
 TimeoutStopSec=5
 """
-_DISK_NAMES = (
-    f"L {layout.NODE_SHARED_DISK} - - - - ubdb\nL {layout.MACHINE_OWN_DISK} - - - - ubdc\n"
-)
+_MADE_AT_BOOT = f"""\
+L {layout.NODE_SHARED_DISK} - - - - ubdb
+L {layout.MACHINE_OWN_DISK} - - - - ubdc
+d /run/httpd
+"""
 
 
 def make_image(path: Path, size_mib: int) -> None:
@@ -106,7 +108,7 @@ def _files() -> dict[str, str]:
         "etc/systemd/journald.conf": "[Journal]\nStorage=persistent\nSystemMaxUse=64M\n",
         "etc/systemd/system/lab.socket": _ATTENDANT_SOCKET,
         "etc/systemd/system/lab.service": _ATTENDANT_SERVICE,
-        "etc/tmpfiles.d/lab.conf": _DISK_NAMES,
+        "etc/tmpfiles.d/lab.conf": _MADE_AT_BOOT,
         "etc/tmpfiles.d/tmp.conf": "",
         "root/.bash_profile": f"export PATH={layout.MACHINE_SEARCH_PATH}\n. ~/.bashrc\n",
     }
