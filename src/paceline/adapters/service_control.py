@@ -46,6 +46,9 @@ sbd's own unit says so for pacemaker.service only. Disabling sbd takes it back.
 _LIMITS_MS: dict[ServiceAction, int] = {
     ServiceAction.START: START_MS_MAX,
     ServiceAction.STOP: STOP_MS_MAX,
+    # Systemd reads all its units anew, more than once where there is an init script too.
+    ServiceAction.ENABLE: START_MS_MAX,
+    ServiceAction.DISABLE: START_MS_MAX,
 }
 
 
