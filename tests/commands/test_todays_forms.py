@@ -82,9 +82,10 @@ def test_attributes_that_no_command_makes_are_told() -> None:
     pcs = dummies("A")
     pcs.ok("resource meta A priority=1")
     assert pcs("cluster export")[2] == ""
-    further = '<meta_attributes id="more" score="5"/></primitive>'
+    further = '<meta_attributes id="more" score="5"><nvpair id="x" name="a" value="b"/>'
+    further += "</meta_attributes></primitive>"
     pcs.cib.document = pcs.text.replace("</primitive>", further).encode()
-    assert "Resource 'A' has attributes that" in pcs("cluster export")[2]
+    assert 'score="5"' in pcs.ok("cluster export")
     assert "Resource 'A' has attributes that" in pcs("resource config --output-format=cmd")[2]
 
 
@@ -94,10 +95,9 @@ def test_resource_of_a_template_is_listed_and_has_no_command() -> None:
     made = pcs.text.replace("<resources>", f'{template}<primitive id="X" template="T"/>')
     pcs.cib.document = made.encode()
     assert "Resource: X (template=T)" in pcs.ok("resource config X")
-    for command in ("cluster export", "resource config --output-format=cmd"):
-        status, out, err = pcs(command)
-        assert (status, out) == (1, "")
-        assert "Resource 'X' is made from template 'T'" in err
+    status, out, err = pcs("resource config --output-format=cmd")
+    assert (status, out) == (1, "")
+    assert "Resource 'X' is made from template 'T'" in err
 
 
 def test_same_rule_again_is_refused_and_shown() -> None:

@@ -20,6 +20,7 @@ EMPTY_SECTION = re.compile(r"\n *<(?:tags|fencing-topology)/>")
 """It stays when its last element goes; the old release removed it."""
 
 CORRECTED = {
+    "pcs cluster export --output-format=cmd": "a resource without a monitor got one",
     "pcs cluster node rename-cib worker9 worker8": "1: nothing names the node, so nothing is wrong",
 }
 """Lines that are answered otherwise on purpose, each with the wrong result that was corrected."""

@@ -7,6 +7,7 @@ the sets of a constraint and of what is in a tag does.
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from paceline.cib.operations import BOOLEANS, flag_digit, modern_role
 from paceline.cib.resources import OLD_CLONE_META, RESOURCE_TAGS, clone_meta, inner_resources
 from paceline.cib.tree import Element, attributes_of, find_section
 
@@ -43,15 +44,17 @@ def things_of(root: Element, sections: tuple[str, ...] = SECTIONS) -> dict[Thing
         if element is None:
             continue
         for thing, owner in _things(section, element):
-            facts = dict(_facts(owner))
-            found.setdefault(thing, {}).update(facts)
-    return found
+            facts = found.setdefault(thing, {})
+            for path, value in _facts(owner):
+                is_other = facts.get(path, value) != value
+                facts[path] = f"{facts[path]}, then {value}" if is_other else value
+    return {thing: facts for thing, facts in found.items() if facts or thing.name}
 
 
 def _things(section: str, element: Element) -> Iterator[tuple[Thing, Element]]:
     if section == "resources":
-        for one in element.iter(*RESOURCE_TAGS):
-            yield Thing("resource", one.get("id", "")), one
+        for one in element.iter(*RESOURCE_TAGS, "template"):
+            yield Thing("template" if one.tag == "template" else "resource", one.get("id", "")), one
         return
     for one in element:
         match one.tag:
@@ -74,8 +77,28 @@ _KINDS = {
 }  # fmt: skip
 
 
+_FLAGS = ("enabled", "record-pending", "require-all", "sequential", "symmetrical")
+
+
+def _meant(element: Element) -> dict[str, str]:
+    """Return an element's attributes in one spelling, where several mean the same."""
+    found = attributes_of(element)
+    for name, value in found.items():
+        if name in _FLAGS and value.lower() in BOOLEANS:
+            found[name] = "true" if flag_digit(value) == "1" else "false"
+        elif name.endswith("role"):
+            found[name] = modern_role(value)
+    if "first" in found:
+        found.setdefault("then-action", found.setdefault("first-action", "start"))
+    if element.tag == "rule":
+        found["boolean-op"] = found.get("boolean-op", "and") if len(element) > 1 else "and"
+    if element.tag == "rsc_colocation":
+        found = {n: v for n, v in found.items() if not (n.endswith("role") and v == "Started")}
+    return found
+
+
 def _facts(element: Element) -> Iterator[tuple[str, str]]:
-    for name, value in attributes_of(element).items():
+    for name, value in _meant(element).items():
         if name not in ("id", "uname"):
             yield name, value
     members = [one.get("id", "") for one in inner_resources(element)]
@@ -89,10 +112,13 @@ def _facts(element: Element) -> Iterator[tuple[str, str]]:
         if child.tag in _SETS:
             yield from _pairs(_PREFIXES.get(str(child.tag), ""), child)
         elif child.tag == "operations":
+            if reference := child.get("id-ref"):
+                yield "operations as in", reference
             for operation in child:
                 yield from _operation(operation)
         elif child.tag == "rule":
-            yield f"rule {child.get('id', '')}", " ".join(_flat(child))
+            if element.tag not in _SETS:
+                yield f"rule {child.get('id', '')}", " ".join(_flat(child))
         elif child.tag not in (*RESOURCE_TAGS, "nvpair"):
             yield from _inner(element, child)
 
@@ -103,15 +129,20 @@ _PREFIXES = {"meta_attributes": "meta ", "utilization": "utilization "}
 def _pairs(prefix: str, nvset: Element) -> Iterator[tuple[str, str]]:
     owner = nvset.getparent()
     old_names = OLD_CLONE_META if owner is not None and owner.tag == "master" else {}
-    for pair in nvset.iterfind("nvpair"):
+    when = "".join(f" if {' '.join(_flat(rule))}" for rule in nvset.iterfind("rule"))
+    when += f" (score {nvset.get('score')})" if nvset.get("score") else ""
+    for pair in (nvset, *nvset.iterfind("nvpair")):
         name = pair.get("name", "")
-        yield f"{prefix}{old_names.get(name, name)}", pair.get("value", "")
+        if reference := pair.get("id-ref"):
+            yield f"{prefix}as in {reference}{when}", name
+        elif name:
+            yield f"{prefix}{old_names.get(name, name)}{when}", pair.get("value", "")
 
 
 def _operation(operation: Element) -> Iterator[tuple[str, str]]:
     rest = {
         name: value
-        for name, value in attributes_of(operation).items()
+        for name, value in _meant(operation).items()
         if name not in ("id", "name", "interval")
     }
     for nvset in operation:
@@ -130,7 +161,7 @@ def _inner(owner: Element, child: Element) -> Iterator[tuple[str, str]]:
 
 def _flat(element: Element) -> Iterator[str]:
     shown_ids = ("resource_ref", "obj_ref", "role")
-    for name, value in sorted(attributes_of(element).items()):
+    for name, value in sorted(_meant(element).items()):
         if name != "id" or element.tag in shown_ids:
             yield f"{name}={value}"
     for child in element:

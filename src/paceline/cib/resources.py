@@ -1,5 +1,6 @@
 """Resources in the tree: finding them, who contains whom, putting them together."""
 
+import copy
 from collections.abc import Iterator, Mapping, Sequence
 
 from lxml import etree
@@ -91,6 +92,18 @@ def clone_meta(element: Element, values: Mapping[str, str]) -> dict[str, str]:
         return dict(values)
     today = {OLD_CLONE_META.get(name, name): value for name, value in values.items()}
     return today | {"promotable": "true"}
+
+
+def as_todays_clone(element: Element) -> Element:
+    """Return what is shown of a resource: for a `<master>`, a copy that says `promotable=true`."""
+    if element.tag != "master" or element.xpath("meta_attributes/nvpair[@name='promotable']"):
+        return element
+    shown = copy.deepcopy(element)
+    nvset = shown.find("meta_attributes")
+    if nvset is None:
+        nvset = add_element(shown, "meta_attributes", (("id", ""),))
+    add_element(nvset, "nvpair", (("id", ""), ("name", "promotable"), ("value", "true")))
+    return shown
 
 
 def create_primitive(

@@ -1,25 +1,24 @@
 """`cluster plan`, `apply`, `export`: a cluster described in files, and made what they describe."""
 
+import re
 import shlex
 from collections.abc import Sequence
 
 from paceline.cib.comparing import Difference, differences, things_of
-from paceline.cib.constraints import BY_HAND
-from paceline.cib.resources import RESOURCE_TAGS, find_resource
+from paceline.cib.old_words import UPGRADED, has_old_words, in_todays_words, upgrade
+from paceline.cib.resources import find_resource
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.cib.wording import bad_value
 from paceline.commands.cluster.described.commands import (
-    MANAGED,
-    begins_with_command,
     plain_words,
     play,
-    read_commands,
     sections_of,
 )
+from paceline.commands.cluster.described.script import begins_with_command, read_commands
 from paceline.commands.corosync.options import choice
 from paceline.commands.dispatch.run import Session
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.edit import edit_cib, read_cib, tell_upgrade
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.waiting import (
     check_wait,
@@ -28,11 +27,7 @@ from paceline.commands.request.waiting import (
     wait_until_idle,
 )
 from paceline.commands.resource.meta import set_meta
-from paceline.display.configuration import commands as export_texts
-from paceline.display.configuration.constraint_commands import constraint_commands
-from paceline.display.configuration.resources import command_texts
 from paceline.model.errors import refusal
-from paceline.model.findings import Findings
 from paceline.model.rights import Right
 
 YAML_ENDINGS = (".yaml", ".yml")
@@ -51,7 +46,7 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
     for path in _paths(ports, request.arguments[0]):
         try:
             text = ports.files.read(path)
-            is_yaml = path.lower().endswith(YAML_ENDINGS) and not begins_with_command(text)
+            is_yaml = _unpacked_name(path).endswith(YAML_ENDINGS) and not begins_with_command(text)
             found = _described(text) if is_yaml else read_commands(text)
         except OSError as problem:
             message = f"Unable to read '{path}': {problem.strerror or problem}"
@@ -73,6 +68,11 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
     return commands
 
 
+def _unpacked_name(path: str) -> str:
+    """Return a file's name in lower case, without the ending of a packer."""
+    return re.sub(r"\.(bz2|gz|xz)$", "", path.lower())
+
+
 def _described(text: str) -> list[list[str]]:
     """Return the commands that a readable description stands for. Raises ValueError."""
     from paceline.commands.cluster.described.readable import commands_of_description
@@ -89,15 +89,17 @@ def _paths(ports: Ports, path: str) -> tuple[str, ...]:
     return tuple(f"{path}/{name}" for name in sorted(names) if name.lower().endswith(FILE_ENDINGS))
 
 
+def _session(request: Request) -> Session:
+    return Session(
+        program=request.program, user=request.user, cwd=request.cwd, environment=request.environment
+    )
+
+
 def _wanted(
     request: Request, ports: Ports, commands: Sequence[Sequence[str]], current: Element
 ) -> Element:
     """Return the configuration that is described. Raises ErrorsHaveOccurredError."""
-    session = Session(
-        program=request.program, user=request.user, cwd=request.cwd,
-        environment=request.environment,
-    )  # fmt: skip
-    wanted, problems = play(commands, current, session, ports)
+    wanted, problems = play(commands, current, _session(request), ports)
     for problem in problems:
         request.findings.error("description-wrong", f"in the description: {problem}")
     request.findings.stop_if_errors()
@@ -124,7 +126,7 @@ def plan(request: Request, ports: Ports) -> Outcome:
     """Show what `apply` would change: `cluster plan FILE|DIR`."""
     commands = _read(request, ports)
     snapshot = ports.cib.read()
-    current = parse_cib(snapshot.document)
+    current = in_todays_words(parse_cib(snapshot.document))
     wanted = _wanted(request, ports, commands, current)
     found = _differences(current, wanted, commands)
     if not found:
@@ -144,7 +146,7 @@ def apply(request: Request, ports: Ports) -> Outcome:
     """
     commands = _read(request, ports)
     check_wait(request, ports)
-    current = read_cib(ports)
+    current = in_todays_words(read_cib(ports))
     wanted = _wanted(request, ports, commands, current)
     found = _differences(current, wanted, commands)
     if not found:
@@ -155,6 +157,8 @@ def apply(request: Request, ports: Ports) -> Outcome:
     sections = sections_of(commands)
 
     def change(root: Element) -> str:
+        if has_old_words(root):
+            tell_upgrade(request, (*upgrade(root), UPGRADED))
         again = _wanted(request, ports, commands, root)
         for section in sections:
             _replace(root, again, section)
@@ -212,18 +216,16 @@ def export(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) > 1:
         raise UsageError
     path = "".join(request.arguments)
-    text = "".join(f"{command}\n" for command in describe(read_cib(ports), request.findings))
     wanted = request.value("output-format") or (
         "yaml" if path.lower().endswith(YAML_ENDINGS) else "cmd"
     )
     if wanted not in FORMATS:
         request.findings.add(bad_value("--output-format", wanted, choice(*FORMATS).words))
         request.findings.refuse_if_errors()
-    if wanted == "yaml":
-        from paceline.commands.cluster.described.readable_export import describe_commands
-        from paceline.commands.cluster.described.yaml_text import write_yaml  # few commands need it
+    from paceline.commands.cluster.described.export import describe  # few commands need YAML
 
-        text = write_yaml(describe_commands(read_commands(text)))
+    root = in_todays_words(read_cib(ports))
+    text = describe(root, _session(request), ports, is_yaml=wanted == "yaml")
     if not request.arguments:
         return Outcome(text=text.rstrip("\n"))
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):
@@ -231,30 +233,6 @@ def export(request: Request, ports: Ports) -> Outcome:
         raise refusal("file-exists", message, is_forceable=True)
     ports.files.write(path, text)
     return Outcome()
-
-
-def describe(root: Element, findings: Findings) -> list[str]:
-    """Return the commands that make this configuration, in an order in which each one works."""
-    tops = find_section(root, "resources")
-    elements = [] if tops is None else list(tops.iter(*RESOURCE_TAGS))
-    tags = find_section(root, "tags")
-    by_hand = {
-        one.get("id", "")
-        for one in root.iter("rsc_location")
-        if one.get("id", "").startswith(BY_HAND)
-    }
-    return [
-        *export_texts.property_commands(root, skipped=MANAGED),
-        *export_texts.defaults_commands(root, "rsc_defaults", "resource defaults"),
-        *export_texts.defaults_commands(root, "op_defaults", "resource op defaults"),
-        *command_texts(elements, findings),
-        *export_texts.node_commands(root, skipped=frozenset({"standby", "maintenance"})),
-        *export_texts.level_commands(root),
-        *constraint_commands(root, findings, skipped=frozenset(by_hand)),
-        *export_texts.tag_commands(() if tags is None else tags.iterfind("tag")),
-        *export_texts.alert_commands(root),
-        *export_texts.acl_commands(root),
-    ]
 
 
 COMMANDS = (

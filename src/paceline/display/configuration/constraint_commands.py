@@ -42,10 +42,22 @@ def constraint_commands(
         for one in (each for each in found if not _problem(each)):
             commands.append(_of_sets(one) if has_sets(one) else makers[kind](one))
             commands += _further_rules(one)
+            if len(one.findall("rule")) > 1:
+                findings.warn(
+                    "several-rules",
+                    f"Constraint '{one.get('id')}' has several rules. Pacemaker 3 and pcs 0.12 "
+                    "take one only: for them, make a constraint of each rule.",
+                )
     return commands
 
 
 _OMITTED = "Command for creating the constraint is omitted."
+_UNSAID = {
+    COLOCATION: ("rsc-instance", "with-rsc-instance"),
+    ORDER: ("first-instance", "then-instance"),
+    "resource_set": ("ordering", "score", "kind"),
+}
+"""Options that no command takes, by element."""
 
 
 def _problem(one: Element) -> str:
@@ -58,6 +70,12 @@ def _problem(one: Element) -> str:
         )
     if one.tag == LOCATION and one.get("role"):
         return f"Resource role detected in constraint '{name}' but not supported by this command"
+    if one.find("lifetime") is not None:
+        return f"Lifetime detected in constraint '{name}' but not supported by this command"
+    for element in one.iter(one.tag, "resource_set"):
+        for option in _UNSAID.get(element.tag, ()):
+            if element.get(option):
+                return f"No command takes the option '{option}' of constraint '{name}'"
     return ""
 
 
@@ -108,7 +126,7 @@ def _colocation(one: Element) -> str:
 
 def _order(one: Element) -> str:
     first = _named(one.get("first-action"), one.get("first"))
-    then = _named(one.get("then-action"), one.get("then"))
+    then = _named(one.get("then-action") or one.get("first-action"), one.get("then"))
     return _with_id(f"pcs -- constraint order {first} then {then}", one, OPTIONS[ORDER])
 
 

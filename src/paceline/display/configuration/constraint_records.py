@@ -10,6 +10,7 @@ from paceline.cib.constraints import (
     has_sets,
     iterate_constraints,
 )
+from paceline.cib.operations import modern_role
 from paceline.cib.tree import Element
 from paceline.display.configuration.resource_records import flag, rule_record
 from paceline.model.json import Json
@@ -34,10 +35,11 @@ def constraint_record(
         name = _KINDS[one.tag]
         if has_sets(one):
             sets: list[Json] = [_set(each) for each in one.iterfind("resource_set")]
-            entry: Json = {"resource_sets": sets, "attributes": _attributes(one, now_ms)}
+            role = {"role": _word(one, "role")} if one.tag == LOCATION else {}
+            entry: Json = {"resource_sets": sets, **role, "attributes": _attributes(one, now_ms)}
             record[f"{name}_set"].append(entry)
         else:
-            own = {key: one.get(attribute) for key, attribute in _OWN[one.tag].items()}
+            own = {key: _word(one, attribute) for key, attribute in _OWN[one.tag].items()}
             record[name].append({**own, "attributes": _attributes(one, now_ms)})
     return dict(record)
 
@@ -65,6 +67,12 @@ _OWN: Mapping[str, Mapping[str, str]] = {
 }
 
 
+def _word(element: Element, attribute: str) -> str | None:
+    """Return an attribute, a role by today's name."""
+    value = element.get(attribute)
+    return modern_role(value) if value and attribute.endswith("role") else value
+
+
 def _set(element: Element) -> Json:
     return {
         "set_id": element.get("id"),
@@ -72,7 +80,7 @@ def _set(element: Element) -> Json:
         "require_all": flag(element.get("require-all")),
         "ordering": element.get("ordering"),
         "action": element.get("action"),
-        "role": element.get("role"),
+        "role": _word(element, "role"),
         "score": element.get("score"),
         "kind": element.get("kind"),
         "resources_ids": [ref.get("id") for ref in element.iterfind("resource_ref")],
@@ -84,7 +92,7 @@ def _attributes(one: Element, now_ms: int) -> Json:
         case "location":
             return _location(one, now_ms)
         case "colocation":
-            return _colocation(one)
+            return _colocation(one, now_ms)
         case "order":
             return _order(one)
         case _:
@@ -98,17 +106,17 @@ def _location(one: Element, now_ms: int) -> Json:
         "score": one.get("score"),
         "node": one.get("node"),
         "rules": rules,
-        "lifetime": [],
+        "lifetime": [rule_record(rule, now_ms) for rule in one.iterfind("lifetime/rule")],
         "resource_discovery": (one.get("resource-discovery") or "").upper() or None,
     }
 
 
-def _colocation(one: Element) -> Json:
+def _colocation(one: Element, now_ms: int) -> Json:
     return {
         "constraint_id": one.get("id"),
         "score": one.get("score"),
         "influence": one.get("influence"),
-        "lifetime": [],
+        "lifetime": [rule_record(rule, now_ms) for rule in one.iterfind("lifetime/rule")],
     }
 
 

@@ -16,6 +16,7 @@ from paceline.cib.rule_effects import Effect, effect_of_all
 from paceline.cib.tree import Element
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.findings import Findings
+from paceline.model.node_name import find_name
 
 _TITLES = {
     LOCATION: "Location",
@@ -215,7 +216,7 @@ def by_node(root: Element, only: Sequence[str], shown: Shown) -> list[str]:
     found = _locations(root, shown, "node")
     lines: list[str] = []
     for name in _names(found, "node"):
-        if only and name not in only:
+        if only and find_name(name, only) is None:
             continue
         lines.append(f"{_INDENT}Node: {name}")
         members = [one for one in found if one.get("node") == name]

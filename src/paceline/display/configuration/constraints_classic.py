@@ -20,6 +20,7 @@ from paceline.cib.rule_effects import MARKS_OF_CONSTRAINTS
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.constraints import Shown
 from paceline.display.configuration.rule_lines import rule_lines
+from paceline.model.node_name import find_name
 
 OLD_ROLES = {"Promoted": "Master", "Unpromoted": "Slave"}
 
@@ -102,7 +103,7 @@ def by_node(root: Element, only: Sequence[str], shown: Shown) -> list[str]:
     found = list(iterate_constraints(root, (LOCATION,)))
     lines: list[str] = []
     for name in sorted({one.get("node", "") for one in found}):
-        if only and name not in only:
+        if only and find_name(name, only) is None:
             continue
         lines.append(f"  Node: {name}")
         members = [one for one in found if one.get("node", "") == name]

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable
 
-from paceline.cib.resources import agent_of, inner_resources
+from paceline.cib.operations import modern_role
+from paceline.cib.resources import agent_of, as_todays_clone, inner_resources
 from paceline.cib.rule_effects import Effect, effect_of
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.resources import CONTAINER_TAGS
@@ -30,7 +31,7 @@ def resource_records(elements: Iterable[Element], now_ms: int) -> dict[str, Json
             case "bundle":
                 kinds["bundles"].append(_bundle(element, now_ms))
             case _:
-                kinds["clones"].append(_clone(element, now_ms))
+                kinds["clones"].append(_clone(as_todays_clone(element), now_ms))
     return dict(kinds)
 
 
@@ -98,7 +99,7 @@ def _operation(element: Element, now_ms: int) -> Json:
         "timeout": element.get("timeout"),
         "enabled": flag(element.get("enabled")),
         "record_pending": flag(element.get("record-pending")),
-        "role": element.get("role"),
+        "role": modern_role(element.get("role", "")) or None,
         "on_fail": element.get("on-fail"),
         "meta_attributes": set_records(element, "meta_attributes", now_ms),
         "instance_attributes": set_records(element, "instance_attributes", now_ms),

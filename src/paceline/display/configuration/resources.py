@@ -5,8 +5,15 @@ from collections.abc import Iterable, Sequence
 
 from paceline.cib.names import clean_id
 from paceline.cib.nvsets import pairs_of, set_values
-from paceline.cib.operations import CHECK_LEVEL, flag_digit
-from paceline.cib.resources import agent_of, clone_meta, inner_resources, is_stonith
+from paceline.cib.operations import CHECK_LEVEL, flag_digit, modern_role
+from paceline.cib.resources import (
+    agent_of,
+    as_todays_clone,
+    clone_meta,
+    inner_resources,
+    is_stonith,
+    parent_resource,
+)
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.errors import refusal
@@ -62,7 +69,7 @@ def set_lines(owner: Element, tag: str, label: str, only: str | None = None) -> 
         plain = [f"{n}={quote(value)}" for n, value in sorted(pairs.items()) if n not in secret]
         for title, found in ((label, plain), (f"Secret {label}", secret)):
             if found:
-                lines += [f"{title}: {nvset.get('id')}{score}", *_indented(found)]
+                lines += [f"{title}: {nvset.get('id')}{score}".rstrip(), *_indented(found)]
         for rule in nvset.iterfind("rule"):
             lines += _indented(rule_lines(rule, shows_ids=False))
     return lines
@@ -87,7 +94,7 @@ def resource_lines(element: Element) -> list[str]:
         case _:
             label = "Group" if element.tag == "group" else "Clone"
             lines = [f"{label}: {element.get('id')}", *_description(element)]
-            lines += _indented(_all_sets(element))
+            lines += _indented(_all_sets(as_todays_clone(element)))
             for inner in inner_resources(element):
                 lines += _indented(resource_lines(inner))
             return lines
@@ -178,6 +185,8 @@ def command_texts(elements: Sequence[Element], findings: Findings) -> list[str]:
                 f"Resource '{one.get('id')}' has attributes that depend on rules or stand in "
                 "further sets. Commands are written for the first set only, without its rule.",
             )
+        if unsaid := _unsaid(one):
+            findings.warn("not-exported", f"Resource '{one.get('id')}' {unsaid}.")
     texts: list[str] = []
     bundled: set[str] = set()
     for bundle in (one for one in elements if one.tag == "bundle"):
@@ -189,11 +198,24 @@ def command_texts(elements: Sequence[Element], findings: Findings) -> list[str]:
     for primitive in primitives:
         if primitive.get("id") not in bundled:
             texts += _create_primitive(primitive)
-    for group in (one for one in elements if one.tag == "group"):
+    holders = [one for one in elements if not all(map(is_stonith, one.iter("primitive")))]
+    for group in (one for one in holders if one.tag == "group"):
         texts += _create_group(group)
-    for clone in (one for one in elements if one.tag in ("clone", "master")):
+    for clone in (one for one in holders if one.tag in ("clone", "master")):
         texts += [_create_clone(clone), *_describe(clone)]
     return texts
+
+
+def _unsaid(element: Element) -> str:
+    """Return what else of a resource no command can say, or ""."""
+    holder = parent_resource(element)
+    if is_stonith(element) and holder is not None:
+        return f"is a fence device in '{holder.get('id')}'. The commands make it stand alone"
+    if element.tag != "primitive" and set_values(element, "instance_attributes"):
+        return "has parameters for its members. The commands leave them out"
+    if any(pair.get("name") != CHECK_LEVEL for pair in element.iterfind("operations/op/*/nvpair")):
+        return "has operations with sets of attributes. The commands leave the sets out"
+    return ""
 
 
 def _describe(element: Element) -> list[str]:
@@ -244,7 +266,7 @@ def _operation_pairs(operation: Element) -> list[tuple[str, str]]:
         if value and key in _FLAGS:
             pairs.append((key, flag_digit(value)))
         elif value and key != "interval":
-            pairs.append((key, value))
+            pairs.append((key, modern_role(value) if key == "role" else value))
     check_level = set_values(operation, "instance_attributes").get(CHECK_LEVEL)
     return [*pairs, *(((CHECK_LEVEL, check_level),) if check_level else ())]
 
@@ -285,7 +307,9 @@ def _usual_map_id(bundle: Element, mapping: Element) -> str:
 
 def _create_group(element: Element) -> list[str]:
     wanted = shlex.quote(element.get("id", ""))
-    members = " ".join(shlex.quote(one.get("id", "")) for one in inner_resources(element))
+    members = " ".join(
+        shlex.quote(one.get("id", "")) for one in inner_resources(element) if not is_stonith(one)
+    )
     texts = [_joined((f"pcs resource group add {wanted}", f"  {members}"))]
     meta = sorted(set_values(element, "meta_attributes").items())
     if meta:

@@ -23,11 +23,12 @@ from paceline.cib.tree import (
     remove,
     serialize,
 )
+from paceline.cib.validate import new_errors
+from paceline.commands.cluster.described.xml_parts import TOOL, put_part, section_of
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 
-PROGRAMS = ("pcs", "paceline")
 GROUPS: dict[str, tuple[str, ...]] = {
     "property": ("crm_config",),
     "node": ("nodes",),
@@ -83,34 +84,6 @@ class CibInMemory:
         return PushOutcome()
 
 
-def read_commands(text: str) -> list[list[str]]:
-    """Return the commands of a file, each as words without the program's name.
-
-    Raises ValueError where quotes are not closed, or a line does not begin with the program.
-    """
-    lexer = shlex.shlex(text.replace("\\\n", " "), posix=True, punctuation_chars=";\n")
-    lexer.whitespace = " \t\r"
-    lexer.whitespace_split = True
-    commands: list[list[str]] = [[]]
-    for word in lexer:
-        if set(word) <= {";", "\n"}:
-            commands.append([])
-        else:
-            commands[-1].append(word)
-    found = [words for words in commands if words]
-    for words in found:
-        if words[0] not in PROGRAMS or len(words) < 2:
-            raise ValueError(f"'{' '.join(words)}' is no command of {PROGRAMS[0]}")
-    return [words[1:] for words in found]
-
-
-def begins_with_command(text: str) -> bool:
-    """Return whether the first line that is no comment calls the program."""
-    lines = (line.split() for line in text.splitlines())
-    first = next((words[0] for words in lines if words and not words[0].startswith("#")), "")
-    return first in PROGRAMS
-
-
 def plain_words(words: Sequence[str]) -> list[str]:
     """Return the words that are no options."""
     return [word for word in words if not word.startswith("-")]
@@ -120,6 +93,7 @@ def sections_of(commands: Sequence[Sequence[str]]) -> tuple[str, ...]:
     """Return the sections that commands speak of, in a fixed order."""
     spoken: set[str] = set()
     for words in commands:
+        spoken.update(*(group for group in GROUPS.values() if section_of(words) in group))
         plain = plain_words(words)
         for size in (3, 2, 1):
             group = GROUPS.get(" ".join(plain[:size]))
@@ -138,22 +112,45 @@ def play(
     sections = sections_of(commands)
     for section in sections:
         _empty(base, section)
+    wanted, problems = run_on(base, commands, session, ports)
+    _keep_what_is_by_hand(current, wanted, sections)
+    _keep_equal(current, wanted, sections)
+    _keep_order(current, wanted)
+    return wanted, problems or [report.message for report in new_errors(current, wanted)]
+
+
+def run_on(
+    base: Element, commands: Sequence[Sequence[str]], session: Session, ports: Ports
+) -> tuple[Element, list[str]]:
+    """Return what commands make of a configuration, and what was wrong with them."""
     store = CibInMemory(serialize(base))
     problems: list[str] = []
     for words in commands:
-        terminal = KeptTerminal()
-        status = run_words(
-            words,
-            session=session,
-            terminal=terminal,
-            make_ports=lambda _places: replace(ports, cib=store),
-        )
-        if status != 0:
-            problems.append(f"{shlex.join(words)}\n{terminal.text.strip()}")
-    wanted = parse_cib(store.document)
-    _keep_what_is_by_hand(current, wanted, sections)
-    _keep_equal(current, wanted, sections)
-    return wanted, problems
+        try:
+            _run(store, words, session, ports)
+        except ValueError as problem:
+            problems.append(f"{shlex.join(words)}\n{problem}")
+    return parse_cib(store.document), problems
+
+
+def _run(store: CibInMemory, words: Sequence[str], session: Session, ports: Ports) -> None:
+    """Carry out one command. Raises ValueError, with what it said, where it fails."""
+    if words and words[0] == TOOL:
+        root = parse_cib(store.document)
+        put_part(root, words)
+        store.document = serialize(root)
+        return
+    terminal, played = KeptTerminal(), replace(ports, cib=store)
+    if run_words(words, session=session, terminal=terminal, make_ports=lambda _places: played):
+        raise ValueError(terminal.text.strip())
+
+
+def _keep_order(current: Element, wanted: Element) -> None:
+    """Leave resources and constraints in their order, new ones last: ties are broken by it."""
+    for path in ("configuration/resources", "configuration/constraints"):
+        places = {one.get("id"): place for place, one in enumerate(current.iterfind(f"{path}/*"))}
+        for section in wanted.iterfind(path):
+            section[:] = sorted(section, key=lambda one: places.get(one.get("id"), len(places)))
 
 
 def _empty(root: Element, section: str) -> None:

@@ -8,6 +8,8 @@ shorter way stands among `commands` as it is typed. `docs/description.md` is for
 import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
+from paceline.commands.cluster.described.script import without_program
+from paceline.commands.cluster.described.xml_parts import section_of
 from paceline.commands.cluster.described.yaml_text import Tree
 
 Words = list[str]
@@ -38,7 +40,11 @@ def commands_of_description(tree: Tree) -> list[Words]:
         raise DescriptionError(f"format has to be {FORMAT}")
     is_exact = _is_true(whole.get("exact", "no"), "exact")
     raw = READERS["commands"](whole.get("commands", []), is_exact)
-    early = [words for words in raw if tuple(w for w in words if w != "--")[:2] in EARLY]
+    early = [
+        words
+        for words in raw
+        if tuple(w for w in words if w != "--")[:2] in EARLY or section_of(words) == "resources"
+    ]
     found: list[Words] = []
     for name, reader in READERS.items():
         if name == "groups":
@@ -85,6 +91,8 @@ def _resources(kind: str) -> Callable[[Tree, bool], list[Words]]:
                 words += ["op", *operations]
             meta = _pairs(fields.get("meta", {}), f"{where}: meta")
             found.append([*words, *(["meta", *meta] if meta else [])])
+            if is_exact and "monitor" not in operations:
+                found.append([kind, "op", "remove", name, "monitor"])
             utilization = _pairs(fields.get("utilization", {}), f"{where}: utilization")
             if utilization:
                 found.append(["resource", "utilization", name, *utilization])
@@ -170,7 +178,8 @@ def _constraints(tree: Tree, is_exact: bool) -> list[Words]:
             raise DescriptionError(f"{where}: it is none of {', '.join(CONSTRAINTS)}")
         allowed, build = CONSTRAINTS[kind]
         _fields(value, where, allowed)
-        found.append(["--", "constraint", kind, *build(fields, where)])
+        force = ["--force"] if is_exact else []
+        found.append([*force, "--", "constraint", kind, *build(fields, where)])
     return found
 
 
@@ -228,11 +237,9 @@ def _raw(tree: Tree, is_exact: bool) -> list[Words]:
     found = []
     for number, line in enumerate(_list(tree, "commands"), start=1):
         try:
-            words = shlex.split(line)
+            words = without_program(shlex.split(line))
         except ValueError as problem:
             raise DescriptionError(f"commands: {number}: {problem}") from problem
-        if words[:1] in (["pcs"], ["paceline"]):
-            del words[0]
         if not words:
             raise DescriptionError(f"commands: {number}: it is empty")
         found.append(words)

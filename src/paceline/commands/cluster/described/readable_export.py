@@ -13,6 +13,7 @@ from paceline.commands.cluster.described.readable import (
     READERS,
     Words,
 )
+from paceline.commands.cluster.described.xml_parts import TOOL
 from paceline.commands.cluster.described.yaml_text import Tree
 
 Parts = dict[str, dict[str, Tree] | list[Tree]]
@@ -24,7 +25,7 @@ def describe_commands(commands: Iterable[Words]) -> dict[str, Tree]:
     for words in commands:
         plain = [word for word in words if word not in ("--", "--force", "--no-default-ops")]
         if not any(write(plain, parts) for write in _WRITERS):
-            line = shlex.join(["pcs", *words])
+            line = shlex.join(words if words[0] == TOOL else ["pcs", *words])
             _list_of(parts, "commands").append(line)
     whole: dict[str, Tree] = {"format": FORMAT, "exact": "yes"}
     whole.update((name, parts[name]) for name in READERS if name in parts)
@@ -118,6 +119,12 @@ def _read_operations(resource: str, words: Words) -> dict[str, Tree] | None:
 
 def _usual_id(resource: str, operation: str, options: Mapping[str, Tree]) -> str:
     return f"{resource}-{operation}-interval-{options.get('interval', '0s')}"
+
+
+def _write_unmonitored(words: Words, parts: Parts) -> bool:
+    """That a resource has no monitor needs no word in an exact description."""
+    described = parts.get("resources" if words[0] == "resource" else "fence-devices", {})
+    return words[1:3] == ["op", "remove"] and words[3] in described
 
 
 def _write_utilization(words: Words, parts: Parts) -> bool:
@@ -256,6 +263,7 @@ _WRITERS = (
     _write_properties,
     _write_first_set,
     _write_resource,
+    _write_unmonitored,
     _write_utilization,
     _write_group,
     _write_clone,

@@ -4,6 +4,7 @@
 file are refused: a description is to be read as it stands.
 """
 
+import re
 from collections.abc import Mapping, Sequence
 
 import yaml
@@ -12,6 +13,7 @@ Tree = str | Sequence["Tree"] | Mapping[str, "Tree"]
 BYTES_MAX = 4 << 20
 DEPTH_MAX = 16
 WIDTH = 100
+_FALSE_BLANK = re.compile(r"(?:^[ -]*|: *)\xa0|\xa0$", re.MULTILINE)
 _STRING = "tag:yaml.org,2002:str"
 _LIST = "tag:yaml.org,2002:seq"
 _MAP = "tag:yaml.org,2002:map"
@@ -30,6 +32,7 @@ def read_yaml(text: str) -> Tree:
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         where = f"line {mark.line + 1}: " if mark is not None else ""
+        _check_blanks(text, first_line=1)
         raise ValueError(f"{where}{error.problem or error.context}") from error
     except yaml.YAMLError as error:
         raise ValueError(" ".join(str(error).split())) from error
@@ -42,6 +45,8 @@ def _check_events(text: str) -> None:
         line = event.start_mark.line + 1 if event.start_mark is not None else 0
         if isinstance(event, yaml.AliasEvent):
             raise ValueError(f"line {line}: anchors and aliases are not taken")
+        if isinstance(event, yaml.ScalarEvent) and not event.style:
+            _check_blanks(event.value, first_line=line)
         if isinstance(event, yaml.CollectionStartEvent):
             depth += 1
             if depth > DEPTH_MAX:
@@ -50,6 +55,13 @@ def _check_events(text: str) -> None:
             depth -= 1
         if isinstance(event, yaml.NodeEvent) and getattr(event, "tag", None) not in (None, "!"):
             raise ValueError(f"line {line}: tags are not taken")
+
+
+def _check_blanks(text: str, *, first_line: int) -> None:
+    """Raise ValueError for a no-break space where a blank is meant, as copies of web pages have."""
+    if found := _FALSE_BLANK.search(text):
+        line = first_line + text.count("\n", 0, found.start())
+        raise ValueError(f"line {line}: there is a no-break space; type a plain blank in its place")
 
 
 def _tree(node: yaml.Node) -> Tree:
