@@ -1,5 +1,7 @@
 """booth is given the right words, and its own are passed on."""
 
+from pathlib import Path
+
 import pytest
 from programs_of_others import Programs
 
@@ -32,3 +34,10 @@ def test_what_went_wrong_is_told_in_its_own_words(
     monkeypatch.setattr(booth_tools, "SEARCH_PATH", "/nowhere")
     with pytest.raises(UnreachableError, match="booth is not installed"):
         BoothProgram({}).ask("grant", "booth")
+
+
+def test_booth_knows_the_options_that_stand_in_its_program(tmp_path: Path) -> None:
+    (tmp_path / "booth").write_bytes(b"\0authfile\0")
+    (tmp_path / "booth").chmod(0o755)
+    booth = BoothProgram({"PATH": str(tmp_path)})
+    assert (booth.knows("authfile"), booth.knows("enable-authfile")) == (True, False)

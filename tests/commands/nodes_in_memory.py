@@ -337,6 +337,11 @@ class MemoryNode:
 
     # ---- booth ----
 
+    booth_options: tuple[str, ...] = ()
+
+    def knows(self, option: str) -> bool:
+        return option in self.booth_options
+
     def ask(self, command: str, name: str, *, ticket: str = "", site: str = "") -> str:
         self.network.log.append(f"{self.name}: booth {command} {name} {ticket} {site}".rstrip())
         if "booth" in self.broken:

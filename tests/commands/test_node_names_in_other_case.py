@@ -1,7 +1,9 @@
 """A node's name may be written in any case: a line does what it does with the name as it is."""
 
 import pytest
-from tests.commands.command_line import CommandLine
+from tests.commands.cluster_line import ClusterLine, make_cluster
+from tests.commands.command_line import CommandLine, FilesInMemory
+from tests.commands.nodes_in_memory import PASSWORD, MemoryNetwork
 from tests.commands.status_cib import CIB
 from tests.commands.tools.tool_bench import Bench
 
@@ -55,3 +57,54 @@ def test_tools_take_it(line: str) -> None:
         found.append((bench.run(load_tool(name), *words), bench.store.document))
     assert found[0] == found[1]
     assert found[0][0].status == 0
+
+
+@pytest.mark.parametrize(
+    ("before", "line", "status"),
+    [
+        ("resource ban Shop web1", "resource clear Shop web1", 0),
+        ("resource ban Shop web1", "constraint location config nodes web1", 0),
+        ("resource ban Shop web1", "cluster node rename-cib web1 db", 0),
+        ("stonith level add 1 web1 F --force", "stonith level delete 1 target web1", 0),
+        ("stonith level add 1 web1 F --force", "stonith level add 1 web1 F --force", 1),
+        ("node standby web1", "cluster node rename-cib web1 web2", 1),
+    ],
+)
+def test_what_was_said_of_a_node_is_found_again(before: str, line: str, status: int) -> None:
+    found = []
+    for typed in (line, line.replace("web", "WEB")):
+        pcs = CommandLine(CIB.decode())
+        pcs.ok(before)
+        found.append((*pcs(typed)[:2], pcs.text))
+    assert found[0] == found[1]
+    assert found[0][0] == status
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "host deauth N2",
+        "cluster link add N1=10.9.0.31 N2=10.9.0.32",
+        "cluster node rename-corosync N2 db",
+    ],
+)
+def test_commands_for_the_nodes_take_it(line: str) -> None:
+    ClusterLine(make_cluster("n1", "n2"), "n1").ok(line)
+
+
+def test_a_renamed_node_is_still_fenced_by_its_plug() -> None:
+    pcs = CommandLine(CIB.decode())
+    pcs.ok(
+        "stonith create F fence_lab ip=x pcmk_host_list=WEB1,web10 pcmk_host_map=web1:web1;web2:2"
+    )
+    pcs.ok("cluster node rename-cib web1 db")
+    assert '"db,web10"' in pcs.text and '"db:web1;web2:2"' in pcs.text
+
+
+def test_a_set_up_into_a_file_takes_the_addresses_that_host_auth_noted() -> None:
+    network, files = MemoryNetwork(), FilesInMemory()
+    network.add("n1", "n2")
+    pcs = ClusterLine(network, "n1", files=files)
+    pcs.ok(f"host auth beta addr=n2 -u hacluster -p '{PASSWORD}'")
+    pcs.ok("cluster setup shop n1 BETA --corosync_conf F")
+    assert "ring0_addr: n2\n        name: BETA" in files.texts["F"]

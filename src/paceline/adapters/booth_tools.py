@@ -2,6 +2,7 @@
 
 import shutil
 from collections.abc import Mapping
+from pathlib import Path
 
 from paceline.adapters.run_command import run_bounded
 from paceline.model.errors import UnreachableError
@@ -31,3 +32,11 @@ class BoothProgram:
             said = "\n".join((done.err or done.out).decode(errors="replace").splitlines())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")
         return done.out.decode(errors="replace")
+
+    def knows(self, option: str) -> bool:
+        """Look for the word in the program: distributions patch it in, so no version tells."""
+        found = shutil.which(PROGRAM, path=self._path)
+        try:
+            return found is not None and f"{option}\0".encode() in Path(found).read_bytes()
+        except OSError:
+            return False

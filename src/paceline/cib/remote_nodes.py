@@ -74,7 +74,7 @@ def taken_names(root: Element) -> frozenset[str]:
 
 def check_guest(root: Element, name: str, address: str) -> tuple[Report, ...]:
     """Return what speaks against a guest node of this name and address; "" is not looked at."""
-    if name and (has_id(root, name) or name in node_names(root)):
+    if name and (has_id(root, name) or find_name(name, node_names(root))):
         message = (
             f"Cannot set name of the guest node to '{name}' because that ID already exists in the "
             "cluster configuration."

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 
 from paceline.cli.service_link import RUNTIME_DIR_DEFAULT, ask_service
-from paceline.cli.short_life import leave, load_libraries
+from paceline.cli.short_life import escape_unprintable, leave, load_libraries
 
 PROGRAM_NAMES = ("pcs", "paceline")
 ENTRY_POINTS = {
@@ -28,6 +28,7 @@ NOT_SERVED = (
 
 def main() -> int:
     """Run the command line; return the exit status of a long-lived program, or end the process."""
+    escape_unprintable()
     program = os.path.basename(sys.argv[0])
     program = program if program in PROGRAM_NAMES else "pcs"
     words = sys.argv[1:]

@@ -6,6 +6,7 @@ end.
 """
 
 import gc
+import io
 import os
 import sys
 from types import ModuleType
@@ -69,6 +70,12 @@ def load_libraries() -> None:
         import msgspec  # noqa: F401  # for its effect
     finally:
         del sys.modules[UNUSED_LIBRARY]
+
+
+def escape_unprintable() -> None:
+    """Let letters that the locale lacks be printed as escapes, as on standard error."""
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding != "utf-8":
+        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 def leave(status: int) -> "NoReturn":

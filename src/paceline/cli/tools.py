@@ -5,7 +5,7 @@ import sys
 from typing import NoReturn
 
 from paceline.adapters.daemon_client import DaemonClient
-from paceline.cli.short_life import leave, load_libraries
+from paceline.cli.short_life import escape_unprintable, leave, load_libraries
 from paceline.cli.tool_ports import cib_path, tool_ports
 from paceline.commands.tools.contract import Said, Tool
 from paceline.commands.tools.exit_statuses import EXIT_NOT_PERMITTED
@@ -18,6 +18,7 @@ SENT_PREFIXES = ("OCF_RES", "PACELINE_STYLE")
 
 def main() -> NoReturn:
     """Run the tool that this program is called as, and end the process."""
+    escape_unprintable()
     leave(run_tool(os.path.basename(sys.argv[0]), sys.argv[1:]))
 
 

@@ -22,7 +22,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import is_host_name_of
+from paceline.model.node_name import find_name, is_host_name_of
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
@@ -60,7 +60,9 @@ def deauth_hosts(request: Request, ports: Ports) -> Outcome:
     """`host deauth [NAME...]`: forget hosts, and tell them to forget our tokens."""
     peers = ports.open_peers()
     known = {host.name for host in peers.known_hosts()}
-    names = request.arguments or tuple(sorted(known))
+    names = tuple(find_name(name, known) or name for name in request.arguments) or tuple(
+        sorted(known)
+    )
     unknown = [name for name in names if name not in known]
     if unknown:
         noun, verb = ("host", "is") if len(unknown) == 1 else ("hosts", "are")

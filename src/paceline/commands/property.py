@@ -34,6 +34,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.output_format import output_format
 from paceline.display.configuration.commands import property_commands
+from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote, set_lines
 from paceline.model.errors import UnreachableError
@@ -279,8 +280,19 @@ def defaults(request: Request, ports: Ports) -> Outcome:
 
 def describe(request: Request, ports: Ports) -> Outcome:
     """Describe options: `property describe [NAME...] [--full]`."""
+    if output_format(request, ("json", "text")) == "json":
+        if request.arguments or request.has("full"):
+            raise UsageError("JSON has all properties: give no names, and no --full")
+        return Outcome(text=json.dumps(described_options()))
     chosen = _chosen_options(request, "description", CLUSTER_OPTIONS)
     return Outcome(text="\n".join(line for option in chosen for line in _describe(option)))
+
+
+def definition(request: Request, ports: Ports) -> Outcome:
+    """Describe options for web pages: `property get_cluster_properties_definition`."""
+    if request.arguments:
+        raise UsageError
+    return Outcome(text=json.dumps(defined_options()))
 
 
 def _chosen_options(
@@ -361,8 +373,15 @@ COMMANDS = (
         handler=describe,
         needs=Needs.NOTHING,
         right=Right.NOTHING,
-        arguments="[<property>...]",
-        options=("full",),
+        arguments="[<property>...] [--output-format text|json]",
+        options=("full", "output-format"),
         help="Describe cluster options.",
+    ),
+    Command(
+        words="property get_cluster_properties_definition",
+        handler=definition,
+        needs=Needs.NOTHING,
+        right=Right.NOTHING,
+        help="Describe cluster options as JSON, for programs.",
     ),
 )

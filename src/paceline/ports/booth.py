@@ -9,3 +9,7 @@ class BoothTools(Protocol):
     def ask(self, command: str, name: str, *, ticket: str = "", site: str = "") -> str:
         """Run `booth COMMAND` for the formation `name`; return what it printed."""
         ...
+
+    def knows(self, option: str) -> bool:
+        """Say whether the installed booth takes an option in its file; no where there is none."""
+        ...

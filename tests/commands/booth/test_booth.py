@@ -4,6 +4,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.command_line import AgentsInMemory, CibInMemory, FilesInMemory
 
+from paceline.commands.booth.config_file import parse_booth
 from paceline.model.json import JsonRecord
 from paceline.ports.node_calls import FileName
 
@@ -221,3 +222,15 @@ def test_the_service_of_a_formation_is_switched(story: Story) -> None:
     assert story.pcs.ok("booth enable --name shop") == "booth@shop enabled\n"
     story.pcs.ok("booth start")
     assert story.network.log == ["n1: enable booth@shop", "n1: start booth@booth"]
+
+
+def test_a_comment_behind_a_value_is_none_of_it() -> None:
+    config = parse_booth('site = 10.0.0.1  # ours\nsite = "a#b" # theirs\n')
+    assert config.values("site") == ("10.0.0.1", "a#b")
+
+
+def test_setup_tells_a_booth_that_needs_it_to_use_its_key() -> None:
+    story = Story()
+    story.network.nodes["n1"].booth_options = ("enable-authfile",)
+    story.pcs.ok(f"booth setup {PEERS}")
+    assert "enable-authfile = yes" in story.content()

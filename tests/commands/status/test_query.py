@@ -71,3 +71,24 @@ def test_questions_that_make_no_sense_say_why(question: str, message: str) -> No
     status, _out, err = pcs(f"status query resource A {question}")
     assert status == 1
     assert message in err
+
+
+@pytest.mark.parametrize(
+    ("question", "status"),
+    [
+        ("Shop is-state started on-node web1", 0),
+        ("Shop is-state started on-node web2", 2),
+        ("Half is-state started on-node web1", 2),
+        ("Half is-state started on-node web1 members any", 0),
+        ("Ping is-state started", 0),
+        ("Ping is-state started instances all", 2),
+        ("Ping-clone is-state started on-node web1 instances all", 2),
+        ("Ping:0 is-state started", 0),
+        ("Ping:7 is-state started", 1),
+        ("Web is-state locked_to web1", 2),
+    ],
+)
+def test_a_state_holds_for_all_members_of_any_instance(question: str, status: int) -> None:
+    pcs = CommandLine(CIB.decode())
+    pcs.ok("resource group add Half Address Old")
+    assert pcs(f"status query resource {question}")[0] == status

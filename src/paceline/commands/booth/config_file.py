@@ -80,7 +80,8 @@ def parse_booth(text: str) -> BoothConfig:
         name, equals, value = (part.strip() for part in line.partition("="))
         if not equals or not name:
             raise ValueError(f"line {number}: not 'name = value'")
-        value = value.strip("\"'")
+        is_quoted = value.startswith(('"', "'"))
+        value = value[1:].partition(value[0])[0] if is_quoted else value.partition("#")[0].strip()
         if name == TICKET:
             tickets.append(Ticket(name=value))
         elif tickets:
@@ -101,7 +102,7 @@ def render_booth(config: BoothConfig) -> str:
 
 
 def _written(value: str) -> str:
-    return f'"{value}"' if re.search(r"\s", value) else value
+    return f'"{value}"' if re.search(r"[\s#]", value) else value
 
 
 def new_config(sites: Sequence[str], arbitrators: Sequence[str], *, authfile: str) -> BoothConfig:

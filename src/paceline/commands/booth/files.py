@@ -72,7 +72,10 @@ def set_up(request: Request, ports: Ports) -> Outcome:
                 findings.error("booth-exists", message, is_forceable=True)
     findings.stop_if_errors()
     place.write_key(ports.open_node().random_bytes(KEY_BYTES).hex().encode())
-    place.write(new_config(sites, arbitrators, authfile=place.key))
+    config = new_config(sites, arbitrators, authfile=place.key)
+    if ports.open_node().booth.knows(USE_AUTHFILE):
+        config = config.with_option(USE_AUTHFILE, "yes")
+    place.write(config)
     return Outcome()
 
 

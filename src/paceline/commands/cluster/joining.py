@@ -224,7 +224,7 @@ def _equip(
     name = newcomer.name
     ask_all(request, peers, [(name, DestroyCluster())], wait_ms_max=DESTROY_MS_MAX)
     known = (*newcomer.present, name)
-    introduce(request, peers, [host for host in peers.known_hosts() if host.name in known])
+    introduce(request, peers, [host for host in peers.known_hosts() if find_name(host.name, known)])
     request.findings.stop_if_errors()
     request.progress(f"Sending keys and certificates to '{name}'")
     ask_all(request, peers, [(name, PutFiles(files=files))])

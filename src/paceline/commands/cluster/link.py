@@ -29,6 +29,7 @@ from paceline.commands.request.contract import (
 from paceline.model.corosync_conf import Section, read_link_numbers, read_nodes
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
+from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 
 
@@ -39,6 +40,7 @@ def add_link(request: Request, ports: Ports) -> Outcome:
     if not addresses:
         raise UsageError
     root = read_cluster_conf(ports)
+    addresses = _by_own_names(root, addresses)
     _need_knet(root)
     findings = request.findings
     check_options(findings, "link", options, LINK_KNET)
@@ -94,7 +96,7 @@ def update_link(request: Request, ports: Ports) -> Outcome:
     if not (words[0].isdecimal() and int(words[0]) in used):
         _say_unknown(request.findings, [words[0]], used)
         request.findings.stop_if_errors()
-    number = int(words[0])
+    number, addresses = int(words[0]), _by_own_names(root, addresses)
     is_knet = _is_knet(root)
     allowed = {k: v for k, v in (LINK_KNET if is_knet else LINK_UDP).items() if k != "linknumber"}
     unknown = {name: value for name, value in options.items() if value or name not in allowed}
@@ -107,6 +109,12 @@ def update_link(request: Request, ports: Ports) -> Outcome:
         changed = _with_options(changed, number, options, is_knet=is_knet)
     spread_conf(request, ports, changed, needs_stopped=("addresses and options of a link in use",))
     return Outcome()
+
+
+def _by_own_names(root: Section, addresses: Mapping[str, str]) -> dict[str, str]:
+    """Return the addresses by the nodes' names as the file writes them."""
+    names = [node.name for node in read_nodes(root)]
+    return {find_name(name, names) or name: address for name, address in addresses.items()}
 
 
 def _node_sections(root: Section) -> tuple[Section, ...]:

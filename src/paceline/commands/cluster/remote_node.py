@@ -48,6 +48,7 @@ from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.resource.agent_lookup import metadata_or_unknown
 from paceline.commands.resource.create import parse_operations
 from paceline.commands.resource.delete import tell_removal, warn_of_running, warn_of_unchecked
+from paceline.model.node_name import find_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 
@@ -130,7 +131,7 @@ def _refuse_taken(request: Request, root: Element, name: str, address: str) -> N
     """Report the names that are in use, and end the request with what no force lifts."""
     taken = taken_names(root)
     for wanted in dict.fromkeys((name, address)):
-        if wanted in taken and not _is_corosync_address(root, wanted, name):
+        if find_name(wanted, taken) and not _is_corosync_address(root, wanted, name):
             request.findings.add(already_exists(wanted))
     if not request.findings.has_errors():
         if has_id(root, name):

@@ -3,6 +3,7 @@
 Corosync reads names when it starts, so what concerns it changes only while the cluster is stopped.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -19,6 +20,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import edit_cib
 from paceline.model.corosync_conf import read_nodes, with_nodes
 from paceline.model.errors import refusal
+from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
 
 NAMES_COUNT = 2
@@ -54,9 +56,10 @@ def rename_in_corosync(request: Request, ports: Ports) -> Outcome:
     root = read_cluster_conf(ports)
     members = read_nodes(root)
     known = {node.name for node in members}
+    old = find_name(old, known) or old
     if old not in known:
         raise refusal("node-unknown", f"Node '{old}' does not appear to exist in configuration")
-    if new in known:
+    if find_name(new, known - {old}):
         raise refusal("node-exists", f"Node '{new}' is in the cluster already")
     renamed = tuple(
         replace(node, name=new, is_named=True) if node.name == old else node for node in members
@@ -126,21 +129,34 @@ def _rename(root: Element, old: str, new: str, *, is_live: bool) -> str:
 
     Raises InvalidRequestError.
     """
-    named = {node.get("uname"): node for node in cib_nodes(root)}
+    named = {node.get("uname", ""): node for node in cib_nodes(root)}
+    old = find_name(old, named) or old
     places = list(_namings(root, old))
-    if old not in named and not places:
+    devices = list(_renamed_hosts(root, old, new))
+    if old not in named and not places and not devices:
         return f"Node '{old}' does not appear to exist in configuration: nothing was changed"
-    here, there = named.get(old), named.get(new)
+    here, there = named.get(old), None if new == old else named.get(new)
     if there is not None and here is not None and (there.get("id") == here.get("id") or is_live):
         # The running cluster has added the node under its new name; what was set stays with it.
         _take_over(here, there)
-    elif new in taken_names(root):
+    elif find_name(new, taken_names(root) - {old}):
         raise refusal("node-exists", f"'{new}' already exists")
     elif here is not None:
         here.set("uname", new)
     for element, attribute in places:
         element.set(attribute, new)
+    for pair, value in devices:
+        pair.set("value", value)
     return ""
+
+
+def _renamed_hosts(root: Element, old: str, new: str) -> Iterator[tuple[Element, str]]:
+    """Give the lists of fence devices that name the node, with their new values; plugs stay."""
+    for name, follows in (("pcmk_host_list", r"[\s,;]|$"), ("pcmk_host_map", r"\s*[:=]")):
+        named = re.compile(rf"(?<![^\s,;]){re.escape(old)}(?={follows})", re.IGNORECASE)
+        for pair in root.iterfind(f"configuration/resources//nvpair[@name='{name}']"):
+            if named.search(value := pair.get("value", "")):
+                yield pair, named.sub(new, value)
 
 
 def _take_over(old: Element, new: Element) -> None:
@@ -157,10 +173,12 @@ def _namings(root: Element, name: str) -> Iterator[tuple[Element, str]]:
     configuration = get_configuration(root)
     for tag, attribute in _PLACES:
         for element in configuration.iter(tag):
-            if element.get(attribute) == name:
+            if is_same_name(element.get(attribute, ""), name):
                 yield element, attribute
     for expression in configuration.iter("expression"):
-        if expression.get("attribute") == "#uname" and expression.get("value") == name:
+        if expression.get("attribute") == "#uname" and is_same_name(
+            expression.get("value", ""), name
+        ):
             yield expression, "value"
 
 

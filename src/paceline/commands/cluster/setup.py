@@ -45,6 +45,7 @@ from paceline.model.corosync_conf import (
 )
 from paceline.model.errors import refusal
 from paceline.model.findings import ErrorsHaveOccurredError
+from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
 from paceline.ports.node import Node
 from paceline.ports.node_calls import (
@@ -126,7 +127,7 @@ def set_up(request: Request, ports: Ports) -> Outcome:
 def _look(request: Request, peers: Peers, names: Sequence[str]) -> dict[str, NodeFacts]:
     """Make every check on every node; raise if anything speaks against it."""
     known = {host.name for host in peers.known_hosts()}
-    unknown = [name for name in names if name not in known]
+    unknown = [name for name in names if find_name(name, known) is None]
     if unknown:
         shown = ", ".join(f"'{name}'" for name in unknown)
         request.findings.error(
@@ -186,8 +187,9 @@ def _node(name: str, first: dict[str, str], second: dict[str, str] | None) -> Se
 def _address_of(name: str, peers: Peers, facts: dict[str, NodeFacts]) -> str:
     """Return the address that the node's name, or what was given at `host auth`, leads to."""
     known = {host.name: host.address for host in peers.known_hosts()}
-    if name in known and known[name] != name:
-        return known[name]
+    noted = known.get(find_name(name, known) or "", name)
+    if not is_same_name(noted, name):
+        return noted
     others = [found for other, found in facts.items() if other != name] or list(facts.values())
     addresses = [dict(found.resolved).get(name, ()) for found in others]
     return next((found[0] for found in addresses if found), name)
@@ -359,7 +361,9 @@ def _carry_out(request: Request, peers: Peers, cluster: NewCluster) -> None:
     _destroy(request, peers, names)
     try:
         # They may have been authenticated one by one: now each gets to drive each.
-        introduce(request, peers, [host for host in peers.known_hosts() if host.name in names])
+        introduce(
+            request, peers, [host for host in peers.known_hosts() if find_name(host.name, names)]
+        )
         request.findings.stop_if_errors()
         if request.is_classic:
             _send_classic(request, peers, cluster, plain, quoted)
@@ -515,14 +519,23 @@ def _warn_of_unresolved(request: Request, ports: Ports, words: SetupWords) -> No
         request.findings.warn("unknown-name", f"Unable to resolve addresses: {', '.join(unknown)}")
 
 
+def _as_noted(request: Request, ports: Ports, node: SetupNode) -> SetupNode:
+    """Return a node without addresses with the one that `host auth` noted, where there is one."""
+    if node.addresses:
+        return node
+    try:
+        known = {host.name: host.address for host in ports.open_peers().known_hosts()}
+    except PermissionError:  # anybody may write a file, only root may read what is noted
+        known = {}
+    address = known.get(find_name(node.name, known) or "", node.name)
+    message = f"No addresses specified for host '{node.name}', using '{address}'"
+    request.findings.inform("name-as-address", message)
+    return node if address == node.name else replace(node, addresses=(address,))
+
+
 def _write_local_conf(request: Request, ports: Ports, words: SetupWords) -> Outcome:
     """Write corosync.conf to a file; no node is asked."""
-    for node in words.nodes:
-        if not node.addresses:
-            request.findings.inform(
-                "name-as-address",
-                f"No addresses specified for host '{node.name}', using '{node.name}'",
-            )
+    words = replace(words, nodes=tuple(_as_noted(request, ports, node) for node in words.nodes))
     check_cluster(words, request.findings)
     _warn_of_unresolved(request, ports, words)
     check_settings(words, request.findings)

@@ -28,7 +28,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.notices import note_bare_score
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import find_name
+from paceline.model.node_name import find_name, is_same_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.model.scores import parse_score
@@ -130,7 +130,7 @@ def _drop_preferences(root: Element, subject: tuple[str, str], node: str) -> Non
     """Remove what says how a resource likes a node: the new preference replaces it."""
     attribute, value = subject
     for old in list(iterate_constraints(root, (LOCATION,))):
-        if old.get(attribute) == value and old.get("node") == node:
+        if old.get(attribute) == value and is_same_name(old.get("node", ""), node):
             remove(old)
 
 

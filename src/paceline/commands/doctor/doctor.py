@@ -23,6 +23,7 @@ from paceline.model.corosync_conf import (
     read_nodes,
 )
 from paceline.model.errors import InvalidRequestError
+from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     Datagrams,
@@ -144,7 +145,7 @@ def _look(
 
 def _target(name: str, peers: Peers) -> tuple[str, str, int]:
     """Return where others look for a node: at the address that was given for it, or by name."""
-    host = next((host for host in peers.known_hosts() if host.name == name), None)
+    host = next((host for host in peers.known_hosts() if is_same_name(host.name, name)), None)
     if host is None:
         return name, "", PORT
     return name, "" if host.address == name else host.address, host.port

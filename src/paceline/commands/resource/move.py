@@ -31,6 +31,7 @@ from paceline.commands.request.waiting import (
 )
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
+from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
 
@@ -426,7 +427,7 @@ def _refuse_unknown_place(root: Element, resource_id: str, node: str) -> None:
     """Raise InvalidRequestError if there is no such node, and nothing left behind for one."""
     known = node_names(root)
     left_behind = {_node_of(one) for one in iterate_constraints(root, (LOCATION,))}
-    if known and node not in known | left_behind:
+    if known and find_name(node, known | left_behind) is None:
         message = f"cannot clear resource '{resource_id}'\nNode '{node}' not found"
         raise refusal("node-unknown", message)
 
@@ -447,7 +448,8 @@ def _clear(
             continue
         if expired_ms is not None and _lifetime_effect(one, expired_ms) is not Effect.EXPIRED:
             continue
-        if node and node not in (_node_of(one), name.removeprefix(f"{BAN}-{resource_id}-on-")):
+        named = (_node_of(one), name.removeprefix(f"{BAN}-{resource_id}-on-"))
+        if node and find_name(node, named) is None:
             continue
         remove(one)
         removed.append(name)

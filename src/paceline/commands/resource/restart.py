@@ -10,6 +10,7 @@ from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.places import places_of, states_of
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_limit_ms, wait_until_idle
 from paceline.model.errors import refusal
+from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 
 META = "meta_attributes"
@@ -78,7 +79,7 @@ def _find(root: Element, wanted: str) -> Element:
 
 def _is_running(ports: Ports, wanted: str, node: str) -> bool:
     places = places_of(states_of(ports, wanted))
-    return node in places if node else bool(places)
+    return find_name(node, places) is not None if node else bool(places)
 
 
 def _set_role(root: Element, wanted: str, role: str) -> str:

@@ -3,7 +3,7 @@
 A question that is answered "no" ends with status 2, one that cannot be asked with 1.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from paceline.cib.resources import find_resource, inner_resources, is_promotable_clone, is_stonith
 from paceline.cib.tree import Element, parse_cib
@@ -11,7 +11,7 @@ from paceline.cib.wording import bad_value, quoted, quoted_sorted
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_until_idle
-from paceline.display.status.view import find_resources, primitives
+from paceline.display.status.view import primitives
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.node_name import is_same_name
@@ -33,18 +33,29 @@ class _Asked:
 
     def __init__(self, ports: Ports, wanted: str) -> None:
         snapshot = ports.cib.read()
-        self.name = wanted
+        self.name = wanted.partition(":")[0]
         self.root = parse_cib(snapshot.document)
-        element = find_resource(self.root, wanted)
-        if element is None:
+        element = find_resource(self.root, wanted.partition(":")[0])
+        view = view_of_snapshot(snapshot, ports.now_ms())
+        found = tuple(_named(view.resources, wanted))
+        if element is None or (":" in wanted and not found):
             raise refusal("id-unknown", f"Resource '{wanted}' does not exist")
         self.element: Element = element
-        view = view_of_snapshot(snapshot, ports.now_ms())
-        found = tuple(find_resources(view.resources, wanted))
+        self.found = found
+        """The resource, or its instances where it is in a clone or a bundle."""
         self.states: tuple[ResourceState, ...] = tuple(primitives(found))
         self.is_unique = _kind(element) in ("clone", "bundle") and any(
             one.is_unique for one in found
         )
+
+
+def _named(resources: Iterable[ResourceState], name: str) -> Iterator[ResourceState]:
+    """Yield the resource of that name, or all instances that go by it."""
+    for one in resources:
+        if name in (one.id, one.id.partition(":")[0]):
+            yield one
+        else:
+            yield from _named(one.children, name)
 
 
 def query(request: Request, ports: Ports) -> Outcome:
@@ -150,46 +161,65 @@ def _states() -> dict[str, Callable[[ResourceState], bool]]:
 
 
 def _is_state(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
-    """Answer `is-state R STATE [on-node N] [members all|any|none] [instances all|any|none]`."""
+    """Answer `is-state R STATE [on-node N] [members all|any|none] [instances all|any|none]`.
+
+    Unless it is said otherwise, it has to hold for all members of any instance. Source: pcs(8).
+    """
     known = _states()
-    words = list(rest)
-    if not words:
+    if not rest:
         raise UsageError
-    if words[0] not in known:
-        raise InvalidRequestError(bad_value("state", words[0], quoted_sorted(known)))
-    holds = known[words.pop(0)]
-    node, quantifier = "", "all" if asked.element.tag in ("group", "primitive") else "any"
-    while words:
-        keyword, *values = words[:2]
-        if not values:
-            raise UsageError
-        if keyword == "on-node":
-            node = values[0]
-        elif keyword in ("members", "instances") and values[0] in QUANTIFIERS:
+    state, *words = rest
+    state = state.lower()
+    if state not in known:
+        raise InvalidRequestError(bad_value("state", rest[0], quoted_sorted(known)))
+    lock = words.pop(0) if state == "locked_to" and len(words) % 2 else ""
+    limits = _read_limits(asked, words)
+    node = limits.get("on-node", "")
+
+    def holds(one: ResourceState) -> bool:
+        is_there = not node or any(is_same_name(on.node, node) for on in one.active)
+        return is_there and known[state](one) and (not lock or is_same_name(lock, one.locked_to))
+
+    of_members = QUANTIFIERS[limits.get("members", "all")]
+    of_instances = QUANTIFIERS[limits.get("instances", "any")]
+    answers = (of_members(map(holds, primitives((one,)))) for one in _instances(asked))
+    return _yes_or_no(request, of_instances(answers))
+
+
+def _instances(asked: _Asked) -> Sequence[ResourceState]:
+    """Return the instances; those of a bundle are what runs inside, where anything does."""
+    if _kind(asked.element) == "clone":
+        return [instance for one in asked.found for instance in one.children]
+    if _kind(asked.element) == "bundle":
+        inner = [one.get("id", "") for one in inner_resources(asked.element)]
+        return list(_named(asked.found, inner[0])) if inner else asked.states
+    return asked.found
+
+
+def _read_limits(asked: _Asked, words: Sequence[str]) -> dict[str, str]:
+    """Return the value after each keyword. Raises UsageError, InvalidRequestError."""
+    if len(words) % 2:
+        raise UsageError
+    limits = dict(zip(words[::2], words[1::2], strict=True))
+    for keyword, value in limits.items():
+        if keyword in ("members", "instances") and value in QUANTIFIERS:
             _check_quantifier(asked, keyword)
-            quantifier = values[0]
-        else:
+        elif keyword != "on-node":
             raise UsageError
-        words = words[2:]
-    states = [
-        one
-        for one in asked.states
-        if not node or any(is_same_name(on.node, node) for on in one.active)
-    ]
-    answer = bool(states) and QUANTIFIERS[quantifier](holds(one) for one in states)
-    return _yes_or_no(request, answer or (not states and quantifier == "none"))
+    return limits
 
 
 def _check_quantifier(asked: _Asked, keyword: str) -> None:
     """Raise InvalidRequestError where a resource has no members, or no instances, to count."""
-    if keyword == "members" and asked.element.tag != "group":
+    if keyword == "members" and next(asked.element.iter("group"), None) is None:
         raise refusal(
             "quantifier-wrong",
             "'members' quantifier can be used only on group resources or group instances of cloned "
             "groups",
         )
     if keyword == "instances" and not (
-        _kind(asked.element) in ("clone", "bundle") or _container(asked, ("clone", "master"))
+        _kind(asked.element) in ("clone", "bundle")
+        or _container(asked, ("clone", "master", "bundle")) is not None
     ):
         raise refusal(
             "quantifier-wrong",

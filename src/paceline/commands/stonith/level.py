@@ -31,6 +31,7 @@ from paceline.commands.request.named_resources import refuse_other_kind
 from paceline.commands.request.output_format import output_format
 from paceline.display.configuration.commands import level_commands
 from paceline.model.json import Json
+from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
 
 NODE, PATTERN, ATTRIBUTE = "target", "target-pattern", "target-attribute"
@@ -56,6 +57,8 @@ class Target:
         """Say whether a level is for this target."""
         if self.kind == ATTRIBUTE:
             return (level.get(ATTRIBUTE), level.get("target-value")) == (self.name, self.value)
+        if self.kind == NODE:
+            return NODE in level.attrib and is_same_name(level.get(NODE, ""), self.name)
         return level.get(self.kind) == self.name
 
     def attributes(self) -> list[tuple[str, str]]:
@@ -178,6 +181,9 @@ def _read_selection(
         devices, rest = _split_devices(request, sections.get("stonith", ())), []
     if rest and not request.is_classic:
         raise UsageError
+    for device in devices:
+        request.findings.extend(check_id_form(device, "stonith id"))
+    request.findings.stop_if_errors()
     return target, devices, rest
 
 
