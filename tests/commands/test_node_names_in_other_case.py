@@ -108,3 +108,10 @@ def test_a_set_up_into_a_file_takes_the_addresses_that_host_auth_noted() -> None
     pcs.ok(f"host auth beta addr=n2 -u hacluster -p '{PASSWORD}'")
     pcs.ok("cluster setup shop n1 BETA --corosync_conf F")
     assert "ring0_addr: n2\n        name: BETA" in files.texts["F"]
+
+
+def test_the_old_words_of_a_set_up_want_force_for_unknown_names() -> None:
+    pcs = ClusterLine(make_cluster("n1"), "n1", files=FilesInMemory())
+    line = "cluster setup --local --corosync_conf F --name shop far away"
+    assert "Unable to resolve" in pcs.refused(line)
+    pcs.ok(f"{line} --force")

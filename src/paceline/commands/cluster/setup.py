@@ -515,8 +515,11 @@ def _warn_of_unresolved(request: Request, ports: Ports, words: SetupWords) -> No
     unknown = [
         f"'{name}'" for name in names if name and not family_of(name) and not look.resolve(name)
     ]
-    if unknown:
-        request.findings.warn("unknown-name", f"Unable to resolve addresses: {', '.join(unknown)}")
+    message = f"Unable to resolve addresses: {', '.join(unknown)}"
+    if unknown and words.is_old:  # pcs 0.9 refused them
+        request.findings.error("unknown-name", message, is_forceable=True)
+    elif unknown:
+        request.findings.warn("unknown-name", message)
 
 
 def _as_noted(request: Request, ports: Ports, node: SetupNode) -> SetupNode:
