@@ -45,19 +45,20 @@ def test_install_writes_units_with_aliases_when_the_names_are_free(tmp_path: Pat
     installation.install()
     units = root / "usr/local/lib/systemd/system"
     assert "paceline-daemon" in (units / "paceline.service").read_text()
-    assert "Wants=paceline.service" in (units / "pacemaker.service").read_text()
+    assert (units / "pacemaker.service").readlink() == Path("paceline.service")
     assert (units / "pcsd.service").readlink() == Path("paceline-api.service")
     assert (root / "usr/local/sbin/pcs").is_symlink()
     assert not (root / "usr/local/sbin/pip").exists()
 
 
-def test_alias_of_an_earlier_release_becomes_a_unit_that_is_enabled_too(tmp_path: Path) -> None:
+def test_alias_becomes_an_enabled_unit_on_demand_and_stays_one(tmp_path: Path) -> None:
     tools = Tools(systemctl=0)
     root, installation = make_installation(tmp_path, tools)
     units = root / "usr/local/lib/systemd/system"
     units.mkdir(parents=True)
     (units / "paceline.service").write_text("[Unit]\n")
     (units / "pacemaker.service").symlink_to("paceline.service")
+    installation.install(has_stand_in=True)
     installation.install()
     assert not (units / "pacemaker.service").is_symlink()
     assert ("systemctl", "enable", "pacemaker.service") in tools.asked
@@ -67,7 +68,7 @@ def test_daemon_is_not_tied_to_a_real_pacemaker(tmp_path: Path) -> None:
     root, installation = make_installation(tmp_path, Tools())
     (root / "usr/lib/systemd/system").mkdir(parents=True)
     (root / "usr/lib/systemd/system/pacemaker.service").write_text("[Unit]\n")
-    installation.install()
+    installation.install(has_stand_in=True)
     unit = (root / "usr/local/lib/systemd/system/paceline.service").read_text()
     assert "Requires=pacemaker" not in unit
 

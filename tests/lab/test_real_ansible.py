@@ -29,7 +29,7 @@ rm -f /run/units/pacemaker.service /run/units/pcsd*
 mount --bind /run/units /lib/systemd/system
 rm -rf /etc/init.d/* /usr/sbin/pcs /usr/sbin/pcsd /etc/corosync/qnetd/nssdb
 rm -rf /var/lib/pacemaker /var/lib/pcsd /var/log/pacemaker /etc/pacemaker
-{Path(sys.executable).with_name("paceline")} install
+{Path(sys.executable).with_name("paceline")} install --pacemaker-unit
 echo hacluster:secret | chpasswd
 """
 """In a node's own view of the files: as if Pacemaker and pcs had never been there."""

@@ -130,7 +130,7 @@ Upholds={STAND_IN}
 [Install]
 Also={STAND_IN}
 """
-"""The end of the daemon's unit where Pacemaker's name is free."""
+"""The end of the daemon's unit where it has a stand-in."""
 
 PAM_DEBIAN = "@include common-auth\n@include common-account\n"
 PAM_OTHER = "auth include system-auth\naccount include system-auth\n"
@@ -160,10 +160,12 @@ class Installation:
         self._made: list[str] = []
         self._diverted: list[str] = []
 
-    def install(self) -> tuple[str, ...]:
+    def install(self, *, has_stand_in: bool = False) -> tuple[str, ...]:
         """Install; return what was done, a line each. Doing it again changes nothing more.
 
         A Pacemaker in use keeps the names of its tools: its agents and its unit call them.
+        `has_stand_in` makes pacemaker.service a unit in the place of an alias, from now on. That is
+        not the default: its start does not wait for the daemon, nor does a kill reach it.
         Raises InvalidRequestError where programs miss.
         """
         self._check_programs()
@@ -171,7 +173,7 @@ class Installation:
         self._read_manifest()
         try:
             lines = [
-                *self._accounts(), *self._folders(), *self._units(), *self._pam(),
+                *self._accounts(), *self._folders(), *self._units(has_stand_in), *self._pam(),
                 *self._links(is_beside=is_beside), *self._manual(), *self._completion(),
             ]  # fmt: skip
         finally:
@@ -272,13 +274,13 @@ class Installation:
                 lines.append(f"made /{name}")
         return lines
 
-    def _units(self) -> list[str]:
+    def _units(self, has_stand_in: bool) -> list[str]:
         lines = []
         for unit in UNITS:
             text = unit.text.format(programs=f"/{PROGRAM_FOLDER}")
             if self._has_foreign_unit(unit.alias, unit.name):
                 lines.append(f"{unit.alias} is another package's: left alone, use {unit.name}")
-            elif unit.alias == STAND_IN:
+            elif unit.alias == STAND_IN and (has_stand_in or self._has_stand_in()):
                 lines += self._write(f"{UNIT_FOLDER}/{STAND_IN}", STAND_IN_UNIT, 0o644)
                 text += TIES_TO_STAND_IN
             else:
@@ -286,10 +288,14 @@ class Installation:
             lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
         return lines
 
+    def _has_stand_in(self) -> bool:
+        is_alias = (self._root / UNIT_FOLDER / STAND_IN).is_symlink()
+        return not is_alias and self._is_ours(STAND_IN, UNITS[0].name)
+
     def _enable_stand_in(self) -> None:
         """Let both names say the same where the daemon was enabled before it had a stand-in."""
         daemon = UNITS[0].name
-        if self._is_ours(STAND_IN, daemon):
+        if self._has_stand_in():
             status, _ = self._run_tool(("systemctl", "is-enabled", "--quiet", daemon))
             if status == 0:
                 self._run_tool(("systemctl", "enable", STAND_IN))

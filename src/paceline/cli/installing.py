@@ -16,32 +16,30 @@ TOOL_TIMEOUT_MS = 60_000
 
 def install(words: Sequence[str]) -> int:
     """Write units, accounts, folders, PAM service and links; say what was done."""
-    return _act(
-        words,
-        "install",
-        "Make this machine ready to be a node: systemd units, the user hacluster, folders, the PAM "
-        "service and links to the programs. Doing it again changes nothing more.",
-        Installation.install,
+    parser = argparse.ArgumentParser(
+        prog="paceline install",
+        description="Make this machine ready to be a node: systemd units, the user hacluster, "
+        "folders, the PAM service and links to the programs. Doing it again changes nothing more.",
     )
+    parser.add_argument(
+        "--pacemaker-unit",
+        action="store_true",
+        help="pacemaker.service as a unit, not an alias: Ansible then finds it running",
+    )
+    given = parser.parse_args(words)
+    return _act("install", lambda here: here.install(has_stand_in=given.pacemaker_unit))
 
 
 def uninstall(words: Sequence[str]) -> int:
     """Remove what `install` made; configuration, state and logs stay."""
-    return _act(
-        words,
-        "uninstall",
-        "Remove what `paceline install` made. Configuration, state and logs stay.",
-        Installation.uninstall,
-    )
+    argparse.ArgumentParser(
+        prog="paceline uninstall",
+        description="Remove what `paceline install` made. Configuration, state and logs stay.",
+    ).parse_args(words)
+    return _act("uninstall", Installation.uninstall)
 
 
-def _act(
-    words: Sequence[str],
-    verb: str,
-    description: str,
-    action: Callable[[Installation], tuple[str, ...]],
-) -> int:
-    argparse.ArgumentParser(prog=f"paceline {verb}", description=description).parse_args(words)
+def _act(verb: str, action: Callable[[Installation], tuple[str, ...]]) -> int:
     if os.geteuid() != 0:
         print(f"Error: {verb} changes the system's files: run it as root", file=sys.stderr)
         return 1
