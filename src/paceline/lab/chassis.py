@@ -21,7 +21,7 @@ from pathlib import Path
 from paceline.lab import enclosure, network, wire
 from paceline.lab.enclosure import Enclosure
 from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, LabPaths
-from paceline.lab.machines import system
+from paceline.lab.machines import kernel, system
 from paceline.lab.netadmin import ip_batch
 from paceline.lab.spawning import spawn
 from paceline.lab.wire import Request, WireError
@@ -212,6 +212,10 @@ class Machine(Chassis):
 
     is_machine = True
     _faults = system.faults_script(None, is_full=False)
+
+    async def plug(self, pipes: _Pipes) -> str:
+        """Wait for the namespaces and return the commands that plug the machine in."""
+        return await super().plug(pipes) + kernel.port_commands(self.name)
 
     async def freeze(self) -> None:
         """Stop every process of the machine; its kernel goes on."""

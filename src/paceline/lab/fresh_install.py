@@ -52,7 +52,7 @@ _FOLDERS: tuple[tuple[str, int, bool], ...] = (
     ("var/log/httpd", 0o755, False),
     ("var/log/apache2", 0o755, False),
     ("var/log/lab", 0o755, False),
-    ("var/log/paceline", 0o770, True),
+    ("var/log/paceline", 0o750, True),
     ("var/spool", 0o755, False),
     ("var/tmp", 0o1777, False),
     ("var/www/html", 0o755, False),

@@ -6,6 +6,8 @@ tap device, and so no root.
 Source: the kernel's Documentation/virt/uml/user_mode_linux_howto_v2.rst; `linux.uml --help`.
 """
 
+import struct
+
 from paceline.lab import layout, network
 from paceline.lab.layout import MACHINE_PARTS, NETWORKS
 from paceline.lab.machines import line
@@ -14,6 +16,18 @@ PROGRAM = "/usr/bin/linux.uml"
 ENVIRONMENT = {"PATH": layout.SEARCH_PATH, "TMPDIR": "/dev/shm", "HOME": "/tmp"}
 MEMORY_MIB = 1024
 _LINE_HARDWARE_ADDRESS = "02:00:00:00:00:01"
+_SMALL_PACKETS = "gso_max_segs 1"
+"""The host hands large packets on uncut, and three of them fill a card's socket."""
+CARD_FILTER = b"".join(
+    struct.pack("HBBi", *instruction)
+    for instruction in (
+        (0x20, 0, 0, -0x1000 + 4),  # Load the packet's type.
+        (0x15, 0, 1, 4),  # If it is PACKET_OUTGOING,
+        (0x06, 0, 0, 0),  # take nothing of it,
+        (0x06, 0, 0, -1),  # else all.
+    )
+)
+"""Without it a card hears all that it sends. Source: Documentation/networking/filter.rst."""
 
 
 def arguments(member: str) -> list[str]:
@@ -33,9 +47,8 @@ def arguments(member: str) -> list[str]:
         # The c lets several machines open it.
         f"ubd1c={MACHINE_PARTS / 'shared.img'}",
         f"ubd2={MACHINE_PARTS / 'own.img'}",
-        # With gro a card takes the large packets that the host's network hands on uncut.
         *(
-            f"vec{number}:transport=raw,ifname={device},mac={hardware},gro=1,depth=64"
+            f"vec{number}:transport=raw,ifname={device},mac={hardware},bpffile={MACHINE_PARTS}/filter"
             for number, (device, hardware) in enumerate([*cards, ("line", _LINE_HARDWARE_ADDRESS)])
         ),
     ]  # fmt: skip
@@ -46,7 +59,7 @@ def board_commands() -> str:
     lines = [
         f"link add board type veth peer name line address {_LINE_HARDWARE_ADDRESS}",
         f"addr add {line.BOARD_ADDRESS}/30 dev board",
-        "link set board up",
+        f"link set board {_SMALL_PACKETS} up",
         f"neigh add {line.ATTENDANT_ADDRESS} lladdr {_LINE_HARDWARE_ADDRESS} dev board",
     ]
     for device in ("line", *(each.device for each in NETWORKS)):
@@ -54,9 +67,17 @@ def board_commands() -> str:
     return "\n".join(lines) + "\n"
 
 
+def port_commands(member: str) -> str:
+    """Return the `ip -batch` lines that make the switch's ports ready for a machine."""
+    return "".join(f"link set {network.port(member, each)} {_SMALL_PACKETS}\n" for each in NETWORKS)
+
+
 def card_commands(member: str) -> str:
     """Return the `ip -batch` lines with which a machine names its cards and takes its addresses."""
-    lines = [f"link set vec{number} name {each.device}" for number, each in enumerate(NETWORKS)]
+    lines = [
+        f"link set vec{number} name {each.device} {_SMALL_PACKETS}"
+        for number, each in enumerate(NETWORKS)
+    ]
     lines += [f"link set vec{len(NETWORKS)} name line netns lab"]
     return "\n".join(lines) + "\n" + network.member_commands(member)
 

@@ -73,6 +73,7 @@ def make_parts(folder: Path, member: str) -> None:
     make_image(folder / "own.img", DATA_DISK_MIB)
     make_image(folder / "system.img", SYSTEM_DISK_MIB)
     run_checked(["mkfs.ext4", "-q", "-m", "0", str(folder / "system.img")])
+    (folder / "filter").write_bytes(kernel.CARD_FILTER)
     (folder / "cards").write_text(kernel.card_commands(member))
     (folder / "line").write_text(kernel.line_commands())
     (folder / "reboot").write_text(f"#!/bin/sh\nexit {EXIT_REBOOT}\n")
