@@ -60,3 +60,14 @@ def test_note_that_was_torn_is_of_nothing_that_runs(
     assert [one.resource for one in StartedBook(tmp_path).started()] == ["a/b"]
     assert [path.name for path in tmp_path.iterdir()] == ["a_b.json"]
     assert (tmp_path / "a_b.json").stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("rc", [0, 8])
+def test_what_another_started_is_ended_as_it_was_found(
+    tmp_path: Path, make_operation: OperationMaker, rc: int
+) -> None:
+    book = StartedBook(tmp_path)
+    for parameters in (OLD, NEW):
+        found = make_operation("monitor", parameters=parameters)
+        book.ended(found.action, OperationOutcome.DONE, rc)
+    assert book.as_started(make_operation("stop", parameters=NEW)).action.parameters == OLD

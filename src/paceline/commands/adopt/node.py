@@ -45,9 +45,7 @@ def _move(request: Request, ports: Ports, target: Side) -> Outcome:
     ring = managers.read_ring()
     check_installed(managers, target)
     managers.lock()
-    here, luggage = get_local(ring), managers.find_luggage()
-    if luggage is not None and luggage.boot_id != managers.boot_id():
-        luggage = replace(luggage, attributes={})
+    here = get_local(ring)
     if managers.get(source).is_running():
         if managers.get(target).is_running():
             raise refusal(
@@ -55,8 +53,8 @@ def _move(request: Request, ports: Ports, target: Side) -> Outcome:
                 "Pacemaker and Paceline both run on this node: stop the one that was started last",
             )
         _hold(request, ports, managers, source, ring)
-        luggage = _pack(ports, managers, source, here, luggage)
-        managers.keep_luggage(luggage)
+        managers.keep_luggage(_pack(ports, managers, source, here))
+    luggage = _find_luggage(managers)
     if luggage is None:
         return Outcome(text=f"{here.name} runs {get_running(managers)} already")
     request.progress(f"{here.name}: {source} stops and {target} starts; services run on...")
@@ -77,6 +75,7 @@ def _hold(
     origin = before = find_origin(root)
     if origin is None:
         check_cluster(request, managers, source, root)
+        managers.keep_luggage(None)  # What is there is of a move that is over.
         read = manager.read()  # Asking the schedulers took its time.
         root = parse_cib(read.document)
     if origin is None or all(node.sides == (source,) for node in ring):
@@ -118,10 +117,17 @@ def _check_under_way(
     request.findings.stop_if_errors()
 
 
-def _pack(
-    ports: Ports, managers: Managers, source: Side, here: RingNode, earlier: Luggage | None
-) -> Luggage:
-    """Return what this node takes along; `earlier` is of an attempt that did not end."""
+def _find_luggage(managers: Managers) -> Luggage | None:
+    """Return the luggage, without attributes where the node has booted since it was packed."""
+    luggage = managers.find_luggage()
+    if luggage is None or luggage.boot_id == managers.boot_id():
+        return luggage
+    return replace(luggage, attributes={})
+
+
+def _pack(ports: Ports, managers: Managers, source: Side, here: RingNode) -> Luggage:
+    """Return what this node takes along. What an interrupted attempt packed comes first."""
+    earlier = _find_luggage(managers)
     cib = wait_for_rest(ports, managers, source, (here,)).document
     root = parse_cib(cib)
     if not is_intact(root):
@@ -132,7 +138,7 @@ def _pack(
         cib=cib.decode(),
         units=earlier.units if earlier else managers.get(source).read_units(),
         boot_id=managers.boot_id(),
-        attributes={**(earlier.attributes if earlier else {}), **attributes},
+        attributes={**attributes, **(earlier.attributes if earlier else {})},
     )
 
 
