@@ -22,7 +22,9 @@ from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.scheduler import schedule
 
 Key = TypeVar("Key", int, str)
-PEER = os.environ.get("CRM_SIMULATE", "crm_simulate")
+SYSTEM_PATH = "/usr/sbin:/usr/bin"
+"""Where the peer is looked for. By PATH our own crm_simulate may be found, which always agrees."""
+PEER = os.environ.get("CRM_SIMULATE") or shutil.which("crm_simulate", path=SYSTEM_PATH) or ""
 """The peer's program: another release than the installed one where CRM_SIMULATE names it."""
 PEER_SECONDS_MAX = 20
 

@@ -1,19 +1,27 @@
 """A small cluster in the making, for the named situations of `fuzz_scheduler`."""
 
+import copy
 import random
 from collections.abc import Mapping, Sequence
 
 from fuzz_cib import FEATURE_SET, NOW_S, UUID
 from lxml import etree
 
+from paceline.cib.read import snapshot_of_file
+from paceline.foresight.world import carry_out
+from paceline.model.plan import PlannedAction
+from paceline.scheduler import schedule
 from paceline.scheduler.digests import digest_of, only
 
 Element = etree._Element
 Words = Mapping[str, str]
 DUMMY = ("ocf", "heartbeat", "Dummy")
 STATEFUL = ("ocf", "pacemaker", "Stateful")
+REMOTE = ("ocf", "pacemaker", "remote")
 FENCE = ("stonith", "", "fence_ipmilan")
 OK, ERROR, NOT_INSTALLED, NOT_RUNNING, PROMOTED = 0, 1, 5, 7, 8
+PLANS_MAX = 2
+"""After so many plans a new cluster is at rest: guests are probed only once they run."""
 TIMEOUT = {"CRM_meta_timeout": "20000"}
 """What a recurring operation's digest covers besides the parameters."""
 
@@ -38,7 +46,9 @@ class Scene:
         self.states: dict[str, Element] = {}
         self._agents: dict[str, tuple[str, str, str]] = {}
         self._count = 0
-        self.options(**{"stonith_enabled": "true", **options})
+        self.keeps_all = False
+        """Each kind of operation keeps a row of its own, as in old releases."""
+        self.options(**{"stonith_enabled": "true", "concurrent_fencing": "true", **options})
         for number in range(1, nodes + 1):
             self._member(f"n{number}", str(number))
         self.primitive("Fence", FENCE)
@@ -58,12 +68,12 @@ class Scene:
 
     @property
     def names(self) -> list[str]:
-        """The names of all nodes."""
-        return list(self.states)
+        """The names of all members."""
+        return [name for name, state in self.states.items() if not state.get("remote_node")]
 
     def others(self, known: set[str]) -> list[str]:
-        """Return the names of all other nodes."""
-        return [name for name in self.states if name not in known]
+        """Return the names of all other members."""
+        return [name for name in self.names if name not in known]
 
     # Configuration
 
@@ -107,6 +117,14 @@ class Scene:
         })  # fmt: skip
         return found
 
+    def bundle(self, name: str, **container: str) -> Element:
+        """Add a bundle whose replicas have addresses, to be filled."""
+        found = etree.SubElement(self.resources, "bundle", id=name)
+        words = {key.replace("_", "-"): value for key, value in container.items()}
+        etree.SubElement(found, "podman", words, image="image")
+        etree.SubElement(found, "network", {"ip-range-start": "192.0.2.1"})
+        return found
+
     def constraint(self, what: str, **words: str) -> Element:
         return etree.SubElement(self._constraints, f"rsc_{what}", {
             "id": self.id(), **{key.replace("_", "-"): value for key, value in words.items()},
@@ -121,6 +139,50 @@ class Scene:
         self.is_now(name, "online")
         lrm = etree.SubElement(state, "lrm", id=number)
         etree.SubElement(lrm, "lrm_resources")
+
+    def seen(self, name: str) -> Element:
+        """Give a remote or guest node a state."""
+        state = etree.SubElement(self.status, "node_state", id=name, uname=name, remote_node="true")
+        state.set("in_ccm", "true")
+        etree.SubElement(etree.SubElement(state, "lrm", id=name), "lrm_resources")
+        self.states[name] = state
+        return state
+
+    def settle(self) -> None:
+        """Let the cluster, as it is configured so far, do all that it wants."""
+        for _ in range(PLANS_MAX):
+            snapshot = snapshot_of_file(etree.tostring(self.root), NOW_S * 1000)
+            for step in carry_out(snapshot, schedule(snapshot)).steps:
+                self._record(step.action)
+
+    def _record(self, action: PlannedAction) -> None:
+        agent, name, rc = action.agent, action.resource, action.target_rc
+        if agent is None or action.task == "notify":
+            return
+        if action.node not in self.states:
+            self.seen(action.node)
+        self._agents[name.partition(":")[0]] = (agent.agent_class, agent.provider, agent.agent_type)
+        task = action.cancels or action.task
+        row = self.ran(name, action.node, task, interval_ms=action.interval_ms, rc=rc, wanted=rc)
+        row.set("op-digest", action.digest)
+        if action.cancels:
+            next(row.iterancestors()).remove(row)
+
+    def homes(self, name: str, task: str = "start") -> list[str]:
+        """Return the nodes on which that is the last that the resource did."""
+        path = f".//lrm_rsc_op[@id='{name}_last_0'][@operation='{task}']"
+        return [node for node, state in self.states.items() if state.find(path) is not None]
+
+    def monitor_fails(self, name: str, node: str, interval_ms: int, rc: int) -> None:
+        """Let a monitor that is running fail, and count that."""
+        old = self.states[node].find(f".//lrm_rsc_op[@id='{name}_monitor_{interval_ms}']")
+        assert old is not None
+        wanted = int(old.get("rc-code", ""))
+        row = self.ran(
+            name, node, "monitor", interval_ms=interval_ms, rc=rc, wanted=wanted, status=0
+        )
+        row.set("op-digest", old.get("op-digest", ""))
+        self.failed(name, node, "monitor", "1", interval_ms)
 
     def is_now(self, node: str, kind: str) -> None:
         """Say how a node is: online, lost, down, joining or refused."""
@@ -160,10 +222,15 @@ class Scene:
         self._count += 1
         is_failure = rc != wanted
         if status is None:
-            status = 4 if is_failure else 0
+            # Old releases wrote "error" beside an unexpected exit status, newer ones "done".
+            status = (
+                4 if is_failure and rc not in (OK, NOT_RUNNING, PROMOTED) and self.often(30) else 0
+            )
         label = f"{name}_monitor_{interval_ms}" if interval_ms else f"{name}_last_0"
         if is_failure and status >= 0:
             label = f"{name}_last_failure_0"
+        if self.keeps_all:
+            label = f"{name}_{task}_{interval_ms}"
         for old in found.findall(f"lrm_rsc_op[@id='{label}']"):
             found.remove(old)
         given = dict(parameters or {})
@@ -182,6 +249,17 @@ class Scene:
             row.set("op-force-restart", f" {' '.join(fixed)} ")
             row.set("op-restart-digest", digest_of(only(given, fixed)))
         return row
+
+    def also_last(self, failure: Element) -> None:
+        """Let an unexpected result stand as the last operation too, as a running Pacemaker does."""
+        holder = next(failure.iterancestors())
+        label = f"{holder.get('id')}_last_0"
+        if failure.get("id") != label:
+            for old in holder.findall(f"lrm_rsc_op[@id='{label}']"):
+                holder.remove(old)
+            twin = copy.copy(failure)
+            twin.set("id", label)
+            holder.append(twin)
 
     def absent(self, name: str, *nodes: str) -> None:
         """Let probes have found nothing there."""

@@ -7,11 +7,22 @@ the same CIB.
 import random
 from collections.abc import Callable
 
-from fuzz_cib import NOW_S
-from fuzz_scene import DUMMY, ERROR, NOT_INSTALLED, NOT_RUNNING, OK, STATEFUL, Scene, describe
+import fuzz_node_situations as of_nodes
+from fuzz_scene import (
+    DUMMY,
+    ERROR,
+    NOT_INSTALLED,
+    NOT_RUNNING,
+    OK,
+    STATEFUL,
+    Element,
+    Scene,
+    describe,
+)
 from lxml import etree
 
-from paceline.scheduler.digests import digest_of
+NO_AGENT = 7
+"""The `op-status` of an operation whose agent is not there."""
 
 
 def _some_of_the_first(scene: Scene) -> None:
@@ -52,21 +63,50 @@ def _reload_after_migration(scene: Scene) -> None:
     if scene.often(15):
         new["fixed"] = "2"
     monitors = ("10s",) if scene.often(60) else ()
-    scene.primitive("moved", meta={"allow-migrate": "true"}, parameters=new, monitors=monitors)
+    made = scene.primitive(
+        "moved", meta={"allow-migrate": "true"}, parameters=new, monitors=monitors,
+        operations=[{"name": scene.one(("start", "migrate_from"))}],
+    )  # fmt: skip
+    own = scene.some((25, "own", ("1",)))
+    scene.pairs(made.findall("operations/op")[-1], "instance_attributes", own)
     source, target = scene.chance.sample(scene.names, 2)
     move = {"migrate_source": source, "migrate_target": target}
-    if scene.often(60):
+    scene.keeps_all = scene.often(40)
+    scene.absent("moved", *scene.others({target}))
+    if scene.often(30):
+        # It was there before, with still other parameters.
+        away = {"migrate_source": target, "migrate_target": source}
+        scene.ran("moved", target, "start")
+        scene.ran("moved", target, "migrate_to", **away)
+        scene.ran("moved", source, "migrate_from", **away)
+        scene.ran("moved", target, "stop")
+        scene.ran("moved", source, "migrate_to", **move)
+    if scene.often(30):
+        scene.ran("moved", target, "monitor", wanted=NOT_RUNNING, parameters=old,
+                  reloadable=["free"])  # fmt: skip
+    has_left = scene.often(70)
+    if has_left:
         scene.ran("moved", source, "migrate_to", parameters=old, **move)
-        scene.ran("moved", target, "migrate_from", parameters=old, reloadable=["free"], **move)
+    # Not every release notes at a migration which parameters could be reloaded.
+    scene.ran("moved", target, "migrate_from", parameters={**old, **own},
+              reloadable=["free", scene.one(("own", ""))] if scene.often(70) else [],
+              **move)  # fmt: skip
+    if has_left and scene.often(80):
         scene.ran("moved", source, "stop", parameters=old)
-    else:
-        scene.absent("moved", source)
-        scene.ran("moved", target, "migrate_from", parameters=old, reloadable=["free"], **move)
     if monitors:
         scene.ran("moved", target, "monitor", interval_ms=10_000, parameters=old)
-    scene.absent("moved", *scene.others({source, target}))
-    if scene.often(30):
+    if scene.often(40):
         scene.constraint("location", rsc="moved", node=scene.one(scene.names), score="INFINITY")
+    _add_follower(scene, "moved")
+
+
+def _add_follower(scene: Scene, first: str) -> None:
+    """Sometimes let something run that comes after another."""
+    if scene.often(30):
+        scene.primitive("follower")
+        scene.absent("follower", *scene.names)
+        scene.ran("follower", scene.one(scene.names), "start")
+        scene.constraint("order", first=first, then="follower")
 
 
 def _cut_migration(scene: Scene) -> None:
@@ -75,18 +115,22 @@ def _cut_migration(scene: Scene) -> None:
                     monitors=("10s",) if scene.often(50) else ())  # fmt: skip
     source, target = scene.chance.sample(scene.names, 2)
     move = {"migrate_source": source, "migrate_target": target}
-    if scene.often(60):
-        scene.ran("moved", source, "start")
+    if scene.often(50):
+        scene.absent("moved", target)
     scene.ran("moved", source, "migrate_to", **move)
     kind = scene.one(("lost", "lost", "failed", "failed", "pending", "unknown"))
     if kind == "failed":
-        scene.ran("moved", target, "migrate_from", rc=ERROR, **move)
+        scene.also_last(scene.ran("moved", target, "migrate_from", rc=ERROR, **move))
         if scene.often(50):
             scene.failed("moved", target, "migrate_from", "1")
     elif kind == "pending":
         scene.ran("moved", target, "migrate_from", rc=193, status=-1, **move)
-    elif scene.often(50):
+    elif scene.often(30):
         scene.absent("moved", target)
+    for node in (source, target) if kind != "pending" else ():
+        # The recovery may have begun.
+        if scene.often(20):
+            scene.ran("moved", node, "stop")
     if kind == "lost" or scene.often(20):
         scene.is_now(target, scene.one(("lost", "down", "joining")))
     elif scene.often(20):
@@ -95,59 +139,6 @@ def _cut_migration(scene: Scene) -> None:
     if scene.often(60):
         scene.constraint("location", rsc="moved", node=scene.one(scene.names),
                          score=scene.one(("INFINITY", "-INFINITY", "100")))  # fmt: skip
-
-
-def _remote_without_home(scene: Scene) -> None:
-    """A remote node whose connection can be nowhere."""
-    meta = scene.some((30, "target-role", ("Stopped",)), (10, "is-managed", ("false",)))
-    scene.primitive("far", ("ocf", "pacemaker", "remote"), meta=meta,
-                    parameters={"server": "far.example"})  # fmt: skip
-    scene.primitive("work", monitors=("10s",) if scene.often(50) else ())
-    if scene.often(70):
-        for node in scene.names:
-            scene.constraint("location", rsc="far", node=node, score="-INFINITY")
-    kind = scene.one(("unseen", "probed", "stopped", "failed"))
-    if kind == "probed":
-        scene.absent("far", *scene.names)
-    elif kind == "stopped":
-        scene.ran("far", "n1", "stop", parameters={"server": "far.example"})
-        scene.absent("far", *scene.names[1:])
-    elif kind == "failed":
-        scene.ran("far", "n1", "start", rc=ERROR, parameters={"server": "far.example"})
-        scene.failed("far", "n1", "start", "INFINITY")
-        scene.absent("far", *scene.names[1:])
-    if scene.often(40):
-        state = etree.SubElement(scene.status, "node_state", id="far", uname="far")
-        state.set("remote_node", "true")
-        state.set("in_ccm", scene.one(("true", "false")))
-        lrm = etree.SubElement(state, "lrm", id="far")
-        etree.SubElement(lrm, "lrm_resources")
-        if scene.often(40):
-            scene.states["far"] = state
-            if scene.often(50):
-                scene.absent("work", "far")
-            else:
-                scene.ran("work", "far", "start")
-            del scene.states["far"]
-
-
-def _leaving_while_joining(scene: Scene) -> None:
-    """Nodes that are between two states, and some of which are asked to leave."""
-    scene.primitive("work")
-    home = scene.one(scene.names)
-    scene.ran("work", home, "start")
-    scene.absent("work", *scene.others({home}))
-    for node in scene.names[1:]:
-        if scene.often(60):
-            state = scene.states[node]
-            state.set("in_ccm", scene.one(("true", "true", "false")))
-            state.set("crmd", scene.one(("online", "offline")))
-            state.set("join", scene.one(("member", "down", "pending", "banned")))
-            state.set("expected", scene.one(("member", "down")))
-        if scene.often(60):
-            scene.attribute(node, "shutdown", str(NOW_S - 30))
-        if scene.often(10):
-            scene.attribute(node, "terminate", "true")
 
 
 def _counts_of_instances(scene: Scene) -> None:
@@ -173,19 +164,22 @@ def _not_installed_but_ignored(scene: Scene) -> None:
     """An agent says that something is missing, and the configuration says not to mind."""
     task = scene.one(("monitor", "monitor", "start", "probe", "stop"))
     operation = {"name": "monitor" if task == "probe" else task, "on-fail": "ignore"}
-    if task in ("monitor", "probe"):
+    if task == "monitor" or (task == "probe" and scene.often(50)):
         operation["interval"] = "10s"
-    meta = scene.some((30, "resource-stickiness", ("1", "100")))
+    meta = scene.some(
+        (30, "resource-stickiness", ("1", "100")), (30, "migration-threshold", ("1",))
+    )
     holder = scene.collective("clone", "all") if scene.often(25) else None
     scene.primitive("work", meta=meta, operations=[operation], parent=holder)
     home = scene.one(scene.names)
     rc = scene.chance.choice((NOT_INSTALLED, NOT_INSTALLED, 2, 3, 4, 6))
+    status = NO_AGENT if rc == NOT_INSTALLED and scene.often(40) else None
     if task in ("start", "monitor", "stop"):
         scene.ran("work", home, "start", rc=rc if task == "start" else OK)
     if task == "monitor":
-        scene.ran("work", home, "monitor", interval_ms=10_000, rc=rc)
+        scene.ran("work", home, "monitor", interval_ms=10_000, rc=rc, status=status)
     elif task == "probe":
-        scene.ran("work", home, "monitor", rc=rc, wanted=NOT_RUNNING)
+        scene.ran("work", home, "monitor", rc=rc, wanted=NOT_RUNNING, status=status)
     elif task == "stop":
         scene.ran("work", home, "stop", rc=rc)
     if scene.often(50):
@@ -205,43 +199,60 @@ def _forced_to_be_anonymous(scene: Scene) -> None:
     for member in ("a", *(("b",) if holder is not clone else ())):
         agent = ("systemd", "", "cron") if scene.often(60) else ("lsb", "", "cron")
         scene.primitive(member, agent, parent=holder)
-        for node in scene.names:
+        for number, node in enumerate(scene.names):
             if scene.often(40):
-                scene.ran(member, node, "start")
+                scene.ran(f"{member}:{number}" if scene.often(30) else member, node, "start")
 
 
 def _template_with_role(scene: Scene) -> None:
-    """Colocations and orders that name a template, with a role."""
-    template = etree.SubElement(scene.resources, "template", id="Pattern")
-    is_promotable = scene.often(60)
-    describe(template, STATEFUL if is_promotable else DUMMY)
-    scene.primitive("other", meta=scene.some((40, "priority", ("10",))))
-    for number in range(scene.chance.randint(1, 2)):
-        holder = None
+    """Colocations that name a template, with a role."""
+    is_promotable = scene.often(40)
+    agent = STATEFUL if is_promotable else DUMMY
+    describe(etree.SubElement(scene.resources, "template", id="Pattern"), agent)
+    describe(etree.SubElement(scene.resources, "template", id="Second"), DUMMY)
+    _from_template(scene, "other", "Second", None)
+    for number in range(scene.chance.randint(1, 3)):
+        name, holder = f"made{number}", None
         if is_promotable:
             holder = scene.collective("clone", f"all{number}", promotable="true")
-        made = scene.primitive(f"made{number}", STATEFUL if is_promotable else DUMMY, parent=holder)
-        for key in ("class", "provider", "type"):
-            made.attrib.pop(key, None)
-        made.set("template", "Pattern")
-        for node in scene.names:
-            if is_promotable and scene.often(70):
-                scene.ran(f"made{number}", node, "start")
-                scene.attribute(node, f"master-made{number}", scene.one(("5", "10", "20")))
-    role = scene.one(("Promoted", "Started", "Unpromoted") if is_promotable else ("Started",))
-    words = {"score": scene.one(("INFINITY", "-INFINITY", "100"))}
+        _from_template(scene, name, "Pattern", holder)
+        for node in scene.names if is_promotable else ():
+            if scene.often(80):
+                scene.ran(name, node, "start")
+                scene.attribute(node, f"master-{name}", scene.one(("5", "10", "20")))
+            else:
+                scene.absent(name, node)
+    sides = [("Pattern", scene.one(("Promoted", "Started", "Unpromoted"))),
+             (scene.one(("other", "Second")), "Started")]  # fmt: skip
+    scene.chance.shuffle(sides)
+    colocation = scene.constraint("colocation", score=scene.one(("INFINITY", "-INFINITY", "100")))
+    has_sets = scene.often(35)
+    for key, (name, role) in zip(("rsc", "with-rsc"), sides, strict=True):
+        if has_sets:
+            found = etree.SubElement(colocation, "resource_set", id=scene.id(), role=role)
+            found.attrib.update(scene.some((60, "sequential", ("true", "false"))))
+            etree.SubElement(found, "resource_ref", id=name)
+        else:
+            colocation.attrib.update({key: name, f"{key}-role": role})
     if scene.often(60):
-        scene.constraint("colocation", rsc="other", with_rsc="Pattern", with_rsc_role=role, **words)
-    else:
-        scene.constraint("colocation", rsc="Pattern", with_rsc="other", rsc_role=role, **words)
-    scene.constraint("location", rsc="other", node=scene.one(scene.names), score="50")
+        scene.constraint("location", rsc="other", node=scene.one(scene.names), score="50")
+
+
+def _from_template(scene: Scene, name: str, template: str, holder: Element | None) -> None:
+    made = scene.primitive(name, DUMMY if holder is None else STATEFUL, parent=holder)
+    etree.strip_attributes(made, "class", "provider", "type")
+    made.set("template", template)
 
 
 def _room_by_priority(scene: Scene) -> None:
     """Little room on the nodes, and some resources that matter more."""
-    scene.options(placement_strategy=scene.one(("utilization", "minimal", "balanced")))
+    scene.options(
+        placement_strategy=scene.one(("utilization", "utilization", "minimal", "balanced"))
+    )
     for node in scene.nodes:
-        scene.pairs(node, "utilization", {"cpu": scene.one(("2", "3", "4"))})
+        scene.pairs(
+            node, "utilization", scene.some((95, "cpu", ("2", "3", "4")), (70, "ram", ("2", "4")))
+        )
     holder = None
     for number in range(scene.chance.randint(3, 6)):
         name = f"r{number}"
@@ -252,44 +263,26 @@ def _room_by_priority(scene: Scene) -> None:
         meta = scene.some((60, "priority", ("1", "5", "10")),
                           (20, "resource-stickiness", ("10",)))  # fmt: skip
         made = scene.primitive(name, meta=meta, parent=holder)
-        scene.pairs(made, "utilization", {"cpu": scene.one(("1", "1", "2", "3"))})
+        scene.pairs(
+            made,
+            "utilization",
+            scene.some((90, "cpu", ("1", "1", "2", "3")), (30, "ram", ("0", "1", "2"))),
+        )
         if scene.often(50):
             home = scene.one(scene.names)
             scene.ran(name, home, "start")
             scene.absent(name, *scene.others({home}))
+        else:
+            scene.absent(name, *scene.names)
+        if scene.often(20):
+            scene.constraint("location", rsc=name, node=scene.one(scene.names),
+                             score=scene.one(("100", "-INFINITY")))  # fmt: skip
         if holder is not None and scene.often(50):
             holder = None
     if scene.often(30):
         scene.constraint("colocation", rsc="r0", with_rsc="r1", score="INFINITY")
-
-
-def _changed_device(scene: Scene) -> None:
-    """The device that lets nodes in is another now, or has other parameters."""
-    new = {"ip": "new"}
-    scene.primitive("Switch", ("stonith", "", scene.one(("fence_scsi", "fence_mpath"))),
-                    meta={"provides": "unfencing"}, parameters=new)  # fmt: skip
-    old = {"ip": scene.one(("old", "new"))}
-    home = scene.one(scene.names)
-    scene.ran("Switch", home, "start", parameters=old)
-    if scene.often(50):
-        scene.ran("Switch", home, "monitor", interval_ms=60_000, parameters=old)
-    scene.absent("Switch", *scene.others({home}))
-    for number in range(2):
-        holder = scene.collective("clone", f"c{number}") if scene.often(30) else None
-        meta = scene.some((50, "requires", ("unfencing", "fencing", "quorum")))
-        scene.primitive(f"work{number}", parent=holder, meta=meta)
-        place = scene.one(scene.names)
-        scene.ran(f"work{number}", place, "start")
-        scene.absent(f"work{number}", *scene.others({place}))
-    for node in scene.names:
-        if scene.often(85):
-            scene.attribute(node, "#node-unfenced", str(NOW_S - 600))
-        kind = "fence_scsi" if scene.often(60) else "fence_mpath"
-        digest = digest_of(old if scene.often(80) else new)
-        entry = f"Switch:stonith:{kind}:{digest},"
-        if scene.often(80):
-            scene.attribute(node, "#digests-all", entry)
-            scene.attribute(node, "#digests-secure", entry)
+    if scene.often(20):
+        scene.constraint("order", first="r1", then="r0")
 
 
 def _sets_of_movers(scene: Scene) -> None:
@@ -326,7 +319,7 @@ def _stopped_unique_instance(scene: Scene) -> None:
     scene.primitive("a", parent=clone, monitors=("10s",) if scene.often(40) else ())
     for node in scene.names:
         for number in range(3):
-            kind = scene.one(("", "absent", "absent", "runs", "failed", "gone"))
+            kind = scene.one(("", "absent", "absent", "runs", "failed", "gone", "found"))
             name = f"a:{number}"
             if kind == "absent":
                 scene.absent(name, node)
@@ -334,8 +327,21 @@ def _stopped_unique_instance(scene: Scene) -> None:
                 scene.ran(name, node, "start")
             elif kind == "failed" and scene.often(30):
                 scene.ran(name, node, "monitor", rc=ERROR, wanted=NOT_RUNNING)
+            elif kind == "failed":
+                interval_ms = scene.chance.choice((0, 10_000))
+                scene.ran(name, node, "monitor", interval_ms=interval_ms, rc=ERROR)
+                scene.absent(name, node)
             elif kind == "gone":
-                scene.ran(name, node, "monitor", rc=NOT_RUNNING, wanted=OK)
+                if scene.often(50):
+                    scene.ran(name, node, "start")
+                    scene.ran(name, node, "monitor", interval_ms=10_000)
+                row = scene.ran(name, node, "monitor", rc=NOT_RUNNING, wanted=OK)
+                if scene.often(50):
+                    scene.also_last(row)
+            elif kind == "found" and node == scene.names[number % len(scene.names)]:
+                scene.also_last(scene.ran(name, node, "monitor", wanted=NOT_RUNNING))
+                if scene.often(50):
+                    scene.absent(name, node)
 
 
 def _unknown_kind(scene: Scene) -> None:
@@ -345,19 +351,23 @@ def _unknown_kind(scene: Scene) -> None:
         home = scene.one(scene.names)
         if scene.often(50):
             scene.ran(name, home, "start")
-    words = scene.some((50, "kind", ("mandatory", "Sometimes", "OPTIONAL", "serialize")),
+    words = scene.some((90, "kind", ("mandatory", "Sometimes", "0", "OPTIONAL", "serialize")),
+                       (30, "score", ("0", "INFINITY")),
                        (30, "symmetrical", ("false", "true")))  # fmt: skip
     scene.constraint("order", first="a", then="b", **words)
+    if scene.often(40):
+        scene.constraint("location", rsc="a", node=scene.one(scene.names), score="INFINITY")
     scene.root.set("validate-with", "none")
 
 
 SITUATIONS: dict[str, Callable[[Scene], None]] = {
     make.__name__.strip("_").replace("_", "-"): make
     for make in (
-        _some_of_the_first, _reload_after_migration, _cut_migration, _remote_without_home,
-        _leaving_while_joining, _counts_of_instances, _not_installed_but_ignored,
-        _forced_to_be_anonymous, _template_with_role, _room_by_priority, _changed_device,
-        _sets_of_movers, _stopped_unique_instance, _unknown_kind,
+        _some_of_the_first, _reload_after_migration, _cut_migration, of_nodes.remote_without_home,
+        of_nodes.leaving_while_joining, _counts_of_instances, _not_installed_but_ignored,
+        _forced_to_be_anonymous, _template_with_role, _room_by_priority, of_nodes.changed_device,
+        of_nodes.more_containers, of_nodes.demoted_for_failure, _sets_of_movers,
+        _stopped_unique_instance, _unknown_kind, of_nodes.fencing_probes_starts,
     )
 }  # fmt: skip
 

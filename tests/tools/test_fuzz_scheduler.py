@@ -1,9 +1,16 @@
 """The fuzzer's parts: the CIBs it makes, the answers it compares, how it makes a CIB small."""
 
+import runpy
+import shutil
+from pathlib import Path
+
+import fuzz_answers
+import pytest
 from fuzz_answers import answer_of_peer, ask_ours
 from fuzz_cib import NOW_S, make_cib
 from fuzz_scheduler import first_difference
 from fuzz_shrink import shrink
+from fuzz_situations import SITUATIONS, make_situation
 from lxml import etree
 
 GRAPH = b"""<transition_graph>
@@ -34,6 +41,23 @@ def test_every_cib_of_a_range_is_answered() -> None:
     for seed in range(60):
         answer = ask_ours(make_cib(seed), NOW_S)
         assert first_difference(answer, answer) == ""
+
+
+@pytest.mark.parametrize("name", SITUATIONS)
+def test_situation_varies_by_its_seed_alone_and_is_answered(name: str) -> None:
+    cibs = [make_situation(name, seed) for seed in range(3)]
+    assert cibs[0] == make_situation(name, 0)
+    assert len({ask_ours(cib, NOW_S) for cib in cibs}) > 1
+
+
+def test_peer_is_not_what_comes_first_in_path(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ours = tmp_path / "crm_simulate"
+    ours.touch(mode=0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.delenv("CRM_SIMULATE", raising=False)
+    assert shutil.which(runpy.run_path(fuzz_answers.__file__)["PEER"]) != str(ours)
 
 
 def test_peers_answer_looks_through_helper_steps() -> None:
