@@ -66,17 +66,16 @@ class Migrations:
             # Seen stopped here later: nothing dangles.
             found.role = Role.STOPPED
             return
-        if arrival is not None and arrival.outcome is not OperationOutcome.PENDING:
-            if arrival.rc == OK:
-                found.role = Role.STOPPED
-                if not _was_started_again(later):
-                    found.is_dangling = True
-            else:
-                found.role = Role.STARTED
-                if not newer and target.is_online:
-                    found.also_on.append(target)
+        has_ended = arrival is not None and arrival.outcome is not OperationOutcome.PENDING
+        if arrival is not None and has_ended and arrival.rc == OK:
+            found.role = Role.STOPPED
+            if not _was_started_again(later):
+                found.is_dangling = True
             return
         found.role = Role.STARTED
+        if has_ended and not newer and target.is_online:
+            # The target's own history says that it failed there, and what follows from that.
+            return
         if newer or not target.is_online:
             # It left, and did not arrive: nothing can be gone on with, only recovered.
             found.is_failed = True

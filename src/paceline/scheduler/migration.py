@@ -182,7 +182,7 @@ def _tie_move(move: _Move) -> None:
         if begin is not arrive:
             tie(first, arrive, kind & _CARRIED | Tie.ORDER)
     for first, kind in list(stop.after):
-        if first.resource is rsc or first.is_migrating or kind & Tie.IF_FIRST_UNMIGRATABLE:
+        if first.resource is rsc or first.is_migrating:
             continue
         if first.is_summary and _holds(first, stop):
             continue

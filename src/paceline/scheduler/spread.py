@@ -187,7 +187,7 @@ class Spreader:
             self.require(then, f"after {describe(first)}")
             if _is_stuck(first):
                 self.block(then, f"after {describe(first)}")
-        if kind & Tie.THEN_REQUIRES_FIRST and asks(then, first.node):
+        if kind & Tie.THEN_REQUIRES_FIRST and asks(then, first.node) and not then.is_dangle:
             if not first.is_summary and not _is_of_clone(then):
                 # Parts of a collective stop because their start is required or impossible; so does
                 # who needs a clone: that one of its instances leaves is no reason.
