@@ -41,7 +41,8 @@ class HistoryNames:
         clone = work.anon_ids.get(base)
         if clone is not None and clone.kind is Kind.CLONE:
             inside = _replica_on(clone, node)
-            if inside is not None:
+            # What was started before replicas were told apart is stopped under its old name.
+            if inside is not None and not (clone.is_unique and name == base):
                 return inside
             if not clone.is_unique:
                 return self._instance_on(clone, base, node, name)
