@@ -17,7 +17,7 @@ The phases, in the order in which they run (`reading` calls those that only read
     primitives     what each primitive must do for that
     ordering       groups, clones and order constraints tie actions together
     recurring      monitors begin and end; what changed restarts or reloads
-    probes         what is not known is asked for
+    probes         what is not known is asked for (discovery says what that is)
     anti_colocation        what leaves a node goes before what may not meet it
     cleanup        fail counts that count no more are cleared
     remote_ordering        what happens on a remote or guest node is tied to its connection
@@ -34,8 +34,8 @@ They share `work`, the data of one run, with `rules` (does a condition hold now?
 
 Asked why, `explain` decides once more and keeps in `reasons` what made each score what it is; the
 rest is read from the work as it stands at the end: `causes` of what happens to a resource,
-`node_causes` to a node, with `failure_facts` and `order_names`. Displays and tools that ask use
-`current`, `calls` and `ties`.
+`node_causes` to a node, with `failure_facts`, `order_names` and `constraint_index`. Displays and
+tools that ask use `current`, `calls` and `ties`.
 """
 
 from paceline.model.plan import Plan

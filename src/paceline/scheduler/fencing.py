@@ -8,6 +8,7 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.scheduler.actions import cluster_action, pseudo, tie
+from paceline.scheduler.discovery import is_known_sibling
 from paceline.scheduler.primitives import order_shutdown
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
@@ -202,19 +203,10 @@ def _wait_for_fence(work: Work, rsc: Resource, action: Action, node: Node, fence
         rsc.requires == "quorum"
         and node.name not in rsc.known_on
         and node.name in rsc.scores
-        and not _is_known_sibling(rsc, node)
+        and not is_known_sibling(rsc, node)
     )
     if rsc.requires in ("fencing", "unfencing") or is_unknown_there:
         tie(fence, action, Tie.ORDER | Tie.BLOCKS)
-
-
-def _is_known_sibling(rsc: Resource, node: Node) -> bool:
-    clone = rsc.clone
-    if clone is None or clone.is_unique:
-        return False
-    return any(
-        node.name in each.known_on for each in clone.primitives() if each.agent_id == rsc.agent_id
-    )
 
 
 def _order_fences(work: Work, fences: list[Action], dc_fence: Action | None) -> None:

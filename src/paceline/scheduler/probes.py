@@ -6,6 +6,7 @@ it, and before the starts that wait for it.
 
 from paceline.cib.read_attributes import parse_flag
 from paceline.scheduler.actions import get_action, tie
+from paceline.scheduler.discovery import is_unknown
 from paceline.scheduler.ordering import first_actions
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
@@ -159,23 +160,6 @@ def needs_probe(rsc: Resource, node: Node, siblings: list[Resource]) -> bool:
     if not is_unknown(rsc, node, siblings):
         return False
     return not node.is_guest or _guest_may_be_probed(rsc, node)
-
-
-def is_unknown(rsc: Resource, node: Node, siblings: list[Resource]) -> bool:
-    """Say whether the resource (any of its interchangeable instances) may run there unknown."""
-    if rsc.is_removed or (rsc.container is not None and not rsc.is_remote_connection):
-        return False
-    if node.bundle is not None:
-        return False
-    if node.is_remote and (rsc.is_fence_device or rsc.is_remote_connection):
-        return False
-    if node.is_guest and any(each.is_remote_connection for each in rsc.fillers):
-        # A guest node runs no guest node.
-        return False
-    mode = rsc.discovery.get(node.name, "")
-    if mode == "never" or (rsc.exclusive_discovery and mode != "exclusive"):
-        return False
-    return not any(node.name in each.known_on or node in each.running_on for each in siblings)
 
 
 def _guest_may_be_probed(rsc: Resource, node: Node) -> bool:

@@ -7,6 +7,7 @@ and neither it nor its container failed.
 from enum import Enum, auto
 
 from paceline.model.scores import MINUS_INFINITY
+from paceline.scheduler.discovery import is_known_empty
 from paceline.scheduler.failures import reconnect_interval_ms
 from paceline.scheduler.nodes import counts_as_unclean_unseen, read_wishes, wants_shutdown
 from paceline.scheduler.work import Node, Resource, Role, Work
@@ -175,6 +176,9 @@ def suspect_lost_remotes(work: Work) -> None:
         if node.is_guest or connection is None or not node.is_remote:
             continue
         if connection_state(connection) is not ConnectionState.FAILED:
+            continue
+        if not connection.failed and is_known_empty(work, node):
+            # Only the connection's host is lost, and nothing is left behind it.
             continue
         node.remote_needs_reset = connection.is_managed
         if not node.is_unclean:
