@@ -1,5 +1,6 @@
 """What a node does to itself when asked: a wrong request is a refusal, never a fault."""
 
+import errno
 from dataclasses import replace
 
 import pytest
@@ -13,10 +14,12 @@ from paceline.ports.node_calls import (
     ControlServices,
     Datagrams,
     DestroyCluster,
+    DeviceStep,
     File,
     FileName,
     FilesRead,
     GetFiles,
+    HandleDeviceKeys,
     NodeRequest,
     ProbePeers,
     PutFiles,
@@ -170,3 +173,46 @@ def test_only_an_accepted_login_gives_a_token(verdict: LoginVerdict, words: str)
     with pytest.raises(InvalidRequestError, match=words):
         perform(Authenticate(user="ann", password="x", holder="h"), node, source="10.0.0.9")
     assert not network.nodes["n1"].issued
+
+
+@pytest.mark.parametrize(
+    "request_",
+    [
+        PutFiles(files=(CONF,)),
+        GetFiles(names=(CONF.name,)),
+        RemoveFiles(names=(CONF.name,)),
+        HandleDeviceKeys(step=DeviceStep.FORGET),
+    ],
+)
+@pytest.mark.parametrize(
+    "error",
+    [OSError(errno.EIO, "the reason", "/a/path"), OSError("the reason"), ValueError("the reason")],
+)
+def test_failure_is_told_by_its_reason_alone(request_: NodeRequest, error: Exception) -> None:
+    class Failing:
+        """Files and tools of which nothing works."""
+
+        def read(self, *_words: object) -> None:
+            raise error
+
+        write = remove = forget = read
+
+    network = MemoryNetwork()
+    network.add("n1")
+    node = replace(network.node("n1"), files=Failing(), quorum_device=Failing())  # type: ignore[arg-type]  # all that is asked
+    with pytest.raises(InvalidRequestError, match=r": the reason$"):
+        perform(request_, node)
+
+
+@pytest.mark.parametrize("is_active", [False, True])
+@pytest.mark.parametrize("is_enabled", [False, True])
+def test_quorum_device_goes_with_its_cluster_if_it_runs_or_would(
+    is_active: bool, is_enabled: bool
+) -> None:
+    network = MemoryNetwork()
+    network.add("n1")
+    own = network.nodes["n1"]
+    own.active[Service.QDEVICE], own.enabled[Service.QDEVICE] = is_active, is_enabled
+    perform(DestroyCluster(), network.node("n1"))
+    assert not own.active[Service.QDEVICE] and not own.enabled[Service.QDEVICE]
+    assert any(Service.QDEVICE.value in line for line in network.log) == (is_active or is_enabled)

@@ -142,3 +142,22 @@ def test_usage_is_shown_where_words_lack_or_are_too_many(pcs: CommandLine, line:
     assert status == 1
     assert "Usage: pcs acl" in err
     assert pcs.text == before
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ("role delete A", "'A' is not an ACL role"),
+        ("user delete ops", "'ops' is not an ACL user"),
+        ("group delete reader", "'reader' is not an ACL group"),
+        ("role assign reader to ops", "'ops' is not an ACL user"),
+        ("role assign reader to nobody", "ACL group / ACL user 'nobody' does not exist"),
+    ],
+)
+def test_id_of_another_kind_is_told_from_an_unknown_one(
+    pcs: CommandLine, line: str, words: str
+) -> None:
+    before = pcs.text
+    status, _out, err = pcs(f"acl {line}")
+    assert (status, pcs.text) == (1, before)
+    assert words in err

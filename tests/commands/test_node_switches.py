@@ -3,7 +3,12 @@
 import json
 
 import pytest
-from tests.commands.command_line import CommandLine
+from msgspec.structs import replace
+from tests.commands.command_line import CibInMemory, CommandLine
+
+from paceline.cib.read import read_status
+from paceline.cib.tree import parse_cib
+from paceline.ports.cib_store import CibSnapshot
 
 
 @pytest.fixture
@@ -97,3 +102,20 @@ def test_what_a_node_offers_is_a_number(pcs: CommandLine) -> None:
     pcs.ok("node utilization worker1 cpu= memory=8")
     assert "memory=8" in pcs.ok("node utilization worker1")
     assert "cpu" not in pcs.text
+
+
+class SeenFromWorker2(CibInMemory):
+    """The configuration as the daemon of worker2 gives it."""
+
+    def read(self) -> CibSnapshot:
+        status = replace(read_status(parse_cib(self.document)), local_node="worker2")
+        return CibSnapshot(document=self.document, version=str(self.version), status=status)
+
+
+@pytest.mark.parametrize("word", ["standby", "maintenance"])
+def test_this_node_is_meant_when_none_is_named(pcs: CommandLine, word: str) -> None:
+    pcs.cib = SeenFromWorker2(is_live=True)
+    pcs.ok(f"node {word}")
+    assert attributes(pcs) == {"worker2": {word: "on"}}
+    pcs.ok(f"node un{word}")
+    assert not any(attributes(pcs).values())

@@ -1,7 +1,10 @@
 """The log: what is taken is written in order, with its time; what is not grave enough is not."""
 
 import re
+import threading
 from pathlib import Path
+
+import pytest
 
 from paceline.adapters.clock import SystemClock
 from paceline.daemon.notes import SUBSCRIBERS_MAX, NoteLog
@@ -56,3 +59,25 @@ def test_strangers_read_no_log_also_when_a_new_file_was_begun(tmp_path: Path) ->
     log.close()
     modes = {each.name: each.stat().st_mode & 0o777 for each in tmp_path.iterdir()}
     assert modes == {"paceline.log": 0o640, "paceline.log.1": 0o640}
+
+
+def test_last_words_are_written_when_the_writer_gets_its_turn_after_the_end(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """They say why a daemon could not start."""
+
+    class Late(threading.Thread):
+        """Runs only when it is waited for."""
+
+        def start(self) -> None:
+            pass
+
+        def join(self, timeout: float | None = None) -> None:
+            self.run()
+
+    with monkeypatch.context() as patch:
+        patch.setattr(threading, "Thread", Late)
+        log = NoteLog(Settings(log_dir=tmp_path), node="n1", clock=SystemClock(), is_journal=False)
+    log.say("error", "no-start", "why")
+    log.close()
+    assert lines_of(tmp_path) == [("error", "no-start: why")]

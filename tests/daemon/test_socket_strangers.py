@@ -13,7 +13,8 @@ import pytest
 from tests.cib.test_acl import CIB
 from tests.daemon.test_server import Echo, ask, talk
 
-from paceline.daemon import lines
+from paceline.daemon import lines, server
+from paceline.daemon.answers import Peer
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.server import (
     CONNECTIONS_MAX,
@@ -195,5 +196,57 @@ def test_member_fills_no_memory_with_requests_that_are_not_whole(
         for _ in range(3):  # what he began and left counts no more
             assert await asyncio.to_thread(ask_as_member, b"x" * 2 * lines.CHUNK_BYTES) == ""
         assert await asyncio.to_thread(ask_as_member, b"x" * 9 * lines.CHUNK_BYTES) == "too-large"
+
+    talk(tmp_path, say)
+
+
+def test_later_files_and_agents_do_not_get_the_mask_of_the_socket(tmp_path: Path) -> None:
+    before = os.umask(0o027)
+    try:
+        bind_socket(tmp_path / SOCKET_NAME).close()
+        with pytest.raises(FileNotFoundError):
+            bind_socket(tmp_path / "absent" / SOCKET_NAME)
+    finally:
+        after = os.umask(before)
+    assert after == 0o027
+
+
+def test_each_user_has_his_share_and_who_is_sent_away_takes_no_place(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    root, ann, bob = 0, STRANGER, STRANGER - 1
+    served = [
+        (ann, True),
+        (ann, True),
+        (ann, False),
+        (bob, True),
+        (bob, False),
+        (root, True),
+        (root, False),
+    ]
+    users = (root, *(user for user, _ in served))  # the first is `talk` itself
+    peers = (Peer(uid=user, pid=1, is_trusted=user == root) for user in users)
+    monkeypatch.setattr(server, "find_peer", lambda _link: next(peers))
+    monkeypatch.setattr(server, "CONNECTIONS_OF_USER_MAX", 2)
+    monkeypatch.setattr(server, "CONNECTIONS_OF_OTHERS_MAX", 3)
+    monkeypatch.setattr(server, "CONNECTIONS_MAX", 5)
+
+    def is_answered(link: socket.socket) -> bool:
+        try:
+            link.sendall(b"{}\n")
+            return bool(link.recv(4096))
+        except ConnectionError:
+            return False
+
+    async def say(
+        reader: asyncio.StreamReader, writer: asyncio.StreamWriter, notes: NoteLog
+    ) -> None:
+        with contextlib.ExitStack() as stack:
+            links = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in served]
+            for link in links:  # all in one turn of the loop
+                link.settimeout(10)
+                link.connect(str(tmp_path / SOCKET_NAME))
+            found = [await asyncio.to_thread(is_answered, link) for link in links]
+        assert found == [is_served for _, is_served in served]
 
     talk(tmp_path, say)

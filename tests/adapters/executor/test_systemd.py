@@ -172,3 +172,14 @@ def test_bus_that_goes_away_in_a_call_does_not_end_the_daemon(
         assert "cannot be looked at" in await systemd.settle("web", wait_seconds=20)
 
     play(tmp_path, story, Unit("web.service"))
+
+
+def test_nothing_is_kept_of_a_wait_for_a_job_however_it_ends(tmp_path: Path) -> None:
+    """A daemon runs for years."""
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        await systemd.run("web", "start", timeout_ms=TIMEOUT_MS)
+        await systemd.run("slow", "start", timeout_ms=200)
+        assert not systemd._waiting
+
+    play(tmp_path, story, Unit("web.service"), Unit("slow.service", start="hang"))

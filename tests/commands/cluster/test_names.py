@@ -77,3 +77,17 @@ def test_two_names_of_one_machine_make_no_cluster() -> None:
         "cluster setup shop worker1 beta"
     )
     assert network.log == []
+
+
+@pytest.mark.parametrize("addresses", [(), ("10.9.0.31",)])
+def test_name_that_leads_elsewhere_on_one_node_is_taken_by_force_only(
+    addresses: tuple[str, ...],
+) -> None:
+    network = _network(HOSTS)
+    pcs = ClusterLine(network, "worker1")
+    pcs.ok(f"host auth worker1 worker2 -u hacluster -p '{PASSWORD}'")
+    network.nodes["worker2"].resolves["worker1"] = addresses
+    assert "the name 'worker1'" in pcs.refused("cluster setup shop worker1 worker2")
+    assert not network.nodes["worker2"].files
+    pcs.ok("cluster setup shop worker1 worker2 --force")
+    assert FileName.COROSYNC_CONF in network.nodes["worker2"].files

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 import pytest
+from tests.commands.cluster_line import ClusterLine
 from tests.commands.command_line import CibInMemory
 from tests.commands.nodes_in_memory import PASSWORD, Asked, MemoryNetwork, ask, ports_of
 
@@ -341,3 +342,14 @@ def test_another_nodes_configuration_is_shown(network: MemoryNetwork) -> None:
     network.nodes["worker2"].files[FileName.COROSYNC_CONF] = b"totem {\n}\n"
     outcome = show_conf(ask("cluster corosync", "worker2").request, ports_of(network, "worker1"))
     assert outcome.text == "totem {\n}"
+
+
+@pytest.mark.parametrize(
+    ("word", "named"), [("adr=10.0.0.3", "adr"), ("addr", "addr"), ("worker4", "worker4")]
+)
+def test_node_is_not_added_with_a_word_that_is_not_understood(
+    network: MemoryNetwork, word: str, named: str
+) -> None:
+    said = ClusterLine(network, "worker1").refused(f"cluster node add worker3 {word}")
+    assert f"Unknown options '{named}' for node 'worker3'" in said
+    assert network.nodes["worker3"].files == {}

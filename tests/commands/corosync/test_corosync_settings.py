@@ -2,6 +2,7 @@
 
 import json
 
+from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.command_line import CommandLine
 
 CONF = """totem {
@@ -122,3 +123,21 @@ def test_links_are_shown_with_the_options_that_can_be_set() -> None:
     out = pcs.ok(f"cluster config {HERE}")
     assert "  Link 1:\n    link_priority: 2\n    linknumber: 1\n" in out
     assert "x: 1" not in out
+
+
+def test_empty_value_removes_a_setting_and_makes_none() -> None:
+    fresh = ClusterLine(make_cluster("n1", others=("n2",)), "n2")
+    assert "'' is not a valid token value" in fresh.refused("cluster setup demo n2 totem token=")
+    pcs = with_conf()
+    pcs.ok(f"cluster config update totem token=5000 {HERE}")
+    pcs.ok(f"cluster config update totem token= {HERE}")
+    assert pcs.files.texts["c.conf"] == CONF
+
+
+def test_address_that_a_node_has_lost_is_in_the_way_of_no_other_change() -> None:
+    network = make_cluster("n1", "n2")
+    network.nodes["n2"].addresses = (network.nodes["n2"].addresses[0], "10.7.0.2")
+    pcs = ClusterLine(network, "n1")
+    pcs.ok("cluster config update totem token=5000")
+    said = pcs.refused("cluster link add n1=10.9.0.31 n2=10.9.0.99")
+    assert "'10.9.0.99' is no address of 'n2'" in said

@@ -105,3 +105,16 @@ def test_adding_a_node_makes_every_check_and_shows_the_file() -> None:
     assert FileName.COROSYNC_CONF not in network.nodes["n3"].files
     network.silent.add("n2")
     assert "all nodes have to answer" in pcs.refused("cluster node add n3 --dry-run")
+
+
+def test_node_that_would_leave_keeps_its_attributes() -> None:
+    """In maintenance until its next boot, it would stop nothing."""
+    text = CIB.format(
+        _result("start", 0), "true", "online", "member", "member", _result("monitor", 7)
+    )
+    maintenance = """<transient_attributes id="1"><instance_attributes id="s">
+    <nvpair id="s-m" name="maintenance" value="true"/>
+    </instance_attributes></transient_attributes>"""
+    cib = Living(text.replace('<lrm id="1">', f'{maintenance}<lrm id="1">'))
+    out = ClusterLine(_prompt().network, "n1", cib=cib).ok("cluster stop n1 --dry-run")
+    assert "The cluster would do nothing because of it." in out

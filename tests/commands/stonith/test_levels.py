@@ -123,3 +123,20 @@ def test_levels_that_name_what_is_gone_are_found(pcs: CommandLine) -> None:
 def test_the_section_stays_when_the_last_level_goes(pcs: CommandLine) -> None:
     pcs.ok("stonith level clear")
     assert b"<fencing-topology/>" in pcs.cib.document
+
+
+def test_commas_part_devices_in_the_classic_style_only(pcs: CommandLine) -> None:
+    before = pcs.text
+    status, _out, err = pcs("stonith level add 4 worker2 F,G")
+    assert (status, pcs.text) == (1, before)
+    assert "'F,G'" in err
+    pcs.ok("stonith level add 4 worker2 F,G --classic")
+    assert "Level 4: F G" in pcs.ok("stonith level")
+
+
+@pytest.mark.parametrize("verb", ["verify", "config"])
+def test_what_is_about_all_levels_takes_no_node(pcs: CommandLine, verb: str) -> None:
+    pcs.ok(f"stonith level {verb}")
+    status, _out, err = pcs(f"stonith level {verb} worker1")
+    assert status == 1
+    assert "Usage:" in err

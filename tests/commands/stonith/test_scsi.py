@@ -10,6 +10,7 @@ CIB = """<cib epoch="1" have-quorum="1"><configuration><crm_config/><nodes>
 <resources><primitive id="S" class="stonith" type="fence_scsi"><instance_attributes id="S-i">
 <nvpair id="S-d" name="devices" value="/dev/sda,/dev/sdb"/></instance_attributes></primitive>
 <primitive id="X" class="stonith" type="fence_lab"/>
+<group id="G"><primitive id="O" class="ocf" provider="own" type="fence_scsi"/></group>
 <primitive id="E" class="stonith" type="fence_mpath"/></resources><constraints/></configuration>
 <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
 <lrm id="1"><lrm_resources>{}</lrm_resources></lrm></node_state></status></cib>"""
@@ -77,6 +78,8 @@ def test_dry_run_tells_what_would_start_anew_and_changes_nothing() -> None:
     [
         ("Z set /dev/x", "resource 'Z' does not exist"),
         ("X set /dev/x", "its type 'fence_lab' is not supported for devices update"),
+        ("G set /dev/x", "its type 'group' is not supported for devices update"),
+        ("O set /dev/x", "Resource 'O' is not a stonith resource"),
         ("E set /dev/x", "no 'devices' option is configured for stonith device 'E'"),
         ("S add /dev/sda", "Devices are there already: '/dev/sda'"),
         ("S remove /dev/x", "Devices are not there: '/dev/x'"),
