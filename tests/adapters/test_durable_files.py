@@ -66,3 +66,9 @@ def test_what_is_too_large_is_not_read(tmp_path: Path) -> None:
         read_if_there(tmp_path / "file", size_max=4)
     assert read_if_there(tmp_path / "none", size_max=4) is None
     assert read_if_there(tmp_path / "file" / "below", size_max=4) is None
+
+
+def test_file_is_read_whole_when_its_limit_is_more_than_any_memory(tmp_path: Path) -> None:
+    content = bytes(range(256)) * 10_000
+    (tmp_path / "file").write_bytes(content)
+    assert read_if_there(tmp_path / "file", size_max=1 << 60) == content

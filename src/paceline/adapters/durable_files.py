@@ -3,13 +3,14 @@
 import contextlib
 import os
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, BinaryIO
 
 if TYPE_CHECKING:  # low-level tools load this module, and pathlib takes as long as half of them
     from pathlib import Path
 
 ASIDE_MAX = 5
 """How many damaged copies of a file are kept."""
+PIECE_BYTES = 1 << 20
 
 
 def replace_file(path: "Path", content: bytes, *, mode: int) -> None:
@@ -70,6 +71,17 @@ def sync_folder(path: "Path | str") -> None:
         os.close(descriptor)
 
 
+def read_at_most(file: BinaryIO, size: int) -> bytes:
+    """Return up to `size` bytes. `file.read(size)` takes that much memory, whatever is there."""
+    pieces = []
+    while piece := file.read(min(size, PIECE_BYTES)):
+        pieces.append(piece)
+        size -= len(piece)
+        if len(piece) < PIECE_BYTES:
+            break  # A terminal would want its end typed twice.
+    return b"".join(pieces)
+
+
 def read_if_there(path: "Path", *, size_max: int) -> bytes | None:
     """Return the content; None where there is no such file.
 
@@ -77,7 +89,7 @@ def read_if_there(path: "Path", *, size_max: int) -> bytes | None:
     """
     try:
         with path.open("rb") as file:
-            content = file.read(size_max + 1)
+            content = read_at_most(file, size_max + 1)
     except (FileNotFoundError, NotADirectoryError):
         return None
     if len(content) > size_max:

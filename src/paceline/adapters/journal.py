@@ -25,7 +25,7 @@ from paceline.adapters.cib_on_disk import (
     has_cib,
     read_cib_copy,
 )
-from paceline.adapters.durable_files import make_folder, put_aside, sync_folder
+from paceline.adapters.durable_files import make_folder, put_aside, read_at_most, sync_folder
 from paceline.adapters.journal_format import (
     HEADER,
     RecordKind,
@@ -183,8 +183,7 @@ class JournalFile:
         make_folder(self._folder)
         try:
             with self._path.open("rb") as file:
-                # Python takes the memory for all that is asked for, however little is there.
-                raw = file.read(min(os.fstat(file.fileno()).st_size, JOURNAL_BYTES_MAX))
+                raw = read_at_most(file, JOURNAL_BYTES_MAX)
         except FileNotFoundError:
             raw = b""
         check_format(raw)

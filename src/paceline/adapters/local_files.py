@@ -4,7 +4,7 @@ import contextlib
 import os
 import stat
 
-from paceline.adapters.durable_files import sync_folder
+from paceline.adapters.durable_files import read_at_most, sync_folder
 from paceline.adapters.packed_files import MARK_BYTES, pack, packer_of, unpack
 
 FILE_BYTES_MAX = 256 * 1024 * 1024
@@ -51,7 +51,7 @@ def read_bytes(path: str) -> bytes:
     Raises OSError; ValueError where it is unreasonably large, or packed and damaged.
     """
     with open(path, "rb") as file:
-        content = file.read(FILE_BYTES_MAX + 1)
+        content = read_at_most(file, FILE_BYTES_MAX + 1)
     if len(content) > FILE_BYTES_MAX:
         raise ValueError(f"{path} is larger than {FILE_BYTES_MAX} bytes")
     return unpack(content, size_max=FILE_BYTES_MAX)

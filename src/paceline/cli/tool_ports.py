@@ -88,8 +88,10 @@ def _read_all(file: BinaryIO, name: str) -> bytes:
 
     Raises OSError where it is larger than is read: half would mislead.
     """
+    from paceline.adapters.durable_files import read_at_most  # most calls read no file
+
     size = os.fstat(file.fileno()).st_size
-    content = b"" if size > INPUT_BYTES_MAX else file.read(INPUT_BYTES_MAX + 1)
+    content = b"" if size > INPUT_BYTES_MAX else read_at_most(file, INPUT_BYTES_MAX + 1)
     if max(size, len(content)) > INPUT_BYTES_MAX:
         raise OSError(errno.EFBIG, os.strerror(errno.EFBIG), name)
     from paceline.adapters.packed_files import unpack
