@@ -16,15 +16,18 @@ from paceline.replica.events import OperationFinished
 
 
 def only_answer(site: Site, operation: Operation) -> HistoryEntry:
-    """Run an operation in one life of an executor."""
+    """Run an operation in one life of an executor; nothing may go on, and fail, after its answer."""
+    faults: list[object] = []
 
     async def play() -> None:
+        asyncio.get_running_loop().set_exception_handler(lambda _, fault: faults.append(fault))
         executor = site.executor()
         executor.execute(operation)
         await site.wait_for(1)
         await executor.close(wait_ms_max=20_000)
 
     asyncio.run(play())
+    assert faults == []
     (event,) = site.events
     assert isinstance(event, OperationFinished)
     return event.result.entry
