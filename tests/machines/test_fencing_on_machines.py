@@ -1,4 +1,4 @@
-"""Fencing by unchanged agents.
+"""Fencing by unchanged agents: IPMI, reservations on iSCSI disks, sbd, watchdogs.
 
 Three machines. worker1 coordinates, serves the disks and is never fenced; a service likes worker3.
 """
@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from on_machines import boots, cluster_of_machines, done, wait_for
+from on_machines import boots, cluster_of_machines, done, wait_for, wait_until
 
 from paceline.lab.lab import Lab
 from paceline.lab.machines.controller import fence_options
@@ -54,7 +54,9 @@ END
 systemctl enable --now devices
 sync"""
 """At a boot the daemon has to wait for this, or the node could not let itself in."""
+SOFTDOG = "/dev/watchdog1"
 IPMI = " ".join(("fence_ipmilan", *fence_options(VICTIM), "power_wait=0"))
+SCSI = f"fence_scsi devices={DISK} pcmk_host_list=worker1,worker2,worker3"
 
 
 def prepare(lab: Lab) -> None:
@@ -115,6 +117,18 @@ def runners(lab: Lab, *names: str) -> list[str]:
     return [name for name in names if lab.node(name).shell(look).is_ok]
 
 
+def writers(lab: Lab, disk: str = DISK) -> list[str]:
+    """Return whom the disk lets write."""
+    write = f"dd if=/dev/zero of={disk} bs=4096 count=1 oflag=direct conv=nocreat"
+    return [node.name for node in lab.nodes if node.shell(write).is_ok]
+
+
+def start_after_shut_out(lab: Lab) -> None:
+    """The daemon has ended by itself; a person ends what it left, and starts it."""
+    wait_for(lab.node(VICTIM), "systemctl is-active paceline", "^inactive")
+    done(lab.node(VICTIM), "rm -f /run/*/Dummy-service.state; pcs cluster start")
+
+
 def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab) -> None:
     ask = ". $OCF_ROOT/lib/heartbeat/ocf-shellfuncs; hostname worker1.lab.test; ocf_local_nodename"
     assert run(three, f"OCF_ROOT=/usr/lib/ocf unshare --uts bash -c '{ask}'") == "worker1\n"
@@ -162,3 +176,96 @@ def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_onc
     wait_for(lab.node(VICTIM), "journalctl -b -u paceline", "was said to be off, and is not")
     wait_for_all(lab)
     assert runners(lab, *lab.spec.node_names) == [VICTIM]
+
+
+# Reservations
+
+
+def test_fence_scsi_shuts_a_node_out_until_it_lets_itself_in(lab: Lab) -> None:
+    create(lab, disk=SCSI)
+    run(lab, f"pcs stonith fence {VICTIM}")
+    wait_for_service(lab, "worker[12]")
+    run(lab, SETTLE)
+    assert writers(lab) == ["worker1", "worker2"]
+    last = run(lab, "pcs stonith history").splitlines()[-1]
+    assert re.search(rf"was able to reboot node worker3 .*: disk: off took {TIME}$", last)
+    start_after_shut_out(lab)
+    wait_for_service(lab, VICTIM)
+    assert VICTIM in writers(lab)
+
+
+def test_level_of_ipmi_and_disk_and_the_node_lets_itself_in_after_its_boot(lab: Lab) -> None:
+    create(lab, disk=SCSI, ipmi=IPMI)
+    run(lab, f"pcs stonith level add 1 {VICTIM} ipmi disk; pcs stonith history cleanup")
+    lab.panic(VICTIM)
+    fenced, *_ = wait_for_history(lab, "^worker3 was able to on node worker3").splitlines()
+    assert re.findall(r"(\w+: \w+) took", fenced) == ["ipmi: off", "disk: off", "ipmi: on"]
+    assert writers(lab) == list(lab.spec.node_names)
+
+
+def test_fence_mpath_takes_each_node_by_its_key(lab: Lab) -> None:
+    """The disk has one path: sg_persist, which has the same options, stands for mpathpersist."""
+    agent = f"fence_mpath devices={OTHER_DISK} mpathpersist_path=/usr/bin/sg_persist"
+    keys = "pcmk_host_map='worker1:a1;worker2:a2;worker3:a3'"
+    create(lab, paths=f"{agent} {keys}")
+
+    def registered() -> list[str]:
+        return sorted(re.findall(r" 0x(a\d)", run(lab, f"sg_persist -n -k {OTHER_DISK}")))
+
+    # Nodes that another device has let in are not unfenced by a new one unasked.
+    run(lab, "for n in 1 2 3; do stonith_admin --unfence worker$n; done")
+    assert registered() == ["a1", "a2", "a3"]
+    run(lab, f"pcs stonith fence {VICTIM}")
+    wait_for_service(lab, "worker[12]")
+    assert registered() == ["a1", "a2"]
+    # The disk answers the next command with the news of the lost key; the agent would give up.
+    lab.node(VICTIM).shell(f"sg_turs -n 3 {OTHER_DISK}")
+    start_after_shut_out(lab)
+    wait_for_service(lab, VICTIM)
+    assert registered() == ["a1", "a2", "a3"]
+
+
+# A watchdog alone
+
+
+def test_watchdog_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) -> None:
+    settings = f"PACELINE_WATCHDOG={SOFTDOG}\nPACELINE_WATCHDOG_TIMEOUT=10"
+    victim = lab.node(VICTIM)
+    done(victim, f"echo '{settings}' >>/etc/paceline/paceline.conf; systemctl restart paceline")
+    # After the reset the watchdog is free for sbd.
+    done(victim, "sed -i /^PACELINE_WATCHDOG/d /etc/paceline/paceline.conf; sync")
+    wait_for_all(lab)
+    # With "freeze" it keeps its service: only the reset ends that.
+    done(victim, "pcs property set stonith-watchdog-timeout=25s no-quorum-policy=freeze")
+    wait_for(lab.nodes[0], "paceline status --internals", "watchdogs-that-count: worker3$")
+    wait_for_service(lab, VICTIM)
+    before = boots(lab, VICTIM)
+    lab.cut(VICTIM)
+    wait_until(lambda: runners(lab, "worker1", "worker2"), "the service elsewhere")
+    assert boots(lab, VICTIM) == before + 1
+    lab.heal()
+    wait_for_history(lab, "^watchdog was able to reboot node worker3")
+    run(lab, "pcs property set stonith-watchdog-timeout= no-quorum-policy=")
+
+
+# sbd; last, as it stays
+
+
+def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) -> None:
+    victim = lab.node(VICTIM)
+    run(
+        lab,
+        "pcs stonith sbd device setup device=/dev/vdb watchdog-timeout=10 msgwait-timeout=20 --yes",
+    )
+    run(lab, f"pcs stonith sbd enable device=/dev/vdb watchdog={SOFTDOG}")
+    assert "sbd.service" in done(victim, "systemctl show -p Requires paceline")
+    done(victim, "pcs cluster stop; pcs cluster start")
+    assert "worker3: YES | YES | YES" in run(lab, "pcs stonith sbd status")
+    # The agent's own limit is shorter than the message takes; that of the cluster counts.
+    create(lab, pill="fence_sbd devices=/dev/vdb power_timeout=5")
+    wait_for_service(lab, VICTIM)
+    before = boots(lab, VICTIM)
+    lab.cut(VICTIM)
+    wait_for_service(lab, "worker[12]")
+    assert boots(lab, VICTIM) == before + 1
+    wait_for_history(lab, rf"was able to reboot node worker3 .*: pill: reboot took {TIME}$")
