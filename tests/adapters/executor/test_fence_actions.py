@@ -109,3 +109,16 @@ def test_agent_is_told_to_leave_time_limits_to_the_cluster(site: Site) -> None:
         assert event.result.rc == 0
 
     asyncio.run(play())
+
+
+def test_reason_is_what_the_agent_says_before_its_hint_at_the_usage(site: Site) -> None:
+    script = """printf "ERROR: no such disk\\n\\nERROR: Please use '-h' for usage\\n" >&2; exit 1"""
+    site.agent("fence_test", script, kind="fence")
+
+    async def play() -> None:
+        site.executor().fence(operation("off"))
+        event = (await site.wait_for(1))[0]
+        assert isinstance(event, FenceFinished)
+        assert event.result.exit_reason == "ERROR: no such disk"
+
+    asyncio.run(play())

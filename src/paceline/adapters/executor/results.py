@@ -64,7 +64,9 @@ def answer_of_fence_agent(ended: Ended, *, timeout_ms: int) -> Answer:
     answer = answer_of_process(ended, task="", timeout_ms=timeout_ms, is_lsb=False)
     if answer.outcome is not OperationOutcome.DONE or answer.rc == 0:
         return answer
-    words = [line.strip() for line in answer.output.splitlines() if line.strip()]
+    lines = (line.strip() for line in answer.output.splitlines())
+    # The agents' common library ends many a failure with this hint, whatever the cause.
+    words = [line for line in lines if line and not line.endswith("use '-h' for usage")]
     reason = words[-1][:EXIT_REASON_CHARACTERS_MAX] if words else ""
     return msgspec.structs.replace(answer, exit_reason=answer.exit_reason or reason)
 
