@@ -155,11 +155,11 @@ class LocalHostLook:
         link, found = 0, []
         for line in self._run("corosync-cfgtool", "-s").splitlines():
             words = line.split()
-            if words[:2] == ["LINK", "ID"] and len(words) > 2 and words[2].isdigit():
+            if words[:2] == ["LINK", "ID"] and len(words) > 2 and words[2].isdecimal():
                 link = int(words[2])
             elif words[:1] == ["nodeid:"] and len(words) > 2:
                 node = words[1].rstrip(":")
-                if node.isdigit() and words[2] != "localhost":
+                if node.isdecimal() and words[2] != "localhost":
                     found.append((link, int(node), words[2]))
         return tuple(found)
 

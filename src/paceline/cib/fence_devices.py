@@ -107,7 +107,7 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
     def retries(self, task: str) -> int:
         """Return how often it is tried in all."""
         word = self.find_special(f"pcmk_{task}_retries") or ""
-        return min(RETRIES_MAX, max(1, int(word))) if word.isdigit() else RETRIES
+        return min(RETRIES_MAX, max(1, int(word))) if word.isdecimal() else RETRIES
 
     @property
     def at_once(self) -> int:
@@ -309,7 +309,7 @@ def _device(primitive: Primitive, parents: _Parents) -> FenceDevice:
             sorted((name, value) for name, value in words.items() if name not in special)
         ),
         special=tuple(sorted(special.items())),
-        priority=int(priority) if priority.lstrip("-").isdigit() else 0,
+        priority=int(priority) if priority.lstrip("-").isdecimal() else 0,
         is_unfencing=_flatten(primitive.meta).get("provides") == "unfencing",
         parents=tuple(each.id for each in parents),
     )

@@ -18,7 +18,7 @@ def count_up(root: Element, before: bytes) -> None:
     is_same = _configuration(root) == _configuration(parse_cib(before))
     name = "num_updates" if is_same else "epoch"
     number = root.get(name, "0")
-    root.set(name, str(int(number) + 1 if number.isdigit() else 1))
+    root.set(name, str(int(number) + 1 if number.isdecimal() else 1))
     if not is_same:
         root.set("num_updates", "0")
 

@@ -139,7 +139,7 @@ def _parse_address(word: str) -> tuple[str, int]:
         address, port = word, ""
     if not port:
         return address, PORT
-    if not port.isdigit() or not 0 < int(port) <= PORT_MAX:
+    if not port.isdecimal() or not 0 < int(port) <= PORT_MAX:
         raise refusal("bad-port", f"Invalid port number '{port}', use 1..{PORT_MAX}")
     return address, int(port)
 

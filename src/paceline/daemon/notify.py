@@ -15,7 +15,7 @@ class ServiceNotifier:
         self._address = environment.get("NOTIFY_SOCKET", "").replace("@", "\0", 1)
         interval = environment.get("WATCHDOG_USEC", "")
         is_ours = environment.get("WATCHDOG_PID", str(pid)) == str(pid)
-        self.watchdog_ms = int(interval) // 1000 if interval.isdigit() and is_ours else 0
+        self.watchdog_ms = int(interval) // 1000 if interval.isdecimal() and is_ours else 0
         """How often the watchdog must hear something, 0 for never."""
 
     def tell(self, state: str) -> bool:

@@ -85,7 +85,7 @@ def _parser() -> argparse.ArgumentParser:
 def _seeds(text: str) -> tuple[int, int]:
     """Return the first and the last seed. Raises ValueError where the text is no range."""
     first, dots, last = text.partition("..")
-    if not first.isdigit() or (dots and not last.isdigit()):
+    if not first.isdecimal() or (dots and not last.isdecimal()):
         raise ValueError(f"'{text}' is no range of seeds, like 1..200")
     return int(first), int(last) if dots else int(first)
 

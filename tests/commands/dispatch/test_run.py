@@ -36,7 +36,7 @@ def test_wait_that_is_no_time_is_refused_before_the_change(line: str) -> None:
     assert "'soon' is not a valid number of seconds to wait" in err
 
 
-@pytest.mark.parametrize("seconds", ["soon", "0", "-1", "1.5", "86401"])
+@pytest.mark.parametrize("seconds", ["soon", "0", "-1", "1.5", "86401", "²"])
 def test_limit_for_answers_that_is_none_is_refused_before_a_node_acts(seconds: str) -> None:
     pcs = ClusterLine(make_cluster("n1", "n2"), "n1")
     said = pcs.refused(f"cluster enable --all --request-timeout={seconds}")

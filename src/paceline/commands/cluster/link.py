@@ -229,7 +229,7 @@ def _without_options(root: Section, number: int) -> Section:
 
 def _number_of(link: Section) -> int:
     text = link.find_option("linknumber") or link.find_option("ringnumber") or "0"
-    return int(text) if text.isdigit() else 0
+    return int(text) if text.isdecimal() else 0
 
 
 COMMANDS = (

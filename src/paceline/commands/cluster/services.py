@@ -224,7 +224,7 @@ def wait_for_nodes(request: Request, ports: Ports, names: Sequence[str]) -> None
     missing is none.
     """
     text = request.value("wait") or str(WAIT_S_DEFAULT)
-    if not text.isdigit() or int(text) > WAIT_S_MAX:
+    if not text.isdecimal() or int(text) > WAIT_S_MAX:
         raise UsageError(f"{text} is not a valid number of seconds to wait")
     request.progress("Waiting for node(s) to start...")
     deadline = time.monotonic() + int(text)

@@ -49,7 +49,7 @@ def _split_rule(words: Sequence[str]) -> tuple[dict[str, str], list[str]]:
         options[name] = value
         rest.pop(0)
     if len(rest) > 1:  # A date with its time is one of the words: date gt "2030-01-01 10:00:00".
-        rest = [f'"{word}"' if word[:1].isdigit() and " " in word else word for word in rest]
+        rest = [f'"{word}"' if word[:1].isdecimal() and " " in word else word for word in rest]
     return options, rest
 
 

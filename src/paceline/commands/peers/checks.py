@@ -246,7 +246,7 @@ def version(text: str) -> tuple[int, ...]:
     numbers = []
     for part in text.split("."):
         digits = part.partition("-")[0]
-        if not digits.isdigit():
+        if not digits.isdecimal():
             break
         numbers.append(int(digits))
     return tuple(numbers)

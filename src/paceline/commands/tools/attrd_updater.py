@@ -164,5 +164,5 @@ def fail_count(
             continue
         if interval_ms is not None and failed_interval != str(interval_ms):
             continue
-        total += INFINITY if value == "INFINITY" else int(value) if value.isdigit() else 0
+        total += INFINITY if value == "INFINITY" else int(value) if value.isdecimal() else 0
     return min(total, INFINITY)

@@ -266,7 +266,7 @@ def _put_cib(command: str, root: Element, new: Element) -> None:
 
 def _version(root: Element) -> tuple[int, ...]:
     texts = (root.get(name, "0") for name in VERSION_NAMES[:2])
-    return tuple(int(text) if text.isdigit() else 0 for text in texts)
+    return tuple(int(text) if text.isdecimal() else 0 for text in texts)
 
 
 def _put_configuration(command: str, root: Element, new: Element) -> None:

@@ -224,7 +224,7 @@ def _line(state: Element, *, has_details: bool) -> str:
     standby = "[standby]" if state.get("standby") == "true" else " " * 9
     text = f"{state.get('id')}\t{'granted' if is_granted else 'revoked'} {standby}"
     last = state.get("last-granted", "")
-    when = f"last-granted='{date_text(int(last) * 1000)}'" if last.isdigit() else ""
+    when = f"last-granted='{date_text(int(last) * 1000)}'" if last.isdecimal() else ""
     if not has_details:
         return f"{text} {when}" if when else text
     pairs = [

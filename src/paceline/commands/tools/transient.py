@@ -97,10 +97,10 @@ def _set_in_file(state: "Element", values: dict[str, str | None]) -> str:
 def _counted(value: str, name: str, old: str) -> str:
     """Return the value, `NAME++` and `NAME+=N` worked out."""
     told = relative(value, name)
-    begin = int(old) if old.lstrip("-").isdigit() else 0
+    begin = int(old) if old.lstrip("-").isdecimal() else 0
     if told == "++":
         return str(begin + 1)
     step = told.removeprefix("+=")
-    if told.startswith("+=") and step.lstrip("-").isdigit():
+    if told.startswith("+=") and step.lstrip("-").isdecimal():
         return str(begin + int(step))
     return value

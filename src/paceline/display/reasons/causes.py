@@ -170,7 +170,7 @@ def failure_text(facts: dict[str, str], owner: str = "") -> str:
         return f"{task} failed {times} on {facts['node']}{when}{expired}"
     rc = facts.get("rc", "")
     text = f"{task} failed on {facts.get('node')} with exit status {rc}"
-    if rc.isdigit() and rc_text(int(rc)):
+    if rc.isdecimal() and rc_text(int(rc)):
         text += f" ({rc_text(int(rc))})"
     if facts.get("outcome") == "timed-out":
         text = f"{task} on {facts.get('node')} took too long"

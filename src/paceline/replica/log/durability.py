@@ -30,7 +30,7 @@ def read_version(version: str) -> Lineage | None:
     epoch, _, rest = version.partition(".")
     count, _, view = rest.partition(".")
     number, _, forced = count.partition("+")
-    if not (epoch.isdigit() and number.isdigit() and (forced or "0").isdigit() and view):
+    if not (epoch.isdecimal() and number.isdecimal() and (forced or "0").isdecimal() and view):
         return None
     return Lineage(epoch=int(epoch), number=int(number), forced=int(forced or 0), epoch_id=view)
 

@@ -68,7 +68,7 @@ def counted(value: str | None, change: str) -> str:
     """
     if change == "++":
         step = 1
-    elif change.startswith("+=") and change[2:].strip().lstrip("-").isdigit():
+    elif change.startswith("+=") and change[2:].strip().lstrip("-").isdecimal():
         step = int(change[2:])
     else:
         return change

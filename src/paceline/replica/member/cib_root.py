@@ -112,7 +112,7 @@ def _root_of(document: bytes) -> etree._Element:
 
 def _number(root: etree._Element, name: str) -> int:
     word = root.get(name, "0")
-    return int(word) if word.isdigit() else 0
+    return int(word) if word.isdecimal() else 0
 
 
 def _child(parent: etree._Element, tag: str) -> etree._Element:
