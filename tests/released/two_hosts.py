@@ -11,7 +11,7 @@ from pathlib import Path
 import paceline
 
 CHECKOUT = Path(paceline.__file__).parents[2]
-sys.path.insert(0, str(CHECKOUT / "tests" / "api"))
+sys.path[:0] = [str(CHECKOUT / "tests" / "api"), str(CHECKOUT)]
 
 from node_on_loopback import PASSWORD, LoopbackNode  # noqa: E402  (this release's own one)
 
