@@ -528,6 +528,24 @@ def test_nobody_is_promoted_while_a_demotion_hangs_beside_a_missing_daemon() -> 
     assert "promote DB" not in bus["worker2"].tasks()
 
 
+def test_work_begins_when_another_plan_came_between_the_notifications_before_it() -> None:
+    bus, service = database("")
+    service.waiting = "notify"
+    stop_all = options(stonith_enabled="false", stop_all_resources="true")
+    bus.ask("worker1", configure(bus, "worker1", resources=NOTIFIED, properties=stop_all))
+    bus.settle()
+    prefer(bus, "worker2", "5")
+    # The two nodes never end theirs at the same moment.
+    for node in ("worker2", "worker1") * 8:
+        for notification in list(bus[node].running.values()):
+            is_last = notification.action.notify == "pre-stop"
+            if is_last and node == "worker2":
+                prefer(bus, "worker2", "6")
+            bus.finish(node, notification, RUNNING)
+        bus.settle()
+    assert [bus[node].tasks().count("stop DB") for node in ("worker1", "worker2")] == [1, 1]
+
+
 def test_all_are_told_once_of_a_start_that_another_plan_took_over() -> None:
     bus, service = database("start")
     prefer(bus, "worker2", "5")

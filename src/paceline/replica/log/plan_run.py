@@ -30,6 +30,8 @@ START_LIKE = ("start", "promote", "migrate_to", "migrate_from")
 SHUTDOWN_TASK = "do_shutdown"
 POST_NOTIFY = "post-"
 """What a notification announces when it comes after the work."""
+WITH_CARRIED_NOTICES = 2
+"""From this feature level on a notification that a plan carries over holds nothing of it."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
 """Tasks after which a resource stands elsewhere than before."""
@@ -109,6 +111,7 @@ class PlanRun:
         self._before: dict[ActionId, tuple[ActionId, ...]] = {}
         self._next: dict[ActionId, list[ActionId]] = {}
         self._told_after: list[ActionId] = []
+        self._told_before: list[PlannedAction] = []
 
     def prepare(self, pieces: Iterable[Sequence[PlannedAction]]) -> Steps[None]:
         """Take the actions in, and note what waits for what."""
@@ -123,6 +126,8 @@ class PlanRun:
                     self._next.setdefault(other, []).append(action.id)
                 if _is_told_after(action):
                     self._told_after.append(action.id)
+                elif action.kind is ActionKind.RESOURCE and action.notify:
+                    self._told_before.append(action)
             yield
 
     def _waits_for(self, action: PlannedAction) -> tuple[ActionId, ...]:
@@ -149,6 +154,8 @@ class PlanRun:
         might be on top of it, and its result brings another plan.
         """
         flights = _Flights(self._state.flights.values())
+        if self._state.core.value.level >= WITH_CARRIED_NOTICES:
+            flights.note_carried(self._told_before)
         moved = {_place(action) for action in late}
         changed = {_place(action) for action in late if action.task in CHANGES}
         on_the_way = flights.changing() | changed
@@ -396,8 +403,20 @@ class _Flights:
 
     def __init__(self, flights: Sequence[Flight]) -> None:
         self._about: dict[tuple[bool, str], list[Flight]] = {}
+        self._carried: set[str] = set()
         for flight in flights:
             self._about.setdefault(_subject(flight.action), []).append(flight)
+
+    def note_carried(self, notifications: Iterable[PlannedAction]) -> None:
+        """Let those flights be in nobody's way that tell just what the plan tells before its work.
+
+        The work waits for them anyway. Held, it would need another plan, which notifies anew: two
+        nodes that never end at the same moment would do so for ever.
+        """
+        for action in notifications:
+            same = self.find_same(action)
+            if same is not None and same.action.meta == action.meta:
+                self._carried.add(same.ref)
 
     def changing(self) -> set[Subject]:
         """Return where a resource is about to stand elsewhere than it did."""
@@ -425,7 +444,7 @@ class _Flights:
             return False
         for flight in self._about.get(_subject(action), ()):
             other = flight.action
-            if action.node == other.node:
+            if action.node == other.node and flight.ref not in self._carried:
                 return True
             if other.task in MIGRATIONS and action.node in (
                 other.migrate_target,
