@@ -29,7 +29,7 @@ FOUND_BY = {
     "no-fence": ("S1", 2),
     "own-order": ("S5", 1),
     "quiet-stall": ("S2", 2),
-    "same-life": ("S3", 3),
+    "same-life": ("S3", 6),
     "stale-plan": ("S1", 3),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),
