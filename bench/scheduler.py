@@ -35,7 +35,8 @@ from paceline.scheduler import schedule
 
 HERE = Path(__file__).resolve().parent
 HEADING = "## The scheduler beside crm_simulate"
-PEER = "crm_simulate"
+PEER = "/usr/sbin/crm_simulate"
+"""By its whole name: the search path may have ours first."""
 OURS = """
 import sys
 from paceline.cli.tools import run_tool
