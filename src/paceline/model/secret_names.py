@@ -24,5 +24,5 @@ def mask_secrets(text: bytes) -> bytes:
 
 
 def _mask(match: re.Match[bytes]) -> bytes:
-    is_time = match[1] is not None and match[2].isdecimal()
+    is_time = match[1] is not None and match[2].isdigit()
     return match[0] if is_time else match[0].removesuffix(match[2]) + MASK.encode()
