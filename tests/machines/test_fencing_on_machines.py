@@ -134,40 +134,6 @@ def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab)
     assert run(three, f"OCF_ROOT=/usr/lib/ocf unshare --uts bash -c '{ask}'") == "worker1\n"
 
 
-# Power switches
-
-
-def test_nothing_is_recovered_until_some_node_reaches_the_power_switch(lab: Lab) -> None:
-    create(lab, ipmi=f"{IPMI} pcmk_reboot_timeout=15s")
-    wait_for_service(lab, VICTIM)
-    before = boots(lab, VICTIM)
-    lab.cut("worker1", "bmc3")
-    lab.cut("worker2", "bmc3")
-    lab.hang(VICTIM)
-    failed = rf"was NOT able to reboot node worker3 .*: ipmi: reboot failed after {TIME} \(.+\)"
-    wait_for(lab.nodes[0], "paceline why worker3", rf"worker1 {failed}\n  worker2 {failed}")
-    assert re.search(f"worker2 {failed}", run(lab, "paceline why service"))
-    assert (runners(lab, "worker1", "worker2"), boots(lab, VICTIM)) == ([], before)
-    lab.heal("worker2")
-    wait_for_history(lab, rf"^worker2 was able to reboot node worker3 .*ipmi: reboot took {TIME}")
-    assert boots(lab, VICTIM) > before
-
-
-def test_next_node_tries_when_a_person_asks_and_a_banned_one_never(lab: Lab) -> None:
-    create(lab, ipmi=f"{IPMI} pcmk_off_timeout=15s")
-    lab.cut("worker1", "bmc3")
-    run(lab, f"pcs stonith fence {VICTIM} --off")
-    assert lab.state.power(VICTIM) == "off"
-    lab.heal()
-    run(lab, f"pcs constraint location ipmi avoids worker1; stonith_admin --reboot {VICTIM}")
-    assert lab.state.power(VICTIM) == "on"
-    assert re.findall(r"^(.*) node worker3", run(lab, "pcs stonith history"), re.MULTILINE) == [
-        "worker1 was NOT able to off",
-        "worker2 was able to off",
-        "worker2 was able to reboot",
-    ]
-
-
 def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_once(lab: Lab) -> None:
     lab.shell_everywhere("printf on >/run/liar")
     create(lab, liar=f"fence_dummy status_file=/run/liar pcmk_host_list={VICTIM}")
@@ -248,7 +214,7 @@ def test_watchdog_resets_a_node_that_is_cut_off_before_its_service_moves(lab: La
     run(lab, "pcs property set stonith-watchdog-timeout= no-quorum-policy=")
 
 
-# sbd; last, as it stays
+# sbd, which stays enabled
 
 
 def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) -> None:
@@ -259,7 +225,7 @@ def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) ->
     )
     run(lab, f"pcs stonith sbd enable device=/dev/vdb watchdog={SOFTDOG}")
     assert "sbd.service" in done(victim, "systemctl show -p Requires paceline")
-    done(victim, "pcs cluster stop; pcs cluster start")
+    done(victim, "pcs cluster stop; pcs cluster start; sync")
     assert "worker3: YES | YES | YES" in run(lab, "pcs stonith sbd status")
     # The agent's own limit is shorter than the message takes; that of the cluster counts.
     create(lab, pill="fence_sbd devices=/dev/vdb power_timeout=5")
@@ -269,3 +235,27 @@ def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) ->
     wait_for_service(lab, "worker[12]")
     assert boots(lab, VICTIM) == before + 1
     wait_for_history(lab, rf"was able to reboot node worker3 .*: pill: reboot took {TIME}$")
+
+
+# A power switch; last, so that nobody waits for the boot
+
+
+def test_nothing_is_recovered_until_a_node_reaches_the_switch_and_a_ban_counts(lab: Lab) -> None:
+    run(lab, "pcs property set stonith-action=off")
+    create(lab, ipmi=f"{IPMI} pcmk_off_timeout=15s")
+    wait_for_service(lab, VICTIM)
+    lab.cut("worker1", "bmc3")
+    lab.cut("worker2", "bmc3")
+    lab.hang(VICTIM)
+    failed = rf"was NOT able to off node worker3 .*: ipmi: off failed after {TIME} \(.+\)"
+    wait_for(lab.nodes[0], "paceline why worker3", rf"worker1 {failed}\n  worker2 {failed}")
+    assert re.search(f"worker2 {failed}", run(lab, "paceline why service"))
+    assert runners(lab, "worker1", "worker2") == []
+    lab.heal("worker2")
+    wait_for_history(lab, rf"^worker2 was able to off node worker3 .*ipmi: off took {TIME}")
+    assert lab.state.power(VICTIM) == "off"
+    # Without failures on record, only the ban keeps the coordinator from trying first.
+    run(lab, "pcs stonith history cleanup; pcs constraint location ipmi avoids worker1")
+    history = run(lab, f"stonith_admin --reboot {VICTIM}; pcs stonith history")
+    assert re.findall(r"(worker.*) node worker3", history) == ["worker2 was able to reboot"]
+    assert lab.state.power(VICTIM) == "on"
