@@ -141,6 +141,7 @@ def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_onc
     run(lab, f"pcs stonith fence {VICTIM}")
     wait_for(lab.node(VICTIM), "journalctl -b -u paceline", "was said to be off, and is not")
     wait_for_all(lab)
+    wait_for_service(lab, VICTIM)
     assert runners(lab, *lab.spec.node_names) == [VICTIM]
 
 

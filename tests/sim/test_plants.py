@@ -16,7 +16,7 @@ FOUND_BY = {
     "early-sync": ("S4", 27),
     "failed-fence": ("S8", 6),
     "forgotten-promise": ("S4", 17),
-    "hasty-return": ("S4", 2),
+    "hasty-return": ("S4", 9),
     "hushed-damage": ("S7", 1),
     "late-results": ("S10", 1),
     "lingering-agents": ("S1", 9),
@@ -30,7 +30,7 @@ FOUND_BY = {
     "own-order": ("S5", 1),
     "quiet-stall": ("S2", 2),
     "same-life": ("S3", 6),
-    "stale-plan": ("S1", 3),
+    "stale-plan": ("S1", 9),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),
 }
