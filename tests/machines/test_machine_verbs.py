@@ -2,6 +2,7 @@
 
 import os
 import re
+import resource
 import signal
 from collections.abc import Iterator
 
@@ -21,7 +22,11 @@ until [ -e /run/fed ]; do sleep 0.2; done"""
 
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
+    """Made with the limit of open files that a login has."""
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, limits[1]))
     with machines(is_installed=False) as made:
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
         yield made
 
 
@@ -41,6 +46,10 @@ def test_a_machine_has_its_own_kernel_a_sound_systemd_and_nothing_of_ours(lab: L
     assert one.shell("ls -d /etc/paceline /usr/sbin/fence_lab").out == ""
     done(one, "touch /usr/written-in-a-machine")
     assert not os.path.exists("/usr/written-in-a-machine")
+
+
+def test_a_machine_reads_more_files_of_the_host_than_a_login_may_hold_open(lab: Lab) -> None:
+    done(lab.node(ONE), "find /usr/lib -type f | head -n 1100 | xargs -d '\n' head -c 1 >/dev/null")
 
 
 def test_a_command_has_its_input_both_outputs_signals_and_an_exit_status(lab: Lab) -> None:

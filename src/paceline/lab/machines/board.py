@@ -169,6 +169,9 @@ def main() -> int:
     os.environ["PATH"] = layout.SEARCH_PATH
     signal.signal(signal.SIGINT, lambda *_: os._exit(EXIT_REBOOT))
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    # The kernel keeps each file of the host open that it has read; the usual 1024 are too few.
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     # The kernel takes the random gap before its heap as memory: up to 1 GiB more to set up.
     ctypes.CDLL(None).personality(_ADDR_NO_RANDOMIZE)
     ip_batch(kernel.board_commands())
