@@ -74,6 +74,7 @@ missing_machines() {
     have drbdadm || say drbd-utils - "a disk that is copied"
     have dlm_controld || say dlm-controld - "locks for a disk that all write to"
     have mkfs.gfs2 || say gfs2-utils - "its file system"
+    have rpmbuild || say rpm - "the package for RHEL and Fedora"
 }
 
 # What is wanted beyond the ordinary: the list, by the name of a function.

@@ -25,6 +25,8 @@ PLACES = (
     "/usr/sbin/crm_mon",
 )
 """What every way of installing brings: pages, completion, and tools where exporters look."""
+LEFT_OF_OURS = "ls /opt/paceline; find /usr/sbin -lname '/opt/paceline/*' -o -name '*.pacemaker'"
+"""Where Pacemaker is installed, its own tools have their names back."""
 EXAMPLE = """totem {
     version: 2
     cluster_name: debian
@@ -154,7 +156,7 @@ def test_the_package_is_not_removed_from_a_running_node_and_leaves_nothing_when_
         done(node, "dpkg -r paceline")
         assert node.run("systemctl cat paceline.service").returncode != 0
         assert node.run("ls /usr/local/sbin/paceline").returncode != 0
-        assert node.run("ls /opt/paceline /usr/sbin/crm_mon").stdout == ""
+        assert node.run(LEFT_OF_OURS).stdout == ""
 
 
 @pytest.mark.long
@@ -169,4 +171,4 @@ def test_the_rpm_installs_where_rpm_does_without_its_dependencies(
         done(node, f"ls {brought}")
     done(node, "systemctl start paceline-api.service")
     done(node, "rpm --erase paceline")
-    assert node.run("ls /opt/paceline /usr/sbin/crm_mon").stdout == ""
+    assert node.run(LEFT_OF_OURS).stdout == ""

@@ -16,7 +16,7 @@ from paceline.replica.events import OperationFinished
 
 
 def only_answer(site: Site, operation: Operation) -> HistoryEntry:
-    """Run an operation in one life of an executor; nothing may go on, and fail, after its answer."""
+    """Run an operation in one life of an executor; nothing may fail after its answer."""
     faults: list[object] = []
 
     async def play() -> None:
