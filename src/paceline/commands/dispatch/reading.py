@@ -20,6 +20,7 @@ from paceline.commands.request.options import (
 )
 
 _EVERYWHERE = options_by_name((*EVERYWHERE, *SHARED))
+_JSON = options_by_name(("json",))
 
 
 def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
@@ -58,14 +59,15 @@ def _route(parsed: ParsedWords) -> Route | None:
 def own_options(command: Command) -> dict[str, Takes]:
     """Return the options that a command takes, by name."""
     declared = (*command.options, *implied_options(command.needs), *EVERYWHERE)
-    return options_by_name(declared) | dict.fromkeys(command.keyword_options, Takes.PLACE)
+    own = options_by_name(declared) | dict.fromkeys(command.keyword_options, Takes.PLACE)
+    return own | _JSON if "output-format" in own else own
 
 
 def all_options() -> dict[str, Takes]:
     """Return the options of all commands, by name."""
     declared = {one for command in all_commands() for one in command.options}
     old = {one for command in all_commands() for one in command.keyword_options}
-    return options_by_name(sorted(old)) | _EVERYWHERE | options_by_name(sorted(declared))
+    return options_by_name(sorted(old)) | _EVERYWHERE | _JSON | options_by_name(sorted(declared))
 
 
 def implied_options(needs: Needs) -> frozenset[str]:

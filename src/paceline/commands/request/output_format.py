@@ -1,13 +1,22 @@
 """`--output-format`: text for people, commands that make the same again, JSON for programs."""
 
-from paceline.commands.request.contract import Request, UsageError
+import json
+
+from paceline.commands.request.contract import Outcome, Request, UsageError
+from paceline.model.json import JsonRecord
 
 FORMATS = ("cmd", "json", "text")
+JSON = "output-format=text|json"
+"""The option of a command that shows something. `--json` is short for it, wherever it is taken."""
 
 
 def output_format(request: Request, formats: tuple[str, ...] = FORMATS) -> str:
     """Return the wanted format. Raises UsageError where it is none of those there are."""
     value = request.value("output-format")
+    if request.has("json"):
+        if value not in (None, "json"):
+            raise UsageError("Only one of '--json', '--output-format' can be used")
+        value = "json"
     if value is None:
         return "text"
     if value not in formats:
@@ -16,3 +25,13 @@ def output_format(request: Request, formats: tuple[str, ...] = FORMATS) -> str:
             f"Unknown value '{value}' for '--output-format' option. Supported values are: {allowed}"
         )
     return value
+
+
+def wants_json(request: Request) -> bool:
+    """Say whether JSON is wanted of a command that declares `JSON`. Raises UsageError."""
+    return output_format(request, ("json", "text")) == "json"
+
+
+def as_json(record: JsonRecord, *, status: int | None = None) -> Outcome:
+    """Return the outcome that shows one object, on one line."""
+    return Outcome(text=json.dumps(record), status=status)
