@@ -29,6 +29,7 @@ from paceline.adapters.certificates import fingerprint, name_of
 from paceline.api.asker import read_asker, read_credentials
 from paceline.api.node_calls import REQUEST_BYTES_MAX, Answer, Caller, Calls
 from paceline.api.places import Place, Places, source_of
+from paceline.api.sites import Site, Visit
 from paceline.api.tls import ServerTls
 from paceline.ports.node_calls import CallRefused
 
@@ -82,6 +83,7 @@ class NodeServer:
         self._tls = tls
         self._on_port = {OWN_CALLS: calls, PCSD_ROUTES: pcsd_routes}
         self._on_socket: dict[str, Calls] = {}
+        self._sites: list[Site] = []
         self._idle_s_max, self._body_s_max = idle_s_max, body_s_max
         self._places = Places(count_max=connections_max, of_source_max=connections_of_source_max)
         self._open: dict[asyncio.BaseTransport, Place] = {}
@@ -120,6 +122,10 @@ class NodeServer:
         self._on_socket[PCSD_TASKS] = tasks
         self._listeners.append(listener)
         self._begin(self._accept(listener))
+
+    def serve_site(self, site: Site) -> None:
+        """Serve a site's paths on the port too."""
+        self._sites.append(site)
 
     async def stop(self) -> None:
         """Close every connection; what runs in threads ends by itself."""
@@ -215,13 +221,16 @@ class NodeServer:
 
     # Requests
 
-    async def _handle(self, request: web.BaseRequest) -> web.Response:
+    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         transport = request.transport
         place = self._open.get(transport) if transport is not None else None
         if transport is None or place is None:  # it went away, or had to
             return _respond(_refused(HTTPStatus.SERVICE_UNAVAILABLE, "the connection is closed"))
         self._stop_timer(transport)
         try:
+            response = await self._ask_sites(request, place)
+            if response is not None:
+                return response
             answer = await self._read_and_answer(request, place)
             level = logging.DEBUG if answer.note == "hello" else logging.INFO
             LOG.log(level, "%s: %s", request.remote or place.source, answer.note)
@@ -230,6 +239,26 @@ class NodeServer:
             if transport in self._open and not transport.is_closing():
                 self._places.pause(place)
                 self._expect_request(transport)
+
+    async def _ask_sites(self, request: web.BaseRequest, place: Place) -> web.StreamResponse | None:
+        """Return the answer of the site that has this path, if one has."""
+        if _is_local(request.get_extra_info("socket")):
+            return None
+        visit = Visit(
+            request=request,
+            read=lambda bytes_max: self._read(request, bytes_max),
+            keep_place=lambda: self._places.begin(place),
+        )
+        try:
+            for site in self._sites:
+                if (response := await site.answer(visit)) is not None:
+                    return response
+        except ConnectionError:
+            raise  # the visitor went away: no fault of ours
+        except Exception:
+            LOG.exception("the path %r failed", request.path)
+            return _respond(_refused(HTTPStatus.INTERNAL_SERVER_ERROR, "see the node's log"))
+        return None
 
     async def _read_and_answer(self, request: web.BaseRequest, place: Place) -> Answer:
         """Look at who asks, then read what he wants, then do it."""

@@ -36,6 +36,7 @@ from paceline.daemon.requests import (
     AskState,
     AskSubscribe,
     AskWait,
+    AskWatch,
     Goal,
     Part,
 )
@@ -142,6 +143,8 @@ class Answerer:
                 return await self._state(ask, peer)
             case AskWait():
                 return encode_line(await self._wait(ask))
+            case AskWatch():
+                return encode_line(await self._watch(ask))
             case AskInternals():
                 return encode_line({"ok": True, "internals": self._internals()})
             case AskSubscribe():
@@ -222,6 +225,14 @@ class Answerer:
                 f"{f'; under way: {busy}' if busy else ''}"
             )
         return record
+
+    async def _watch(self, ask: AskWatch) -> Json:
+        def mark() -> str:
+            life = f"{self._identity.boot_id}/{self._identity.incarnation}"
+            return f"{life}/{self._driver.changes}/{self._is_engine_blocked():d}"
+
+        await self._driver.wait_until(lambda: mark() != ask.seen, timeout_ms=ask.timeout_ms)
+        return {"ok": True, "mark": mark()}
 
     def _internals(self) -> dict[str, str]:
         return {

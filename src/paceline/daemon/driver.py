@@ -60,6 +60,8 @@ SLICE_MS = 1
 """How long events are handled before the loop turns: a step may come on top of that."""
 REQUESTS_MAX = 1000
 """Requests that may wait for their answer."""
+NO_NEWS = frozenset({"Alive", "InboxEmpty", "TimerFired"})
+"""Events and entries that come also while nothing happens, and change no status by themselves."""
 _OVER = object()
 
 
@@ -98,6 +100,8 @@ class Driver:
         self._replies: dict[RequestId, list[asyncio.Future[RequestAnswer]]] = {}
         self._watchers: list[tuple[Callable[[], bool], asyncio.Future[None]]] = []
         self._handled: Counter[str] = Counter()
+        self.changes = 0
+        """How many events may have changed configuration or status."""
         self._leave: Leave | None = None
         self.leaving: asyncio.Future[Leave] = loop.create_future()
         meter.on_stall = self._on_stall
@@ -190,6 +194,7 @@ class Driver:
             self._on_note(note)
             yield
         self._handled[name] += 1
+        self.changes += what not in NO_NEWS
         if self._leave is not None and not self.leaving.done():
             # Not earlier: the rest of this event needs the journal, which is closed then.
             self.leaving.set_result(self._leave)

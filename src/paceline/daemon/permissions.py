@@ -28,6 +28,7 @@ from paceline.daemon.requests import (
     AskState,
     AskSubscribe,
     AskWait,
+    AskWatch,
 )
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
@@ -37,6 +38,7 @@ RIGHTS: Mapping[type[Ask], Right] = {
     AskSubscribe: Right.READ,
     AskInternals: Right.READ,
     AskWait: Right.NOTHING,
+    AskWatch: Right.NOTHING,
     AskConfigure: Right.WRITE,
     AskSetAttributes: Right.WRITE,
     AskClearHistory: Right.WRITE,

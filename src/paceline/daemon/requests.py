@@ -43,6 +43,11 @@ there. What a change means is decided `delay_ms` after the last one.
 `until` is idle (a view is established, no plan runs or is wanted, nothing is in flight), quorate
 (the view is quorate) or settled (both).
 
+    {"do": "watch", "seen": "", "timeout_ms": 1000}  -> {"ok": true, "mark": "..."}
+
+The mark is another one whenever the state may have changed. The answer comes as soon as it is not
+`seen`, or when the time is over.
+
     {"do": "internals"}          -> {"ok": true, "internals": {"name": "value", ...}}
     {"do": "subscribe", "level": "notice"}
       -> {"ok": true}, then a line per note:
@@ -198,6 +203,14 @@ class AskWait(Struct, frozen=True, kw_only=True, tag_field="do", tag="wait"):
     user: str = ""
 
 
+class AskWatch(Struct, frozen=True, kw_only=True, tag_field="do", tag="watch"):
+    """Wait until the state's mark is another than `seen`, at most `timeout_ms`."""
+
+    seen: str = ""
+    timeout_ms: int = 1000
+    user: str = ""
+
+
 class AskInternals(Struct, frozen=True, kw_only=True, tag_field="do", tag="internals"):
     """Read figures for people."""
 
@@ -223,7 +236,7 @@ AskChange = (
     | AskForgetNode
     | AskShutdown
 )
-Ask = AskState | AskChange | AskWait | AskInternals | AskSubscribe
+Ask = AskState | AskChange | AskWait | AskWatch | AskInternals | AskSubscribe
 
 _DECODER: msgspec.json.Decoder[Ask] = msgspec.json.Decoder(Ask)
 
@@ -237,7 +250,7 @@ def parse_request(line: bytes) -> Ask:
         ask = _DECODER.decode(line)
     except (msgspec.DecodeError, RecursionError) as problem:
         raise _invalid(f"the request is not understood: {problem}") from problem
-    if isinstance(ask, AskWait) and not 0 <= ask.timeout_ms <= WAIT_MS_MAX:
+    if isinstance(ask, AskWait | AskWatch) and not 0 <= ask.timeout_ms <= WAIT_MS_MAX:
         raise _invalid(f"timeout_ms must be 0 to {WAIT_MS_MAX}")
     if isinstance(ask, AskFence) and ask.task not in ("on", "off", "reboot"):
         raise _invalid("task must be on, off or reboot")
