@@ -2,7 +2,7 @@
 # Installs what Paceline and its lab need from the distribution, if something is missing.
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
 # only says what is missing, `--large` installs what the tests with other people's programs need too,
-# `--machines` what nodes with kernels of their own and their tests need.
+# `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests.
 set -eu
 
 PATH=$PATH:/usr/sbin:/sbin
@@ -77,6 +77,15 @@ missing_machines() {
     have rpmbuild || say rpm - "the package for RHEL and Fedora"
 }
 
+# What `./dev test --machines --long` needs.
+missing_more_machines() {
+    missing_machines
+    [ -x /usr/lib/pacemaker/pacemaker-controld ] || say pacemaker - "the cluster that is adopted"
+    have crm_mon || say pacemaker-cli-utils - "its tools"
+    [ -d /usr/lib/python3/dist-packages/pcs ] || say pcs - "its command line"
+    [ -x ${agents%/*}/pacemaker/booth-site ] || say booth-pacemaker - "tickets between sites"
+}
+
 # What is wanted beyond the ordinary: the list, by the name of a function.
 wanted=missing
 
@@ -128,7 +137,8 @@ services() {
         case $package in
             corosync) say corosync ;;
             pcs) say pcsd pcsd-ruby pacemaker corosync ;;
-            crmsh) say pacemaker corosync ;;
+            crmsh | pacemaker) say pacemaker corosync ;;
+            booth-pacemaker) say booth booth-arbitrator pacemaker ;;
             openipmi | sbd) say "$package" ;;
             ipmitool) say ipmievd ;;
             uml-utilities) say uml-utilities ;;
@@ -179,7 +189,7 @@ main() {
 
 case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
-    *) case ${1:-} in --large | --machines) main; wanted=missing_${1#--}; shift ;; esac
+    *) case ${1:-} in --large | --machines | --more-machines) main; wanted=missing_$(say "${1#--}" | tr - _); shift ;; esac
        main "$@"
        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
            fail "Python 3.11 or later is needed, this machine's python3 is older" \
