@@ -90,12 +90,53 @@ def test_each_member_tries_once_when_a_person_asks(
     assert [each.executor for each in records] == ["worker1", "worker2"]
 
 
+def disk_device(name: str = "disk", agent: str = "fence_scsi", **parameters: str) -> bytes:
+    words = {"pcmk_host_list": " ".join(NAMES), "devices": "/dev/a", **parameters}
+    pairs = "".join(f'<nvpair id="{name}-{k}" name="{k}" value="{v}"/>' for k, v in words.items())
+    return (
+        f'<primitive id="{name}" class="stonith" type="{agent}">'
+        f'<instance_attributes id="{name}-i">{pairs}</instance_attributes>'
+        f'<meta_attributes id="{name}-m"><nvpair id="{name}-p" name="provides" value="unfencing"/>'
+        "</meta_attributes></primitive>"
+    ).encode()
+
+
+@pytest.mark.parametrize(
+    ("devices", "asked", "restarts"),
+    [
+        pytest.param(disk_device() + disk_device("second"), ["disk", "second"], 1, id="one more"),
+        pytest.param(disk_device("other"), ["other"], 1, id="replaced"),
+        pytest.param(disk_device(agent="fence_mpath"), ["disk"], 1, id="another agent"),
+        pytest.param(disk_device(aptpl="1"), ["disk"], 1, id="a parameter"),
+        pytest.param(disk_device(devices="/dev/a,/dev/b"), ["disk"], 0, id="one more disk"),
+        pytest.param(disk_device(pcmk_off_timeout="9s"), [], 0, id="nothing that the agent sees"),
+    ],
+)
+def test_every_running_node_lets_itself_in_again_when_the_devices_change(
+    devices: bytes, asked: list[str], restarts: int
+) -> None:
+    bus = fencing_cluster(device=disk_device())
+    for name in NAMES:
+        bus[name].fences.clear()
+        bus[name].executed.clear()
+    change = configure(bus, "worker1", properties=options(stonith_enabled="true"))
+    document = change.configuration.replace(disk_device(), devices)
+    assert document != change.configuration
+    bus.ask("worker1", msgspec.structs.replace(change, configuration=document))
+    bus.settle()
+    bus.tick(1000)
+    for name in NAMES:
+        assert [(each.device, each.target) for each in bus[name].fences] == [
+            (device, name) for device in asked
+        ]
+    actions = [each.action for name in NAMES for each in bus[name].executed]
+    done = [each.task for each in actions if each.resource == "IP"]
+    assert (done.count("stop"), done.count("start")) == (restarts, restarts)
+
+
 def shut_out() -> Bus:
     """Return a cluster whose worker3 was shut out of a disk; its Corosync runs on."""
-    meta = b'<meta_attributes id="m"><nvpair id="m1" name="provides" value="unfencing"/>'
-    bus = fencing_cluster(
-        device=DEVICE.replace(b"</primitive>", meta + b"</meta_attributes></primitive>")
-    )
+    bus = fencing_cluster(device=disk_device())
     bus.ask("worker1", FenceNode(target=NodeName("worker3"), task="off", client="me"))
     bus.settle()
     bus.tick(1000)

@@ -9,7 +9,13 @@ from paceline.foresight.events import OperationResult, count_failure, is_fatal
 from paceline.foresight.node_history import NodeHistory
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import UNFENCED_ATTRIBUTE, HistoryEntry, NodeStatus
+from paceline.model.status import (
+    DIGESTS_ATTRIBUTE,
+    UNFENCED_ATTRIBUTE,
+    UNFENCED_BY_ATTRIBUTE,
+    HistoryEntry,
+    NodeStatus,
+)
 
 _RECORDED = ("start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from")
 
@@ -131,6 +137,8 @@ class _Node:
 def _fenced(node: NodeStatus, task: str, now_ms: int) -> NodeStatus:
     if task == "on":
         let_in = {**dict(node.attributes), UNFENCED_ATTRIBUTE: str(now_ms // 1000)}
+        for outdated in (UNFENCED_BY_ATTRIBUTE, DIGESTS_ATTRIBUTE):
+            let_in.pop(outdated, None)
         return replace(node, attributes=tuple(sorted(let_in.items())))
     return replace(
         node, is_member=False, is_online=False, is_expected=False, is_unclean=False, is_seen=True,

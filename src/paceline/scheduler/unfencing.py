@@ -1,13 +1,16 @@
 """Phase: unfencing. A device that unfences lets a node back in before anything there needs it.
 
 That holds for members, remote and guest nodes alike. What runs already on a node that was not let
-in restarts around it: it may have lost its disk.
+in restarts around it: it may have lost its disk. Not so where a device only got other disks.
 """
 
+from paceline.cib.fence_devices import unfencing_level
+from paceline.cib.unfencing_marks import Lack, find_lack
 from paceline.model.status import (
     DIGESTS_ATTRIBUTE,
     SECURE_DIGESTS_ATTRIBUTE,
     UNFENCED_ATTRIBUTE,
+    UNFENCED_BY_ATTRIBUTE,
 )
 from paceline.scheduler.actions import tie
 from paceline.scheduler.digests import digest_of, without
@@ -37,17 +40,31 @@ def make_unfence_actions(work: Work) -> None:
         # What is left unmanaged on a node that is down asks for nothing.
         # A member without its daemon cannot let itself in, and may just have been shut out.
         is_there = (node.is_online and not node.is_pending) or node.is_remote
-        if node.name in asking and is_there and not (node.is_unclean or node.is_shutting_down):
-            if _is_let_in(work, node) and node not in changed:
-                continue
-            _unfence(work, node, asking[node.name], stops.get(node.name, []))
+        if not is_there or node.is_unclean or node.is_shutting_down:
+            continue
+        actions = asking.get(node.name, [])
+        is_asked = any(each.task == "start" or not each.is_optional for each in actions)
+        if node.attributes.get(UNFENCED_ATTRIBUTE, "0") in ("", "0"):
+            lack = Lack.DEVICE if is_asked else Lack.NOTHING
+        elif is_asked or node.is_online:
+            # Even if nothing runs there: only who is let in can shut others out.
+            lack = _find_lack(work, node, has_changed_device=node in changed)
+        else:
+            continue
+        if lack is not Lack.NOTHING:
+            unfence = _unfence(work, node, actions)
+            if lack is Lack.DEVICE:
+                _restart_around(unfence, actions, stops.get(node.name, []))
 
 
-def _is_let_in(work: Work, node: Node) -> bool:
-    """Say whether the node was unfenced since it joined, by the devices as they are now."""
-    if node.attributes.get(UNFENCED_ATTRIBUTE, "0") in ("", "0"):
-        return False
-    return all(_has_digest(work, rsc, node) for rsc in work.primitives() if rsc.provides_unfencing)
+def _find_lack(work: Work, node: Node, *, has_changed_device: bool) -> Lack:
+    """Return how the devices differ from those that let the node in."""
+    marks = node.attributes.get(UNFENCED_BY_ATTRIBUTE)
+    if marks is not None:
+        return find_lack(marks, unfencing_level(work.snapshot.configuration, node.name), node.name)
+    devices = (rsc for rsc in work.primitives() if rsc.provides_unfencing)
+    is_same = not has_changed_device and all(_has_digest(work, each, node) for each in devices)
+    return Lack.NOTHING if is_same else Lack.DEVICE
 
 
 def _has_digest(work: Work, device: Resource, node: Node) -> bool:
@@ -76,15 +93,19 @@ def _secret_names(device: Resource) -> list[str]:
     return sorted(names)
 
 
-def _unfence(work: Work, node: Node, actions: list[Action], stops: list[Action]) -> None:
-    """Unfence the node before these starts and probes there, after these stops."""
-    if not any(each.task == "start" or not each.is_optional for each in actions):
-        return
+def _unfence(work: Work, node: Node, actions: list[Action]) -> Action:
+    """Unfence the node before these starts and probes there."""
     unfence = Action("on", None, node, 0, "fence")
     unfence.require("unfencing")
     work.actions.append(unfence)
     for action in actions:
         tie(unfence, action, Tie.ORDER | Tie.BLOCKS)
+    return unfence
+
+
+def _restart_around(unfence: Action, actions: list[Action], stops: list[Action]) -> None:
+    """Let what runs on the node stop before it is unfenced, and start after."""
+    for action in actions:
         rsc = action.resource
         if action.task == "start" and rsc is not None and rsc.is_managed:
             action.require("unfencing")

@@ -1,13 +1,15 @@
 """All fencings that this member executes, and the delays before them (DESIGN 7)."""
 
 from paceline.cib.fence_devices import count_failures, levels_for, unfencing_level
-from paceline.model.identifiers import NodeName
+from paceline.cib.unfencing_marks import say_marks
+from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.status import UNFENCED_BY_ATTRIBUTE
 from paceline.replica.effects import Effect, Note
 from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS
-from paceline.replica.log.entries import FenceReported, Flight
+from paceline.replica.log.entries import AttributesSet, FenceReported, Flight
 from paceline.replica.log.happenings import FlightBegan, ViewEstablished
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
@@ -325,6 +327,8 @@ class FenceOrders:
             if self._sent.get(ref) == view.id or run.outcome is None:
                 continue
             self._sent[ref] = view.id
+            if run.outcome.is_done and run.flight.action.task == "on":
+                self._outlet.send(_marks_of(run, view))
             self._outlet.send(
                 FenceReported(
                     view=view.id,
@@ -339,6 +343,13 @@ class FenceOrders:
                     time_ms=ended_ms,
                 )
             )
+
+
+def _marks_of(run: FenceRun, view: View) -> AttributesSet:
+    """Return the entry that notes by which devices a node was let in; all releases apply it."""
+    devices = [device for level in run.levels for device in level if device.is_unfencing]
+    values = ((UNFENCED_BY_ATTRIBUTE, say_marks(devices, run.target)),)
+    return AttributesSet(view=view.id, request_id=RequestId(""), node=run.target, values=values)
 
 
 def _is_by_hand(action: PlannedAction) -> bool:
