@@ -1,0 +1,1 @@
+"""Port 3121: the lines between members and remote nodes."""
