@@ -109,6 +109,10 @@ STOPPED = """\
 if [ -d /run/systemd/system ] && systemctl -q is-active paceline.service; then
     echo "Paceline runs on this node. Stop it first: pcs cluster stop" >&2
     exit 1
+fi
+if [ -d /run/systemd/system ] && systemctl -q is-active paceline-remote.service; then
+    echo "This is a remote node. Stop it first: systemctl stop paceline-remote" >&2
+    exit 1
 fi"""
 POST = """\
 for python in python3 python3.14 python3.13 python3.12 python3.11; do
@@ -125,7 +129,7 @@ fi
 REMOVE = f"""\
 {STOPPED}
 [ ! -d /run/systemd/system ] ||
-    systemctl -q disable --now paceline-api.service paceline.service || true
+    systemctl -q disable --now paceline-api.service paceline.service paceline-remote.service || true
 /opt/paceline/bin/paceline uninstall
 find /opt/paceline -name __pycache__ -prune -exec rm -r {{}} +
 rm /opt/paceline/bin/python"""

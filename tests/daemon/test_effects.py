@@ -19,16 +19,19 @@ from paceline.replica.effects import (
     CancelRecurring,
     CancelTimer,
     ComputePlan,
+    Dial,
     Effect,
     Execute,
     ExecuteFence,
     FeedWatchdog,
+    HangUp,
     KeepCib,
     KeepStanding,
     Leave,
     Note,
     RaiseAlert,
     Reply,
+    Say,
     Send,
     SetTimer,
     WaitFenceDelay,
@@ -36,6 +39,7 @@ from paceline.replica.effects import (
     WriteJournal,
 )
 from paceline.replica.events import Event, JournalWritten, TimerFired
+from paceline.replica.remote.messages import Beat
 from paceline.replica.requests import Outcome, Shutdown
 
 N1 = NodeName("n1")
@@ -54,6 +58,11 @@ ALERT = RaiseAlert(kind="node", node=N1, facts=(), position=1)
 JOURNAL = WriteJournal(sequence=1, records=())
 CIB, LOST = WriteCib(configuration=b"a", version="1"), KeepCib(configuration=b"b", version="2")
 STANDING = KeepStanding(is_current=True, promised=3)
+ON_LINES = (
+    Dial(line=1, node=NodeName("far"), address="far", port=3121),
+    Say(line=1, message=Beat()),
+    HangUp(line=1),
+)
 EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (Send(payload=b"x"), "send", (b"x",)),
     (JOURNAL, "write", (JOURNAL,)),
@@ -68,6 +77,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (ExecuteFence(operation=FENCE), "fence", (FENCE,)),
     (PLAN, "compute", (PLAN,)),
     (ALERT, "on_alert", (ALERT,)),
+    *((effect, "on_line", (effect,)) for effect in ON_LINES),
 )  # fmt: skip
 
 
@@ -101,6 +111,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
         on_note=hands.notes.append, on_alert=hands.on_alert, on_standing=hands.on_standing,
         on_feed=hands.on_feed,
     )  # fmt: skip
+    driver.on_line = hands.on_line
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four
     return SimpleNamespace(driver=driver, hands=hands, loop=loop, clock=clock, replica=replica)
 

@@ -15,6 +15,7 @@ FOUND_BY = {
     "down-not-unclean": ("S8", 4),
     "early-sync": ("S4", 27),
     "failed-fence": ("S8", 6),
+    "forgetful-remote": ("S1", 2),
     "forgotten-promise": ("S4", 17),
     "hasty-return": ("S4", 9),
     "hushed-damage": ("S7", 1),
@@ -40,7 +41,9 @@ SEEDS_MAX = 500
 
 
 def run(seed: int, plant: Plant, wiring: Wiring) -> RunResult:
-    options = RunOptions(kinds=plant.kinds, wiring=wiring, has_watchdogs=plant.has_watchdogs)
+    options = RunOptions(
+        kinds=plant.kinds, wiring=wiring, has_watchdogs=plant.has_watchdogs, remotes=plant.remotes
+    )
     return run_seed(seed, options)
 
 

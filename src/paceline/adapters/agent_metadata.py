@@ -14,6 +14,7 @@ from pathlib import Path
 from paceline.adapters.as_user import UserIds, words_as_user
 from paceline.adapters.executor.service import UNIT_FOLDERS
 from paceline.adapters.local_files import read_bytes, replace_file
+from paceline.adapters.remote.metadata import CONNECTION_METADATA
 from paceline.adapters.run_command import run_bounded
 from paceline.model.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError
@@ -117,6 +118,8 @@ class InstalledAgents:
         match agent.standard:
             case "ocf":
                 path = f"{self._resource_dir()}/{agent.provider}/{agent.type}"
+                if str(agent) == "ocf:pacemaker:remote" and not os.path.exists(path):
+                    return CONNECTION_METADATA
                 return self._ask_agent(path, ("meta-data",), agent)
             case "stonith":
                 return self._ask_agent(self._fence_path(agent.type), ("-o", "metadata"), agent)

@@ -83,6 +83,28 @@ TasksMax=infinity
 WantedBy=multi-user.target
 """
 
+REMOTE_UNIT = """\
+[Unit]
+Description=Paceline's remote node: runs services for a cluster, without Corosync
+Documentation=man:paceline(8)
+Wants=resource-agents-deps.target
+After=network-online.target time-sync.target resource-agents-deps.target
+
+[Service]
+Type=notify
+ExecStart={programs}/paceline-daemon --remote
+Restart=on-failure
+WatchdogSec=30
+# As in paceline.service: services outlive it, and a clean leave stops or moves them first.
+KillMode=process
+SendSIGKILL=no
+TimeoutStopSec=30min
+TasksMax=infinity
+
+[Install]
+WantedBy=multi-user.target
+"""
+
 API_UNIT = """\
 [Unit]
 Description=Paceline's node service: for the command line and the other nodes
@@ -148,6 +170,7 @@ class Unit:
 UNITS = (
     Unit(name="paceline.service", text=DAEMON_UNIT, alias="pacemaker.service"),
     Unit(name="paceline-api.service", text=API_UNIT, alias="pcsd.service"),
+    Unit(name="paceline-remote.service", text=REMOTE_UNIT, alias="pacemaker_remote.service"),
 )
 
 

@@ -66,6 +66,7 @@ class LocalNodeFiles:
             FileName.SBD_CONFIG: _Place(path=paths.sbd_config, mode=0o644),
             FileName.DR_CONFIG: _Place(path=cluster / "disaster-recovery", mode=0o600),
             FileName.REMOTE_AUTHKEY: _Place(path=cluster / "remote-authkey", mode=0o400),
+            FileName.PACEMAKER_AUTHKEY: _Place(path=paths.pacemaker_authkey, mode=0o400),
             FileName.CLUSTER_CA: _Place(path=cluster / "ca.crt", mode=0o600),
             FileName.CLUSTER_CA_KEY: _Place(path=cluster / "ca.key", mode=0o600),
             FileName.NODE_CERTIFICATE: _Place(path=cluster / "node.crt", mode=0o600),
@@ -133,6 +134,7 @@ class LocalNodeFiles:
         """
         state = self._paths.state
         secrets = [place.path for place in self._places.values() if not place.mode & OTHERS]
+        secrets.remove(self._paths.pacemaker_authkey)  # A Pacemaker here reads it as hacluster.
         secrets += [state / name for name in _SECRET]
         denied = [(state, STRANGERS), *((path, OTHERS) for path in secrets)]
         found = []

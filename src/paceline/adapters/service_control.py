@@ -32,6 +32,7 @@ _PROCESSES: dict[Service, str] = {
     Service.COROSYNC: "corosync",
     Service.PACELINE: "paceline-daemon",
     Service.NODE_SERVICE: "paceline-api",
+    Service.REMOTE: "paceline-daemon",
     Service.SBD: "sbd",
     Service.QDEVICE: "corosync-qdevic",
     Service.QNETD: "corosync-qnetd",

@@ -8,14 +8,19 @@ from itertools import count
 from typing import Protocol, assert_never
 
 import msgspec
+from msgspec.structs import replace
 
+from paceline.adapters.remote.frames import Question
 from paceline.cib import hold
+from paceline.cib.remote_share import readable_share, with_own_change
 from paceline.daemon.driver import Driver
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.permissions import (
+    NOT_OWN_WORK,
     RIGHTS,
     Readable,
     find_refusal,
+    find_remote_refusal,
     find_restricted,
     readable_by,
 )
@@ -39,7 +44,9 @@ from paceline.daemon.requests import (
     AskWatch,
     Goal,
     Part,
+    parse_request,
 )
+from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.node_name import find_name
 from paceline.model.plain_text import as_plain_json, as_plain_text
@@ -68,6 +75,7 @@ ANSWER_MS_MAX = 50_000
 FENCE_MS_MAX = 3_600_000
 """Fencing has its own, longer limits (devices, retries); this only bounds the waiting."""
 ATTRIBUTE_DELAY_MS_MAX = 3_600_000
+NAME_LENGTH_MAX = 64
 SUBSCRIPTION_LOOK_MS = 100
 """How often a subscription looks for new notes."""
 HELD = (
@@ -99,10 +107,14 @@ class Peer:
     uid: int
     pid: int
     is_trusted: bool
+    remote: NodeName | None = None
+    """The remote node that asks, by its key; then it is no user of this machine."""
 
     @property
     def user(self) -> str:
         """The account's name, or its number where it has none."""
+        if self.remote:
+            return f"root@{self.remote}"
         try:
             return pwd.getpwuid(self.uid).pw_name
         except KeyError:
@@ -167,11 +179,24 @@ class Answerer:
             case _:
                 assert_never(ask)
 
+    async def answer_remote(self, node: NodeName, question: Question) -> bytes:
+        """Return the answer to a remote node's tool; asked of the next holder again, the same."""
+        try:
+            ask = parse_request(question.request)
+            if isinstance(ask, AskChange):
+                ask = replace(ask, request_id=f"remote/{node}/{question.name[:NAME_LENGTH_MAX]}")
+            return await self.answer(ask, Peer(uid=-1, pid=0, is_trusted=False, remote=node))
+        except (InvalidRequestError, UnicodeError) as problem:
+            return encode_line(refusal("bad-request", str(problem)))
+
     async def find_refusal(self, ask: Ask, peer: Peer) -> Json | None:
         """Return the answer to who may not ask this, None to who may.
 
         Of the state everybody gets what he may read.
         """
+        if peer.remote:
+            problem = find_remote_refusal(peer.remote, ask)
+            return refusal("not-permitted", problem) if problem else None
         if not peer.is_trusted and RIGHTS[type(ask)] is Right.EVERYTHING:
             return refusal("not-permitted", "only root and hacluster may do this")
         user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
@@ -192,7 +217,12 @@ class Answerer:
         shown = Readable(configuration=replica.configuration, has_status=True)
         status = replica.status() if Part.STATUS in ask.parts else None
         user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
-        if user:
+        if peer.remote:
+            status = replace(status, local_node=peer.remote) if status is not None else None
+            if Part.CONFIGURATION in ask.parts:
+                share = await asyncio.to_thread(readable_share, replica.configuration)
+                shown = Readable(configuration=share, has_status=True)
+        elif user:
             shown = await asyncio.to_thread(readable_by, user, replica.configuration)
         if shown.configuration is None:
             return encode_line(refusal("not-permitted", f"user '{user}' may read nothing"))
@@ -249,6 +279,17 @@ class Answerer:
     async def _change(self, ask: AskChange, peer: Peer) -> Json:
         if isinstance(ask, AskForgetNode) and ask.is_trial:
             return {"ok": True}
+        if isinstance(ask, AskConfigure) and peer.remote:
+            await self._driver.wait_for_whole()
+            replica = self._driver.replica
+            if ask.based_on != replica.version:
+                return refusal("version-moved", "the configuration was changed meanwhile")
+            whole = await asyncio.to_thread(
+                with_own_change, replica.configuration, ask.configuration.encode(), peer.remote
+            )
+            if whole is None:
+                return refusal("not-permitted", NOT_OWN_WORK)
+            ask = replace(ask, configuration=whole.decode())
         if isinstance(ask, AskConfigure):
             problem = await asyncio.to_thread(
                 self._check,
@@ -289,7 +330,7 @@ class Answerer:
                     is_repeated=ask.repeated,
                 )
             case AskSetAttributes():
-                node = self._node(ask.node) if ask.node else self._identity.node
+                node = self._node(ask.node) if ask.node else peer.remote or self._identity.node
                 values = self._attributes_as_kept(node, ask.values)
                 delay_ms = min(max(0, ask.delay_ms), ATTRIBUTE_DELAY_MS_MAX)
                 return SetAttributes(node=node, values=values, delay_ms=delay_ms)

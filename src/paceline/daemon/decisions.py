@@ -2,12 +2,15 @@
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from paceline.model.operation import FenceOperation, FenceResult, Operation, OperationResult
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.replica.effects import Note
-from paceline.replica.events import Event, FenceFinished, OperationFinished, PlanComputed
+from paceline.replica.events import Event, FenceFinished, LineHeard, OperationFinished, PlanComputed
 from paceline.replica.packed_plans import PackedPlan, actions_of
+from paceline.replica.remote.messages import Ended
 
 OUTPUT_CHARACTERS_MAX = 400
 """How much of an agent's words goes into one line."""
@@ -20,6 +23,9 @@ def notes_of(event: Event) -> Iterator[Note]:
             yield from _plan_notes(event.plan)
         case OperationFinished():
             yield _result_note(event.result)
+        case LineHeard(message=Ended() as ended):
+            note = _result_note(ended.result)
+            yield replace(note, message=f"{note.message} on {event.node}")
         case FenceFinished():
             yield _fence_note(event.result)
         case _:

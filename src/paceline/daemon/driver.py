@@ -32,16 +32,19 @@ from paceline.replica.effects import (
     CancelRecurring,
     CancelTimer,
     ComputePlan,
+    Dial,
     Effect,
     Execute,
     ExecuteFence,
     FeedWatchdog,
+    HangUp,
     KeepCib,
     KeepStanding,
     Leave,
     Note,
     RaiseAlert,
     Reply,
+    Say,
     Send,
     SetTimer,
     WaitFenceDelay,
@@ -91,6 +94,8 @@ class Driver:
         self._on_alert = on_alert
         self._on_standing = on_standing
         self._on_feed = on_feed
+        self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
+        """Carries out what concerns the lines to remote nodes."""
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
         self._work: Iterator[None] | None = None
@@ -220,6 +225,8 @@ class Driver:
                 self._on_note(began_note(effect.operation))
             case CancelRecurring():
                 self._executor.cancel_recurring(effect.resource, effect.task, effect.interval_ms)
+            case Dial() | Say() | HangUp():
+                self.on_line(effect)
             case WaitFenceDelay():
                 self._executor.wait_fence_delay(effect.operation_id, effect.delay_ms)
             case ExecuteFence():

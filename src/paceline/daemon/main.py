@@ -27,8 +27,10 @@ from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.executor import AgentExecutor
 from paceline.adapters.journal import FileJournal
 from paceline.adapters.loop_turns import LoopTurns
+from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.ready_threads import start_threads
+from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.scheduler_process import SchedulerProcess
 from paceline.adapters.stopped_cib import StoppedCib
 from paceline.adapters.urgency import Urgency, go_first, is_engine_urgent
@@ -47,6 +49,7 @@ from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.tool_links import link_tools
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.ports.node_calls import FileName
 from paceline.replica.effects import Leave, Note, RaiseAlert
 from paceline.replica.events import EngineConnected, EngineLost, Event, WatchdogArmed
 from paceline.replica.identity import Identity, Stored
@@ -171,7 +174,7 @@ class Daemon:
                 inlet(EngineLost())
             executor = AgentExecutor(
                 inlet,
-                folders=self._folders(),
+                folders=_folders(self._settings),
                 clock=self._clock,
                 incarnation=identity.incarnation,
                 node_id=identity.node_id,
@@ -200,14 +203,6 @@ class Daemon:
             await journal.close()
             await planner.close()
             self._notes.close()
-
-    def _folders(self) -> AgentFolders:
-        return AgentFolders(
-            tools=link_tools(Path(sys.executable).parent, self._settings.runtime_dir),
-            runtime=self._settings.runtime_dir,
-            diagnosis=self._settings.log_dir / "diagnosis",
-            secrets=node_paths(os.environ).secrets,
-        )
 
     def _note_stored(self, stored: Stored) -> None:
         level = "warning" if stored.was_damaged else "info"
@@ -345,6 +340,8 @@ class Daemon:
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         await server.open()
+        dialer = Dialer(inlet, _read_remote_key, answerer.answer_remote)
+        driver.on_line = dialer.carry_out
         inlet.open(driver)
         gc.collect()
         gc.freeze()
@@ -363,6 +360,7 @@ class Daemon:
             for keeper in keepers:
                 keeper.cancel()
             await server.close()
+            await dialer.close()
             if self._feeder is not None:
                 await self._feeder.close(is_clean=is_clean)
         if self._failure is not None:
@@ -421,13 +419,34 @@ class Daemon:
             self._driver.leaving.set_result(Leave(exit_status=EXIT_BUG, why="our own error"))
 
 
+def _folders(settings: Settings) -> AgentFolders:
+    return AgentFolders(
+        tools=link_tools(Path(sys.executable).parent, settings.runtime_dir),
+        runtime=settings.runtime_dir,
+        diagnosis=settings.log_dir / "diagnosis",
+        secrets=node_paths(os.environ).secrets,
+    )
+
+
+def _read_remote_key() -> bytes | None:
+    return LocalNodeFiles(node_paths(os.environ)).read(FileName.REMOTE_AUTHKEY)
+
+
 def main() -> int:
-    """Run the daemon of this node; return the exit status."""
+    """Run the daemon of this node, or with `--remote` the service of a remote node.
+
+    Both take the same lock: no machine is both. Returns the exit status.
+    """
     settings = read_settings(os.environ)
     try:
         boot_id = read_boot_id()
         make_folder(settings.state_dir)
         life = DaemonLife(settings.runtime_dir, boot_id)
+        if "--remote" in sys.argv[1:]:
+            from paceline.daemon.remote.service import serve  # a member needs none of it
+
+            asyncio.run(serve(settings, _folders(settings), boot_id, life.incarnation))
+            return 0
     except (UnreachableError, OSError) as problem:
         print(f"paceline-daemon: {problem}", file=sys.stderr)
         return EXIT_NOT_STARTED

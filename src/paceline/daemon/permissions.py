@@ -31,6 +31,7 @@ from paceline.daemon.requests import (
     AskWatch,
 )
 from paceline.model.errors import InvalidRequestError
+from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 
 RIGHTS: Mapping[type[Ask], Right] = {
@@ -51,6 +52,7 @@ RIGHTS: Mapping[type[Ask], Right] = {
     AskShutdown: Right.EVERYTHING,
 }
 """What a request needs."""
+NOT_OWN_WORK = "a remote node may change its own attributes and failures only: do this on a member"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -96,6 +98,31 @@ def find_refusal(user: str, running: bytes, ask: Ask) -> str:
     if isinstance(ask, AskSubscribe) and not _may_in_status(root, caller, Access.READ):
         return f"user '{user}' has no permission to read the status"
     return ""
+
+
+def find_remote_refusal(node: str, ask: Ask) -> str:
+    """Return why a remote node may not ask this, "" where it may: its right ends at its own work.
+
+    What it reads and changes of the configuration is its share (`cib.remote_share`).
+    """
+    named: tuple[str, ...] = ()
+    match ask:
+        case AskState() | AskConfigure(force=False):
+            return ""
+        case AskSetAttributes() if not any(map(_is_the_clusters, ask.values)):
+            named = (ask.node or node,)
+        case AskClearHistory():
+            named = ask.nodes
+        case AskDeclareFailed():
+            named = (ask.node,)
+        case _:
+            pass
+    return "" if named and all(find_name(each, (node,)) for each in named) else NOT_OWN_WORK
+
+
+def _is_the_clusters(attribute: str) -> bool:
+    """Say whether only the cluster sets it: what a node is called, and whether it is let in."""
+    return attribute.startswith("#") and not attribute.startswith("#health")
 
 
 def _may_in_status(root: Element, caller: Caller, wanted: Access) -> bool:

@@ -10,13 +10,14 @@ import os
 import pwd
 import socket
 import struct
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from pathlib import Path
+from typing import Protocol
 
 from paceline.adapters.accounts import CLUSTER_GROUP, CLUSTER_USER
-from paceline.daemon.answers import Answerer, Peer, encode_line, refusal
+from paceline.daemon.answers import Peer, encode_line, refusal
 from paceline.daemon.lines import CHUNK_BYTES, LINE_BYTES_MAX, BegunLines, LineReader, TooLargeError
-from paceline.daemon.requests import AskSubscribe, parse_request
+from paceline.daemon.requests import Ask, AskSubscribe, parse_request
 from paceline.model.errors import InvalidRequestError
 
 SOCKET_NAME = "daemon.sock"
@@ -33,10 +34,22 @@ NoteSink = Callable[[str, str, str], None]
 """Takes level, code and message."""
 
 
+class Answers(Protocol):
+    """Who answers: a member's `Answerer`, or a remote node's relay."""
+
+    async def answer(self, ask: Ask, peer: Peer) -> bytes:
+        """Return the answer, as one JSON line."""
+        ...
+
+    def follow(self, ask: AskSubscribe, peer: Peer) -> AsyncIterator[bytes]:
+        """Yield the lines of a subscription."""
+        ...
+
+
 class SocketServer:
     """Serves `daemon.sock` until it is closed."""
 
-    def __init__(self, folder: Path, answerer: Answerer, on_note: NoteSink) -> None:
+    def __init__(self, folder: Path, answerer: Answers, on_note: NoteSink) -> None:
         """Serve in `folder`, once `open` was called."""
         self._path = folder / SOCKET_NAME
         self._answerer = answerer

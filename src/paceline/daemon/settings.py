@@ -24,6 +24,8 @@ class Settings:
     """The hardware watchdog to feed, None for none."""
     watchdog_seconds: int = 0
     """After which time it is to reset the machine; 0: after its own."""
+    remote_port: str = ""
+    """Where the service of a remote node listens, as it was written; "" for the usual port."""
     log_level: str = "info"
     unknown_level: str = ""
     """What was set as the level and is none; `log_level` is then the default."""
@@ -44,6 +46,7 @@ def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) ->
         log_dir=Path(words.get("PACELINE_LOG_DIR") or defaults.log_dir),
         watchdog=Path(words["PACELINE_WATCHDOG"]) if words.get("PACELINE_WATCHDOG") else None,
         watchdog_seconds=int(seconds) if seconds.isdecimal() else 0,
+        remote_port=words.get("PACELINE_REMOTE_PORT") or words.get("PCMK_remote_port", ""),
         log_level=level if level in LEVELS else defaults.log_level,
         unknown_level="" if level in LEVELS else given,
     )

@@ -60,6 +60,15 @@ PACELINE = Unit(
     good_codes=(0, _STAYS_DOWN),
     stop_ms=_CLEAN_LEAVE_MS,
 )
+REMOTE = Unit(
+    name="paceline-remote",
+    description="Paceline remote node",
+    command=("paceline-daemon", "--remote"),
+    is_notifying=True,
+    is_restarted=True,
+    watchdog_ms=_WATCHDOG_MS,
+    stop_ms=_CLEAN_LEAVE_MS,
+)
 NODE_SERVICE = Unit(
     name="paceline-api",
     description="Paceline node service",
@@ -84,8 +93,8 @@ QNETD = Unit(
     is_restarted=True,
 )
 # In the order of their start.
-UNITS = (COROSYNC, QDEVICE, PACELINE, NODE_SERVICE, QNETD)
-ALIASES = {"pacemaker": "paceline", "pcsd": "paceline-api"}
+UNITS = (COROSYNC, QDEVICE, PACELINE, REMOTE, NODE_SERVICE, QNETD)
+ALIASES = {"pacemaker": "paceline", "pcsd": "paceline-api", "pacemaker_remote": "paceline-remote"}
 ENABLED_AT_INSTALLATION = ("paceline-api",)
 
 

@@ -32,6 +32,20 @@ class NodeKind(StrEnum):
     GUEST = "guest"
 
 
+class Reach(StrEnum):
+    """What a running cluster knows of a remote or guest node, beside its connection's history."""
+
+    UNSEEN = "unseen"
+    """Nobody was connected to it since the cluster began."""
+    HELD = "held"
+    IDLE = "idle"
+    """Its connection was closed in order, and its history is true."""
+    LOST = "lost"
+    """It may run more than its history says."""
+    DOWN = "down"
+    """Nothing runs there: it was fenced, or has left."""
+
+
 class OperationOutcome(StrEnum):
     """How one run of an operation ended, apart from the agent's own exit status."""
 
@@ -131,6 +145,8 @@ class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
     attributes: tuple[tuple[str, str], ...] = ()
     """Transient attributes, sorted by name: `shutdown`, `fail-count-*`, `last-failure-*`, ..."""
     history: tuple[HistoryEntry, ...] = ()
+    reach: Reach | None = None
+    """Of a remote or guest node of a running cluster; a file does not say it."""
 
     @property
     def is_silent(self) -> bool:

@@ -25,6 +25,8 @@ class FileName(StrEnum):
     COROSYNC_CONF = "corosync.conf"
     COROSYNC_AUTHKEY = "corosync authkey"
     REMOTE_AUTHKEY = "pacemaker_remote authkey"
+    PACEMAKER_AUTHKEY = "pacemaker authkey"
+    """/etc/pacemaker/authkey: on a remote node, its key."""
     CLUSTER_CA = "cluster authority"
     CLUSTER_CA_KEY = "cluster authority key"
     NODE_CERTIFICATE = "node certificate"
@@ -51,6 +53,7 @@ class Service(StrEnum):
     COROSYNC = "corosync"
     PACELINE = "paceline"
     NODE_SERVICE = "paceline-api"
+    REMOTE = "paceline-remote"
     SBD = "sbd"
     QDEVICE = "corosync-qdevice"
     QNETD = "corosync-qnetd"
@@ -477,7 +480,7 @@ NodeAnswer = (
 
 KEYS = frozenset({
     FileName.COROSYNC_AUTHKEY, FileName.REMOTE_AUTHKEY, FileName.CLUSTER_CA_KEY,
-    FileName.RESOURCE_SECRET,
+    FileName.RESOURCE_SECRET, FileName.PACEMAKER_AUTHKEY,
 })  # fmt: skip
 """Files that only members of the cluster may fetch."""
 

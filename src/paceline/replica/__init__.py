@@ -25,6 +25,7 @@ The parts, from the border inwards:
     membership          Hello, Suspect, signs of life, the bar after a stall (local_word, liveness)
     coordinator         the coordinator: Halt, scheduler, plan                       (coordination)
     execution           this node's operations and their results      (results, batches, leftovers)
+    remote_links        the connections to the remote nodes that it holds          (remote_results)
     fence_orders        the fencings that this member executes            (fence_devices, fence_run)
     answering           clients' requests until they are answered      (pending_requests, cib_root)
     disk                the journal, cib.xml, what this copy is worth           (journal, recovery)
@@ -36,9 +37,12 @@ The parts, from the border inwards:
     log                 entries in, the same state out
     views               what all said, and the view that follows                       (durability)
     apply_nodes, apply_requests, apply_plans, apply_fencing, apply_results    what entries do
+    apply_remotes       who holds a remote node, and what its history is worth
     plan_run            a plan under way, as a function of the log
     tables              the state, with one way back for an entry that fails
     entries             what travels on the ring;  happenings: what an entry meant here
+
+    remote/             a remote node's own side: messages, outpost
 
 Nothing in log/ knows a clock, a local callback or this member's own wishes.
 

@@ -5,6 +5,7 @@ from msgspec import Struct
 from paceline.model.identifiers import NodeName, RequestId, ResourceId
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.status import ClusterStatus
+from paceline.replica.remote.messages import ToNode
 from paceline.replica.requests import RequestAnswer
 
 
@@ -77,6 +78,28 @@ class CancelRecurring(Struct, frozen=True, gc=False, kw_only=True):
     resource: ResourceId
     task: str
     interval_ms: int
+
+
+class Dial(Struct, frozen=True, gc=False, kw_only=True):
+    """Open a line to a remote node, both sides verified; `LineHeard` or `LineClosed` follow."""
+
+    line: int
+    node: NodeName
+    address: str
+    port: int
+
+
+class Say(Struct, frozen=True, gc=False, kw_only=True):
+    """Send on a line, in order, as soon as it is open; on one that has ended it is lost."""
+
+    line: int
+    message: ToNode
+
+
+class HangUp(Struct, frozen=True, gc=False, kw_only=True):
+    """End a line."""
+
+    line: int
 
 
 class WaitFenceDelay(Struct, frozen=True, gc=False, kw_only=True):
@@ -171,6 +194,9 @@ Effect = (
     | FeedWatchdog
     | Execute
     | CancelRecurring
+    | Dial
+    | Say
+    | HangUp
     | WaitFenceDelay
     | ExecuteFence
     | ComputePlan

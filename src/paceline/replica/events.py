@@ -12,6 +12,7 @@ from msgspec import Struct
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.operation import FenceResult, OperationResult
 from paceline.replica.packed_plans import PackedPlan
+from paceline.replica.remote.messages import ToMember
 from paceline.replica.requests import Request
 
 
@@ -103,6 +104,21 @@ class OperationFinished(Struct, frozen=True, gc=False, kw_only=True):
     result: OperationResult
 
 
+class LineHeard(Struct, frozen=True, gc=False, kw_only=True):
+    """A remote node said something."""
+
+    line: int
+    node: NodeName
+    message: ToMember
+
+
+class LineClosed(Struct, frozen=True, gc=False, kw_only=True):
+    """A line to a remote node ended, or never came about."""
+
+    line: int
+    why: str
+
+
 class FenceDelayOver(Struct, frozen=True, gc=False, kw_only=True):
     """The delay of a fencing is over; the replica looks at the view again before it goes on."""
 
@@ -169,6 +185,8 @@ Event = (
     | NodesConfigured
     | Submitted
     | OperationFinished
+    | LineHeard
+    | LineClosed
     | FenceDelayOver
     | FenceFinished
     | PlanComputed

@@ -22,6 +22,8 @@ from paceline.replica.events import (
     InboxEmpty,
     JournalFailed,
     JournalWritten,
+    LineClosed,
+    LineHeard,
     LoopStalled,
     MemberAddress,
     NodesConfigured,
@@ -238,6 +240,10 @@ class Replica:
                 self._answering.submitted(event)
             case OperationFinished():
                 self._execution.finished(event)
+            case LineHeard():
+                self._execution.links.heard(event)
+            case LineClosed():
+                self._execution.links.closed(event)
             case FenceDelayOver() | FenceFinished():
                 self._fencing.hear(event)
             case PlanComputed():
@@ -340,6 +346,7 @@ class Replica:
         tell(happened.FencingEnded, notes.fencing_ended)
         # Nodes and requests
         tell(happened.NodeChanged, notes.node_changed, leaving.node_changed)
+        tell(happened.RemoteChanged, notes.remote_changed, execution.remote_changed)
         tell(happened.ShutdownReached, leaving.shutdown_reached)
         tell(happened.NodeLeft, leaving.node_left)
         tell(happened.AttributeChanged, notes.attribute_changed)

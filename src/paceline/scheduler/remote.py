@@ -7,6 +7,7 @@ and neither it nor its container failed.
 from enum import Enum, auto
 
 from paceline.model.scores import MINUS_INFINITY
+from paceline.model.status import Reach
 from paceline.scheduler.discovery import is_known_empty
 from paceline.scheduler.failures import reconnect_interval_ms
 from paceline.scheduler.nodes import counts_as_unclean_unseen, read_wishes, wants_shutdown
@@ -39,7 +40,8 @@ def settle_remote_node(work: Work, node: Node) -> None:
         # It leaves when its connection is closed, after all on it was stopped.
         node.is_shutting_down = True
         rsc.next_role = Role.STOPPED
-    if state is None and container is None and counts_as_unclean_unseen(work):
+    is_unknown = state is None or state.reach is Reach.UNSEEN
+    if is_unknown and container is None and counts_as_unclean_unseen(work):
         # It may run anything: unless a connection finds out, it is fenced.
         node.is_unclean = True
         node.is_unseen = not rsc.failed
@@ -64,7 +66,19 @@ def settle_remote_node(work: Work, node: Node) -> None:
     elif rsc.running_on and rsc.running_on[0].is_unclean and len(rsc.running_on) == 1:
         node.is_online = False
         node.remote_needs_reset = True
+    if _is_down(node):
+        node.is_online = False
     read_wishes(node)
+
+
+def _is_down(node: Node) -> bool:
+    """Say whether a remote node is known to run nothing: nobody waits for it, or fences it."""
+    return not node.is_guest and node.status is not None and node.status.reach is Reach.DOWN
+
+
+def is_lost(node: Node) -> bool:
+    """Say whether a remote or guest node may run more than its history says."""
+    return node.status is not None and node.status.reach is Reach.LOST
 
 
 def want_fencing(node: Node, reason: str) -> None:
@@ -116,7 +130,7 @@ def expect_connected(node: Node) -> None:
 
     What is active there can be asked then, so that alone is no reason to fence it.
     """
-    node.is_online = True
+    node.is_online = not _is_down(node)
     if node.is_unseen:
         node.is_unclean = False
 
@@ -173,9 +187,11 @@ def suspect_lost_remotes(work: Work) -> None:
         return
     for node in work.nodes:
         connection = node.remote_resource
-        if node.is_guest or connection is None or not node.is_remote:
+        if node.is_guest or connection is None or not node.is_remote or _is_down(node):
             continue
-        if connection_state(connection) is not ConnectionState.FAILED:
+        is_out_of_reach = connection.is_managed and (connection.failed or not connection.assigned)
+        is_failed = connection_state(connection) is ConnectionState.FAILED
+        if not is_failed and not (is_lost(node) and is_out_of_reach):
             continue
         if not connection.failed and is_known_empty(work, node):
             # Only the connection's host is lost, and nothing is left behind it.

@@ -112,6 +112,10 @@ class AgentHost:
         """End a recurring operation."""
         self._recurring.pop((resource, task, interval_ms), None)
 
+    def cancel_all(self) -> None:
+        """End every recurring operation."""
+        self._recurring.clear()
+
     def is_recurring(self, recurring: "Recurring") -> bool:
         """Say whether it was not cancelled or replaced."""
         return self._recurring.get(recurring.key) is recurring

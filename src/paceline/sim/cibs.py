@@ -32,6 +32,7 @@ class CibOptions:
     """Which of `SHAPES` are there."""
     watchdog_timeout_s: int = 0
     """After which time watchdogs have fenced a lost node; 0: there is a fence device."""
+    remotes: tuple[str, ...] = ()
 
 
 def draw_shapes(chance: Chance) -> tuple[str, ...]:
@@ -89,7 +90,7 @@ def first_cib(
         timeout = f"{options.failure_timeout_s}s"
         _pair(defaults, "rsc-defaults-failure-timeout", "failure-timeout", timeout)
     if options.is_fencing_on and not options.watchdog_timeout_s:
-        hosts = [name for _, name in nodes] + ([spare] if spare else [])
+        hosts = [name for _, name in nodes] + ([spare] if spare else []) + list(options.remotes)
         _add_device(resources, " ".join(hosts))
     group = etree.SubElement(resources, "group", id="grp")
     for name in ("a", "b"):
@@ -105,6 +106,28 @@ def first_cib(
     etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
     for shape in options.shapes:
         _add_shape(resources, constraints, shape)
+    for name in options.remotes:
+        _add_connection(resources, name)
+    return _counted(root)
+
+
+def _add_connection(resources: etree._Element, name: str) -> None:
+    agent = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
+    connection = etree.SubElement(resources, "primitive", agent, id=name)
+    operations = etree.SubElement(connection, "operations")
+    etree.SubElement(
+        operations, "op", id=f"{name}-monitor", name="monitor", interval="30s", timeout="10s"
+    )
+
+
+def move_connection(cib: bytes, remote: str, member: str) -> bytes:
+    """Return the configuration in which a remote node's connection prefers a member."""
+    root = etree.fromstring(cib)
+    constraints = _child(_child(root, "configuration"), "constraints")
+    _remove_locations(constraints, remote)
+    etree.SubElement(
+        constraints, "rsc_location", id=f"loc-{remote}", rsc=remote, node=member, score="500"
+    )
     return _counted(root)
 
 
@@ -213,11 +236,11 @@ def set_option(cib: bytes, name: str, value: str) -> bytes:
 
 
 def dummies(root: etree._Element) -> list[str]:
-    """Return the ids of the resources, without fence devices, in order."""
+    """Return the ids of the resources, without fence devices and connections, in order."""
     return [
         element.get("id", "")
         for element in root.iter("primitive")
-        if element.get("class") != "stonith"
+        if element.get("class") != "stonith" and element.get("type") != "remote"
     ]
 
 

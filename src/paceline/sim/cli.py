@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from paceline.sim.cibs import SHAPES
-from paceline.sim.faults import KINDS, read_kinds
+from paceline.sim.faults import KINDS, REMOTE_KINDS, read_kinds
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
 from paceline.sim.wiring import KEEPS_ALL, PLANTS
@@ -65,6 +65,7 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("--seeds", default="1..10", metavar="A..B", help="which seeds to run (one: A)")
     add("--nodes", type=int, default=0, help="how many nodes, 2 to 5 (else by the seed)")
+    add("--remotes", type=int, default=0, help=f"remote nodes, with {','.join(REMOTE_KINDS)}")
     add("--count", type=int, default=RunOptions().count, help="how many faults a seed")
     add("--faults", default="", metavar="LIST", help=f"only these kinds: classic,{','.join(KINDS)}")
     add("--plant", default="", metavar="NAME", help=f"take a rule out: {', '.join(PLANTS)}")
@@ -102,7 +103,13 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
     if chosen.nodes and not 2 <= chosen.nodes <= 5:
         raise ValueError(f"{chosen.nodes} nodes: the simulator makes 2 to 5")
     plant = PLANTS.get(chosen.plant)
+    remotes = chosen.remotes or (plant.remotes if plant else 0)
+    if remotes < 0 or (not remotes and any(kind in REMOTE_KINDS for kind in kinds)):
+        raise ValueError("faults of remote nodes need --remotes 1 or more")
+    if remotes and chosen.watchdogs:
+        raise ValueError("remote nodes need a fence device: leave out --watchdogs")
     return RunOptions(
+        remotes=remotes,
         nodes=chosen.nodes,
         count=chosen.count,
         kinds=kinds or (plant.kinds if plant else ()),

@@ -23,16 +23,19 @@ from paceline.replica.effects import (
     CancelRecurring,
     CancelTimer,
     ComputePlan,
+    Dial,
     Effect,
     Execute,
     ExecuteFence,
     FeedWatchdog,
+    HangUp,
     KeepCib,
     KeepStanding,
     Leave,
     Note,
     RaiseAlert,
     Reply,
+    Say,
     Send,
     SetTimer,
     WaitFenceDelay,
@@ -69,6 +72,7 @@ from paceline.sim.clock import MS, Act, Moment
 from paceline.sim.disk import Disk
 from paceline.sim.planner import Planner
 from paceline.sim.release import NextRelease
+from paceline.sim.remotes import Lines, RemoteMachine
 from paceline.sim.trace import Trace
 from paceline.sim.watchdog import RESET_MS
 from paceline.sim.wiring import (
@@ -103,6 +107,7 @@ class Surroundings(Protocol):
     node_id: NodeId
     disk: Disk
     agents: AgentHost
+    remotes: dict[NodeName, RemoteMachine]
 
     def after(self, delay_us: int, act: Act) -> None:
         """Let something happen on the machine, unless it loses power before."""
@@ -206,6 +211,7 @@ class Daemon:
         self._late: list[OperationResult] = []
         self._own: deque[bytes] = deque()
         self._answers = 0
+        self._lines = Lines(around.name, around.remotes, self._after, self._post_local)
         stored = around.disk.open(self._after, self._post_local)
         if not wiring.keeps_disk:
             stored = Stored()
@@ -451,6 +457,8 @@ class Daemon:
                 self._mistake_late(operation)
             case CancelRecurring():
                 self._around.agents.cancel(str(effect.resource), effect.task, effect.interval_ms)
+            case Dial() | Say() | HangUp():
+                self._lines.carry_out(effect)
             case WaitFenceDelay():
                 over = FenceDelayOver(operation_id=effect.operation_id)
                 self._after(effect.delay_ms * MS, lambda: self._post_local(over))

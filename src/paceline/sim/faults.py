@@ -50,6 +50,17 @@ KINDS: dict[str, int] = CLASSIC | {
     "remove-node": 2,
 }
 """Every kind with how often it is drawn."""
+REMOTE_KINDS: dict[str, int] = {
+    "remote-crash": 15,
+    "remote-cut": 15,
+    "remote-deaf": 10,
+    "remote-reset": 15,
+    "remote-kill": 10,
+    "remote-leave": 8,
+    "remote-agent": 10,
+    "remote-move": 20,
+}
+"""What is drawn besides where there are remote nodes."""
 
 DEVICE_TROUBLES = ("fail", "dead", "slow", "late", "half")
 AMBUSHES = ("crash", "cut", "kill-daemon", "freeze-daemon", "freeze", "kill-corosync")
@@ -86,12 +97,13 @@ def read_kinds(text: str) -> tuple[str, ...]:
     Raises ValueError where a kind is not known.
     """
     named = [kind for kind in text.split(",") if kind]
-    unknown = [kind for kind in named if kind not in KINDS and kind != "classic"]
+    known = KINDS | REMOTE_KINDS
+    unknown = [kind for kind in named if kind not in known and kind != "classic"]
     if unknown:
-        raise ValueError(f"no such fault: {', '.join(unknown)} (there are: {', '.join(KINDS)})")
+        raise ValueError(f"no such fault: {', '.join(unknown)} (there are: {', '.join(known)})")
     if "classic" in named:
         named = [*CLASSIC, *named]
-    return tuple(kind for kind in KINDS if kind in named)
+    return tuple(kind for kind in known if kind in named)
 
 
 def draw_faults(
@@ -102,16 +114,19 @@ def draw_faults(
     from_ms: int,
     spacing_ms: int,
     kinds: tuple[str, ...] = (),
+    remotes: int = 0,
 ) -> tuple[Fault, ...]:
     """Return `count` faults in their order, one each `spacing_ms` or so, often close together."""
-    weights = [(kind, weight) for kind, weight in KINDS.items() if not kinds or kind in kinds]
+    known = KINDS | REMOTE_KINDS if remotes else KINDS
+    weights = [(kind, weight) for kind, weight in known.items() if not kinds or kind in kinds]
     faults: list[Fault] = []
     at_ms = from_ms
     for _ in range(count):
         at_ms += (
             chance.between(0, 3_000) if chance.percent(45) else chance.between(0, 2 * spacing_ms)
         )
-        faults.append(_draw(chance, chance.weighted(weights), at_ms, nodes))
+        kind = chance.weighted(weights)
+        faults.append(_draw(chance, kind, at_ms, remotes if kind in REMOTE_KINDS else nodes))
     return tuple(faults)
 
 
@@ -139,7 +154,7 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, one, 0, chance.pick(["grant", "grant", "revoke", "standby"]))
         case "release":
             return Fault(at_ms, kind, one, fault_ms, chance.pick(["shutdown", "kill"]))
-        case "agent":
+        case "agent" | "remote-agent":
             trouble = chance.weighted([("fail", 40), ("hang", 25), ("slow", 20), ("lie", 15)])
             task = chance.pick(list(TASKS))
             runs = chance.between(1, 4)

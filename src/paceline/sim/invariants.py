@@ -171,6 +171,13 @@ class Judge:
             if name != node and not is_back and not is_off:
                 self.accuse("S8", node, f"{what} is recovered, and nobody said that {name} is off")
 
+    def saw_remote_taken(self, name: NodeName) -> None:
+        """Who is connected to a remote node knows that its earlier boots are over."""
+        if self.devices is not None:
+            self.devices.expose(name)
+        for losses in self._lost.values():
+            losses.pop(name, None)
+
     def _saw_group(self, machine: Machine, event: GroupChanged) -> None:
         """Who sees a node with a new boot knows that the one before is over.
 
@@ -399,7 +406,7 @@ class Judge:
         for machine in machines:
             if machine.daemon is not None:
                 size = len(msgspec.json.encode(machine.daemon.replica.status()))
-                if size > STATUS_BYTES_MAX:
+                if size > STATUS_BYTES_MAX * (1 + len(machine.remotes) // 5):
                     self.accuse("L4", machine.name, f"its status has {size} bytes")
 
     def _is_excused(self, marker: str) -> bool:
@@ -533,8 +540,9 @@ class Judge:
         ]
         for name in wanted_clones(configuration):
             count = len(services.nodes_of(name))
-            if count != len(machines):
-                wrong.append(f"{name} runs on {count} of {len(machines)} nodes")
+            places = len(machines) + len(machines[0].remotes)
+            if count != places:
+                wrong.append(f"{name} runs on {count} of {places} nodes")
             if name == PROMOTABLE and len(services.promoted_nodes(name)) != 1:
                 wrong.append(f"{name} is promoted on {len(services.promoted_nodes(name))} nodes")
         if needs_ticket(configuration):

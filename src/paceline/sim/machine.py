@@ -32,6 +32,7 @@ from paceline.sim.disk import Disk
 from paceline.sim.engine import SimulatedEngine
 from paceline.sim.planner import Planner
 from paceline.sim.release import NEXT_VERSION, OLDER_VERSION, NextRelease
+from paceline.sim.remotes import RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.watchdog import Watchdog
@@ -79,6 +80,7 @@ class Machine:
         self.agents.now_us = lambda: clock.now_us
         self.agents.wall_ms = self.wall_ms
         self.devices: FenceDevices | None = None
+        self.remotes: dict[NodeName, RemoteMachine] = {}
         self.is_on = False
         self.is_frozen = False
         self.is_stack_wanted = False

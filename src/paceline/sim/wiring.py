@@ -69,6 +69,8 @@ class Wiring:
 
     starves_watchdogs: bool = True
     """A watchdog is fed only as long as the daemon says."""
+    keeps_remote_deeds: bool = True
+    """A remote node tells a new holder the truth of what it did."""
 
 
 KEEPS_ALL = Wiring()
@@ -83,6 +85,7 @@ class Plant:
     kinds: tuple[str, ...]
     has_watchdogs: bool = False
     """Watchdogs fence, and there is no device."""
+    remotes: int = 0
 
 
 PLANTS: dict[str, Plant] = {
@@ -206,6 +209,12 @@ PLANTS: dict[str, Plant] = {
         "a watchdog is fed whatever the daemon says",
         ("cut", "split", "freeze-daemon"),
         has_watchdogs=True,
+    ),
+    "forgetful-remote": Plant(
+        Wiring(keeps_remote_deeds=False),
+        "a remote node tells a new holder that it stopped what it started",
+        ("remote-move", "crash", "kill-daemon"),
+        remotes=2,
     ),
     "quiet-stall": Plant(
         Wiring(tells_stalls=False),

@@ -8,20 +8,36 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.status import ChangeOrigin
 from paceline.replica.events import NodesConfigured
-from paceline.replica.requests import ClearHistory, FenceNode, Outcome, Shutdown
+from paceline.replica.requests import (
+    ClearHistory,
+    Configure,
+    FenceNode,
+    Outcome,
+    SetAttributes,
+    Shutdown,
+)
 from paceline.sim.agents import Trouble
 from paceline.sim.chance import Chance
-from paceline.sim.cibs import TICKETED, draw_options, draw_shapes, first_cib
+from paceline.sim.cibs import (
+    PROMOTABLE,
+    TICKETED,
+    draw_options,
+    draw_shapes,
+    first_cib,
+    move_connection,
+)
 from paceline.sim.clients import Administrators, Change
 from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, Power
 from paceline.sim.engine import SimulatedEngine
-from paceline.sim.faults import Fault, draw_faults
+from paceline.sim.faults import REMOTE_KINDS, Fault, draw_faults
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
-from paceline.sim.machine import Machine
+from paceline.sim.machine import SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.planner import Planner
+from paceline.sim.remotes import RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.upgrader import Upgrader
@@ -61,6 +77,8 @@ class RunOptions:
 
     nodes: int = 0
     """How many nodes; 0 lets the seed decide (2 to 5)."""
+    remotes: int = 0
+    """How many remote nodes there are besides."""
     count: int = 20
     """How many faults."""
     shapes: tuple[str, ...] | None = None
@@ -126,6 +144,7 @@ class World:
                 fencing=options.has_watchdogs or options.fencing,
             ),
             shapes=shapes,
+            remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
             watchdog_timeout_s=WATCHDOG_TIMEOUT_S if options.has_watchdogs else 0,
         )
         self.faults = (
@@ -136,6 +155,7 @@ class World:
                 from_ms=FAULTS_FROM_MS,
                 spacing_ms=SPACING_MS,
                 kinds=options.kinds,
+                remotes=options.remotes,
             )
             if faults is None
             else faults
@@ -165,23 +185,32 @@ class World:
         self._is_changing_nodes = False
         has_spare = any(fault.kind == "add-node" for fault in self.faults)
         self._spare_id = NodeId(count + 1) if has_spare else None
+        self.remotes = {
+            NodeName(n): self._make_remote(NodeName(n)) for n in self._cib_options.remotes
+        }
+        self.names = (*self.names, *self.remotes)
         node_list = self._node_list(ids)
         self.machines = [self._make_machine(node_id, node_list) for node_id in ids]
         self._by_name = {machine.name: machine for machine in self.machines}
         if self._spare_id is not None:
             self.names = (*self.names, NodeName(f"node{self._spare_id}"))
         self._powers: dict[NodeName, Power] = {m.name: m for m in self.machines}
+        self._powers.update(self.remotes)
         self.devices = FenceDevices(self.clock, Chance(seed, "devices"), self._powers)
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs
         self.devices.on_lie = self.services.lie_about
         self.judge.devices = self.devices
-        self.judge.together_us = lambda one, other: self.engine.together_us(
-            NodeId(int(one[4:])), NodeId(int(other[4:]))
+        self.judge.together_us = lambda one, other: (
+            0
+            if one in self.remotes or other in self.remotes
+            else self.engine.together_us(NodeId(int(one[4:])), NodeId(int(other[4:])))
         )
-        self.judge.boots_of = lambda name: self._by_name[name].boots
+        self.judge.boots_of = lambda name: (self.remotes.get(name) or self._by_name[name]).boots
         self.judge.sees = lambda one, other: (
-            (daemon := self._by_name[one].daemon) is not None
+            one not in self.remotes
+            and other not in self.remotes
+            and (daemon := self._by_name[one].daemon) is not None
             and NodeId(int(other[4:])) in [member.node_id for member in daemon.members]
         )
         for machine in self.machines:
@@ -221,9 +250,30 @@ class World:
         )
         machine.agents.reaches = self._is_on
         machine.on_result = self._race
+        machine.remotes = self.remotes
         return machine
 
+    def _make_remote(self, name: NodeName) -> RemoteMachine:
+        chance = Chance(self.seed, name)
+        remote = RemoteMachine(name, self.clock, chance, self.services, self.trace)
+        remote.agents.wiring = self._wiring
+        remote.agents.reaches = self._is_on
+        remote.agents.wall_ms = lambda: WALL_BASE_MS + self.clock.now_ms
+        remote.agents.set_score = partial(self._set_remote_score, remote)
+        remote.on_taken = partial(self.judge.saw_remote_taken, name)
+        return remote
+
+    def _set_remote_score(self, remote: RemoteMachine, resource: str) -> None:
+        """The first remote node is the best place to promote; its agent says so by its holder."""
+        daemon = self._by_name[remote.hold.member].daemon if remote.hold is not None else None
+        if resource == PROMOTABLE and remote.name == "remote1" and daemon is not None:
+            values = ((f"master-{resource}", str(10 * SCORE_STEP)),)
+            request = SetAttributes(node=remote.name, values=values)
+            daemon.submit(RequestId(f"score-{self.clock.now_us}"), request, lambda answer: None)
+
     def _is_on(self, name: NodeName) -> bool:
+        if name in self.remotes:
+            return self.remotes[name].is_on
         machine = self._by_name.get(name)
         return machine is not None and machine.is_on and not machine.is_frozen
 
@@ -233,6 +283,8 @@ class World:
         """Run it all and return what came of it."""
         for machine in self.machines:
             self.clock.after_ms(self._chance.between(0, 2_000), machine.power_on)
+        for remote in self.remotes.values():
+            remote.power_on()
         if self._configure():
             if TICKETED in self._cib_options.shapes:
                 self.clients.set_ticket("grant")
@@ -308,6 +360,8 @@ class World:
                 machine.power_on()
                 if not machine.is_stack_wanted:
                     machine.start_stack()
+            for remote in self.remotes.values():
+                remote.mend()
             self._run_ms(LOOK_EVERY_MS)
             if not is_clean and self.clock.now_ms >= cleanup_ms:
                 self.judge.check_nothing_missed(self.machines, self.planner)
@@ -418,7 +472,24 @@ class World:
 
         self.clock.after_us(self._chance.between(500, busy_us), strike)
 
+    def _do_to_remote(self, fault: Fault) -> None:
+        remote = self.remotes[NodeName(f"remote{fault.nodes[0]}")]
+        member = self._chance.pick(self.machines)
+        if fault.kind != "remote-move":
+            remote.suffer(fault, [machine.name for machine in self.machines])
+        elif member.daemon is not None:
+            replica = member.daemon.replica
+            moved = move_connection(replica.configuration, remote.name, member.name)
+            self.judge.saw_question(moved)
+            request = Configure(
+                based_on=replica.version, configuration=moved, origin=ChangeOrigin()
+            )
+            member.daemon.submit(RequestId(f"move-{self.clock.now_us}"), request, lambda _: None)
+
     def _do(self, fault: Fault) -> None:
+        if fault.kind in REMOTE_KINDS:
+            self._do_to_remote(fault)
+            return
         machines = [m for m in self.machines if int(m.node_id) in fault.nodes or not fault.nodes]
         if not machines:
             return  # The node is none of the cluster's any more.

@@ -194,7 +194,8 @@ class SystemdUnits:
         folder = self._runtime / f"{unit}.d"
         text = (
             "# Written by Paceline while the cluster runs this unit; removed at its stop.\n"
-            f"[Unit]\nDescription=Cluster-controlled {unit}\nBefore=paceline.service\n"
+            f"[Unit]\nDescription=Cluster-controlled {unit}\n"
+            "Before=paceline.service paceline-remote.service\n"
         )
         if unit.endswith(".service"):
             text += "\n[Service]\nRestart=no\n"

@@ -88,7 +88,7 @@ def end_fencing(
         happened.append(_tell_end(state, view, action, executor, entry))
     if entry.is_done:
         _note_unfencing(state, entry, is_let_in=action.task not in OFF_TASKS)
-    if entry.is_done and action.task in OFF_TASKS:
+    if entry.is_done and action.task in OFF_TASKS and entry.target not in state.remotes:
         happened.extend(_clear_life(state, entry))
     happened.extend(_answer_clients(state, entry))
     return happened

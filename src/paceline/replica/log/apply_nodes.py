@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
 from paceline.model.status import FencingRecord, OperationOutcome
+from paceline.replica.log.apply_remotes import lose_holders
 from paceline.replica.log.entries import GraceOver, Guarded, Left
 from paceline.replica.log.happenings import Happening, NodeChanged, NodeLeft
 from paceline.replica.log.history_rows import pending_row
@@ -91,6 +92,7 @@ def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: 
     if others:
         state.update_core(electorate=others)
     forget_arrivals(state, node)
+    lose_holders(state, [other.name for other in state.nodes.values() if other.name != node])
     state.drop_flights(node)
     state.history_of(node).clear()
     for place, via in state.reporters.items():
@@ -188,7 +190,7 @@ def _keep_unknown(state: State, executor: NodeName) -> None:
     for flight in state.flights.values():
         is_unknown = flight.executor == executor and flight.action.task != "demote"
         row = pending_row(flight) if is_unknown else None
-        if row is not None:
+        if row is not None and flight.action.node not in state.remotes:
             table = state.history_of(flight.action.node)
             table.put((row.resource, row.entry_id), row)
 

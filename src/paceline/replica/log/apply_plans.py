@@ -7,7 +7,10 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.status import Reach
+from paceline.replica.log import apply_remotes as remotes
 from paceline.replica.log.apply_fencing import (
+    OFF_TASKS,
     end_fencing,
     find_executor,
     find_present,
@@ -19,6 +22,7 @@ from paceline.replica.log.entries import (
     FenceWanted,
     Flight,
     Halted,
+    HoldStep,
     Planned,
     Reported,
     Results,
@@ -39,7 +43,6 @@ from paceline.replica.log.plan_run import (
     SHUTDOWN_TASK,
     Eligible,
     PlanRun,
-    executor_of,
     is_same_work,
 )
 from paceline.replica.log.tables import Answered, Cell, NodeRow, Presence, State, Table
@@ -157,6 +160,8 @@ class PlanApplier:
             position=core.position,
         )
         yield from run.prepare(open_piece(piece) for piece in entry.plan.pieces)
+        for connection in run.connections:
+            remotes.note_connection(state, connection)
         # Replaced ones are kept while others are to be told of what they have in flight.
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
         self.based.value = entry.based_position
@@ -240,6 +245,8 @@ class PlanApplier:
         action = each.action
         match action.kind:
             case ActionKind.PSEUDO:
+                if action.task == remotes.GUEST_FENCED and action.node in self._state.remotes:
+                    self._happened.extend(remotes.put_down(self._state, action.node))
                 return run.finish_at_once(action)
             case ActionKind.CLUSTER:
                 if action.task == SHUTDOWN_TASK:
@@ -251,16 +258,20 @@ class PlanApplier:
             case ActionKind.RESOURCE if action.task == "delete":
                 # Forgetting a removed resource's history needs no agent.
                 apply_at_once(self._state, action)
+                remotes.forget_remote(self._state, NodeName(action.resource))
                 return run.finish_at_once(action)
             case ActionKind.RESOURCE:
-                row = find_present(self._state, self.view, executor_of(action))
+                doer = remotes.find_doer(self._state, action)
+                row = find_present(self._state, self.view, doer) if doer else None
                 if row is None:
-                    run.hold(each.ref)  # A lost daemon's node: the view that has it plans anew.
+                    # A lost daemon's node, or a remote one without a holder: its return plans anew.
+                    run.hold(each.ref)
                     return ()
                 self._put_in_flight(each.ref, action, row)
                 return ()
 
     def _put_in_flight(self, ref: str, action: PlannedAction, executor: NodeRow) -> None:
+        target = self._state.remotes.get(action.node) if action.kind is ActionKind.FENCE else None
         flight = Flight(
             ref=ref,
             executor=executor.name,
@@ -268,6 +279,7 @@ class PlanApplier:
             boot_id=executor.boot_id,
             incarnation=executor.incarnation,
             position=self._state.core.value.position,
+            hold=target.hold if target is not None else None,
         )
         self._state.flights.put(ref, flight)
         self._happened.append(FlightBegan(flight=flight))
@@ -281,8 +293,7 @@ class PlanApplier:
         if entry.request_id in state.answers:
             self._happened.append(RequestApplied(request_id=entry.request_id))
             return ""
-        target = state.nodes.get(entry.target)
-        if target is None:
+        if entry.target not in state.nodes and entry.target not in state.remotes:
             return "unknown-node"
         if not view.is_quorate:
             return "no-quorum"
@@ -328,6 +339,8 @@ class PlanApplier:
         action = each.action
         target = self._state.nodes.get(action.node)
         is_early = target is None or target.presence is Presence.UNSEEN
+        if (remote := self._state.remotes.get(action.node)) is not None:
+            is_early = remote.reach is Reach.UNSEEN
         if is_early and not self._state.core.value.is_seen_deadline_over:
             self._happened.append(FencingTooEarly())
             run.hold(each.ref)
@@ -349,8 +362,12 @@ class PlanApplier:
         # A plan that was computed meanwhile must not fence a node that is back by then.
         self._note_finished(action)
         self._happened.extend(end_fencing(state, view, action, sender, entry))
-        self._settle(entry.ref, is_done=entry.is_done)
-        if not entry.is_done:
+        is_done, remote = entry.is_done, state.remotes.get(action.node)
+        if is_done and remote is not None and action.task in OFF_TASKS:
+            is_done = remote.hold == flight.hold
+            self._happened.extend(remotes.put_down(state, action.node) if is_done else ())
+        self._settle(entry.ref, is_done=is_done)
+        if not is_done:
             state.want_plan(f"fencing {entry.target} failed")
         return ""
 
@@ -374,6 +391,8 @@ class PlanApplier:
     def _take_result(self, sender: NodeName, reported: Reported) -> None:
         state = self._state
         flight: Flight | None = None
+        if not remotes.has_the_say(state, sender, reported):
+            reported = Reported(node=reported.node, ref=reported.ref, is_expected=False)
         if reported.ref:
             flight = state.flights.get(reported.ref)
             if flight is None or flight.executor != sender:
@@ -381,9 +400,17 @@ class PlanApplier:
                 return
             state.flights.drop(reported.ref)
             self._note_finished(flight.action)
+        remotes.forget_broken(state, reported)
         self._happened.extend(put_result(state, sender, reported))
+        is_as_planned, change = reported.is_expected, reported.change
+        if change is not None and change.hold.node in state.remotes:
+            self._happened.extend(remotes.apply_change(state, change))
+            # What follows was planned before the node had told of itself, or was lost.
+            is_as_planned &= change.step not in (HoldStep.TAKEN, HoldStep.LOST)
+            if not is_as_planned:
+                state.want_plan(f"the connection to {change.hold.node} is {change.step}")
         if flight is not None:
-            self._settle(reported.ref, is_done=reported.is_expected)
+            self._settle(reported.ref, is_done=is_as_planned)
         if not reported.is_expected:
             what = reported.rows[0].entry_id if reported.rows else "an action"
             state.want_plan(f"{what} on {reported.node} did not end as planned")

@@ -3,8 +3,9 @@
 from msgspec.structs import replace
 
 from paceline.model.failures import Failures
-from paceline.model.status import FencingRecord, HistoryEntry, TicketStatus
+from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.apply_nodes import forget_life
+from paceline.replica.log.apply_remotes import put_down
 from paceline.replica.log.durability import say_version
 from paceline.replica.log.entries import (
     AttributesSet,
@@ -180,8 +181,10 @@ def _clear_history(state: State, entry: HistoryCleared, happened: list[Happening
     meant = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
     nodes = entry.nodes or tuple(sorted({*state.history, *state.nodes.keys()}))
     for node in nodes:
-        table = state.history_of(node)
-        for (resource, entry_id), row in table.items():
+        table, remote = state.history_of(node), state.remotes.get(node)
+        # What runs on a remote node that nobody can ask is not found again by a probe.
+        is_kept = remote is not None and remote.reach is Reach.IDLE
+        for (resource, entry_id), row in () if is_kept else table.items():
             if not meant.include(resource, row.task, row.interval_ms):
                 continue
             if not entry.only_failed or entry_id == f"{resource}_last_failure_0":
@@ -237,6 +240,12 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
         return "node-present"
     if row is not None and row.presence in UNSURE and not entry.is_off:
         return "node-unclean"
+    remote = state.remotes.get(entry.node)
+    if remote is not None and remote.reach is Reach.HELD:
+        return "node-present"
+    if remote is not None and remote.reach in (Reach.LOST, Reach.IDLE) and not entry.is_off:
+        return "node-unclean"
+    state.remotes.drop(entry.node)
     state.nodes.drop(entry.node)
     state.attributes.drop(entry.node)
     state.history_of(entry.node).clear()
@@ -246,16 +255,20 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
 
 def _confirm_off(state: State, view: View, entry: ConfirmedOff, happened: list[Happening]) -> str:
     row = state.nodes.get(entry.target)
-    if row is None:
+    remote = state.remotes.get(entry.target)
+    if row is None and remote is None:
         return "unknown-node"
-    if entry.target in view.nodes:
+    if entry.target in view.nodes or (remote is not None and remote.reach is Reach.HELD):
         return "node-present"
     if not view.is_quorate and not entry.is_allowed_without_quorum:
         return "no-quorum"
-    forget_life(state, entry.target, Presence.OFF, is_fenced=True)
-    happened.append(
-        NodeChanged(node=entry.target, before=row.presence.value, after=Presence.OFF.value)
-    )
+    if row is None:
+        happened.extend(put_down(state, entry.target))
+    else:
+        forget_life(state, entry.target, Presence.OFF, is_fenced=True)
+        happened.append(
+            NodeChanged(node=entry.target, before=row.presence.value, after=Presence.OFF.value)
+        )
     state.record_fencing(
         FencingRecord(
             target=entry.target,

@@ -13,7 +13,7 @@ from paceline.replica.log.tables import State
 def put_result(state: State, sender: NodeName, reported: Reported) -> tuple[ResourceReported, ...]:
     """Put a result into the history and count its failure; return what is told of it."""
     table = state.history_of(reported.node)
-    if reported.node != sender:
+    if reported.node != sender and reported.node not in state.remotes:
         state.reporters.put(reported.node, sender)
     for key in reported.forgets:
         table.drop(key)

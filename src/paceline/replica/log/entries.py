@@ -6,6 +6,7 @@ Garbled input is an `EntryError` value, never an exception: any process may join
 """
 
 import zlib
+from enum import StrEnum
 
 import msgspec
 from msgspec import Struct
@@ -15,14 +16,16 @@ from paceline.model.plan import PlannedAction
 from paceline.model.status import ChangeOrigin, HistoryEntry
 from paceline.replica.events import MemberAddress, RingId
 from paceline.replica.packed_plans import PackedPlan
+from paceline.replica.remote.messages import Hold
 
 MAGIC = b"PCLN"
 FORMAT = 1
 """The newest format that is written; it grows when an old reader could not read an entry."""
-FEATURE_LEVEL = 2
+FEATURE_LEVEL = 3
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
+3: members hold remote nodes.
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048
@@ -58,6 +61,8 @@ class Flight(Struct, frozen=True, gc=False, kw_only=True):
     boot_id: str
     incarnation: int
     position: int
+    hold: Hold | None = None
+    """Of a remote node's fencing: its last hold then. It says nothing of a later one."""
 
 
 class Owned(Struct, frozen=True, gc=False, kw_only=True):
@@ -273,6 +278,25 @@ class FailureCount(Struct, frozen=True, gc=False, kw_only=True):
     last_value: str
 
 
+class HoldStep(StrEnum):
+    """What became of a member's hold on a remote node."""
+
+    TAKEN = "taken"
+    LEAVING = "leaving"
+    HANDED_ON = "handed-on"
+    CLOSED = "closed"
+    LOST = "lost"
+
+
+class HoldChange(Struct, frozen=True, gc=False, kw_only=True):
+    """A step of a hold; when it is taken, with what the node said of itself."""
+
+    hold: Hold
+    step: HoldStep
+    boot_id: str = ""
+    deeds: "tuple[Reported, ...]" = ()
+
+
 class Reported(Struct, frozen=True, gc=False, kw_only=True):
     """One result of an operation.
 
@@ -288,6 +312,7 @@ class Reported(Struct, frozen=True, gc=False, kw_only=True):
     failure: FailureCount | None = None
     is_expected: bool = True
     was_begun: bool = True
+    change: HoldChange | None = None
 
 
 class Results(Struct, frozen=True, gc=False, kw_only=True, tag=True):

@@ -6,7 +6,7 @@ Happenings are read by `Replica` after the entry was committed; they never chang
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeName, RequestId
-from paceline.model.status import HistoryEntry
+from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.events import MemberAddress
 from paceline.replica.log.entries import EntryError, Flight, Lineage, ViewEntry
 from paceline.replica.log.journal_records import DurableState
@@ -214,6 +214,14 @@ class FencingEnded(Struct, frozen=True, gc=False, kw_only=True):
     exit_reason: str
 
 
+class RemoteChanged(Struct, frozen=True, gc=False, kw_only=True):
+    """A hold on a remote node began or ended, or the node was fenced."""
+
+    node: NodeName
+    before: Reach
+    after: Reach
+
+
 class ResourceReported(Struct, frozen=True, gc=False, kw_only=True):
     """An operation ended, as alerts tell it."""
 
@@ -241,6 +249,7 @@ Happening = (
     | ShutdownReached
     | NodeLeft
     | NodeChanged
+    | RemoteChanged
     | AttributeChanged
     | AttributesSettle
     | PlanBegan

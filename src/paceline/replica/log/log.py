@@ -17,6 +17,7 @@ from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
 from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
 from paceline.replica.log.apply_plans import PlanApplier
+from paceline.replica.log.apply_remotes import lose_holders
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.durability import Missing, forked_members, missing_for_safety, pick_base
 from paceline.replica.log.entries import (
@@ -428,6 +429,8 @@ class Log:
                 (h.cluster_name for h in proposal.hellos if h.cluster_name), core.cluster_name
             ),
         )
+        in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
+        self._happened.extend(lose_holders(state, in_step))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
         self.view = View(
             proposal=proposal,

@@ -19,6 +19,7 @@ from paceline.model.identifiers import ActionId, NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.tables import Cell, State, Table
+from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.replica.steps import STEP_ITEMS, Steps, in_portions
 
 BATCH_LIMIT_MAX = 1000
@@ -112,12 +113,16 @@ class PlanRun:
         self._next: dict[ActionId, list[ActionId]] = {}
         self._told_after: list[ActionId] = []
         self._told_before: list[PlannedAction] = []
+        self.connections: list[NodeName] = []
+        """The remote nodes to whose connections it does something."""
 
     def prepare(self, pieces: Iterable[Sequence[PlannedAction]]) -> Steps[None]:
         """Take the actions in, and note what waits for what."""
         for piece in pieces:
             for action in piece:
                 self.actions[action.id] = action
+                if action.agent == CONNECTION_AGENT:
+                    self.connections.append(NodeName(action.resource))
             yield
         for portion in in_portions(self.actions.values()):
             for action in portion:

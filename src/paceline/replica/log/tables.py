@@ -15,8 +15,9 @@ import msgspec
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
-from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, TicketStatus
+from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned
+from paceline.replica.remote.messages import Hold
 from paceline.replica.requests import RequestAnswer
 
 ANSWERS_MAX = 1000
@@ -203,6 +204,19 @@ class NodeRow(Struct, frozen=True, gc=False, kw_only=True):
     version: str = ""
 
 
+class RemoteRow(Struct, frozen=True, gc=False, kw_only=True):
+    """What all know of one remote node: `hold` is the newest there was, in the boot `boot_id`."""
+
+    reach: Reach = Reach.UNSEEN
+    hold: Hold | None = None
+    boot_id: str = ""
+
+    @property
+    def holder(self) -> NodeName | None:
+        """The one member that may have operations run there."""
+        return self.hold.member if self.hold is not None and self.reach is Reach.HELD else None
+
+
 class Watchdog(Struct, frozen=True, gc=False, kw_only=True):
     """What a life of a node said of its watchdog: it is fed on proof only (`entries.Guarded`)."""
 
@@ -263,6 +277,7 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     answers: tuple[tuple[RequestId, Answered], ...]
     owned: tuple[tuple[NodeName, Owned], ...]
     watchdogs: tuple[tuple[NodeName, Watchdog], ...] = ()
+    remotes: tuple[tuple[NodeName, RemoteRow], ...] = ()
 
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -288,6 +303,7 @@ class State:
         self.history: dict[NodeName, Table[tuple[str, str], HistoryEntry]] = {}
         self.reporters: Table[NodeName, NodeName] = Table(undo)
         self.watchdogs: Table[NodeName, Watchdog] = Table(undo)
+        self.remotes: Table[NodeName, RemoteRow] = Table(undo)
 
     # Looking
 
@@ -404,6 +420,7 @@ class State:
             ),
             owned=tuple((member, self.owned_by(member)) for member in members),
             watchdogs=self.watchdogs.items(),
+            remotes=self.remotes.items(),
         )
 
     def _owners(self) -> list[NodeName]:
@@ -420,6 +437,7 @@ class State:
         self.flights.clear()
         self.reporters.clear()
         self.watchdogs.clear()
+        self.remotes.clear()
         for history in self.history.values():
             history.clear()
         for row in photograph.nodes:
@@ -436,6 +454,8 @@ class State:
             self.replace_owned(member, owned)
         for member, watchdog in photograph.watchdogs:
             self.watchdogs.put(member, watchdog)
+        for node, remote in photograph.remotes:
+            self.remotes.put(node, remote)
 
     def digest(self) -> str:
         """Return what two members compare: everything but what each owns, as a short digest."""

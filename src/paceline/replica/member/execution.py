@@ -3,27 +3,30 @@
 eligible --start-like--> waiting --inbox empty, nothing bars--> begun
 eligible --anything else--> begun --result--> in a batch --delivered--> settled
 
-A halted plan drops what waits and says so.
+A halted plan drops what waits and says so. Operations on the remote nodes that this member
+holds go the same way, to `remote_links` instead of the executor.
 """
 
 from collections.abc import Iterable
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from paceline.model.identifiers import OperationId, ResourceId
+from paceline.model.identifiers import NodeName, OperationId, ResourceId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.effects import CancelRecurring, Execute
 from paceline.replica.events import OperationFinished
 from paceline.replica.identity import Identity, Started
-from paceline.replica.log.entries import Flight, Reported, Results
+from paceline.replica.log.entries import Flight, HoldChange, Reported, Results
 from paceline.replica.log.happenings import (
     BatchApplied,
     FlightBegan,
     FlightsHalted,
     Happening,
     Refused,
+    RemoteChanged,
     ViewEstablished,
 )
 from paceline.replica.log.history_rows import MONITORS, is_probe
@@ -32,6 +35,8 @@ from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.member.batches import Batches
 from paceline.replica.member.leftovers import find_leftovers, find_unseen, report_leftover
 from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.remote_links import RemoteLinks
+from paceline.replica.member.remote_results import is_possible, report_deed
 from paceline.replica.member.results import (
     RC_NOT_RUNNING,
     RC_OK,
@@ -40,6 +45,7 @@ from paceline.replica.member.results import (
     report_result,
 )
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.remote.messages import CONNECTION_AGENT, Cancel, Run, Taken
 from paceline.replica.steps import Steps
 
 WAIT_MS_PER_PROBE, WAIT_MS_MAX = 20, 1000
@@ -50,6 +56,8 @@ half as many of them as with 200 ms for all (`position` in `paceline status --in
 """
 BEGINNINGS = ("start", "migrate_from")
 """Tasks after which something may run here, however they end."""
+Watch = tuple[NodeName, ResourceId, str, int]
+"""A recurring operation: where, of what, its task and its interval."""
 
 
 class Begun(Struct, frozen=True, gc=False, kw_only=True):
@@ -83,11 +91,18 @@ class Execution:
         self._numbers = 0
         self._waiting: dict[str, Flight] = {}
         self._begun: dict[OperationId, Begun] = {}
-        self._recurring: dict[tuple[ResourceId, str, int], OperationId] = {}
+        self._recurring: dict[Watch, OperationId] = {}
         self._batches = Batches()
         self._probes = 0
         self._active: dict[ResourceId, Started] = {}
         self._probe_batch = Timer(name="probe-batch", owner=self._tell_probes)
+        self.links = RemoteLinks(
+            log.state,
+            outlet,
+            on_result=self._take_result,
+            on_report=lambda report: self._report(report, is_urgent=True),
+            read_deeds=self._read_deeds,
+        )
 
     # Beginning
 
@@ -139,26 +154,40 @@ class Execution:
             first_after_ms=action.start_delay_ms,
         )
         if action.interval_ms == 0 and action.task not in MONITORS and action.task != "notify":
-            self._end_recurring(action.resource)
+            self._end_recurring(action.node, action.resource)
         if action.interval_ms > 0:
-            key = (action.resource, action.task, action.interval_ms)
+            key = (action.node, action.resource, action.task, action.interval_ms)
             old = self._recurring.pop(key, None)
             if old is not None:
                 self._begun.pop(old, None)
-                self._outlet.emit(_cancel_effect(key))
+                self._end_watch(key, old)
             self._recurring[key] = operation.operation_id
         self._probes += is_probe(action)
         self._begun[operation.operation_id] = Begun(flight=flight, operation=operation)
         at_once = self._settings.read().node_action_limit
-        self._outlet.emit(Execute(operation=operation, at_once=at_once))
+        if action.node != me.node:
+            self.links.run(Run(operation=operation, at_once=at_once))
+        elif action.agent == CONNECTION_AGENT:
+            self.links.connect(flight, operation)
+        else:
+            self._outlet.emit(Execute(operation=operation, at_once=at_once))
 
-    def _end_recurring(self, resource: ResourceId) -> None:
+    def _end_watch(self, key: Watch, name: OperationId | None) -> None:
+        node, resource, task, interval_ms = key
+        self.links.cancel(node, Cancel(resource=resource, task=task, interval_ms=interval_ms), name)
+        if node == self._identity.node:
+            self._outlet.emit(
+                CancelRecurring(resource=resource, task=task, interval_ms=interval_ms)
+            )
+
+    def _end_recurring(self, node: NodeName, resource: ResourceId) -> None:
         """A resource is about to change: its monitors would only see that it does."""
-        for key in sorted(key for key in self._recurring if key[0] == resource):
-            begun = self._begun.pop(self._recurring.pop(key), None)
+        for key in sorted(key for key in self._recurring if key[1] == resource and key[0] == node):
+            name = self._recurring.pop(key)
+            begun = self._begun.pop(name, None)
             if begun is not None and not begun.is_reported:
                 self._report(report_dropped(begun.flight), is_urgent=True)
-            self._outlet.emit(_cancel_effect(key))
+            self._end_watch(key, name)
 
     def end_forgotten(self, _: Happening) -> None:
         """End what is still watched though its place's history was cleared.
@@ -176,23 +205,25 @@ class Execution:
         state = self._log.state
         nodes = {node for node, _resource in watched}
         known = {(node, row.resource) for node in nodes for row in state.history_of(node).values()}
-        for _node, resource in sorted(watched - known):
-            self._end_recurring(resource)
+        for node, resource in sorted(watched - known):
+            self._end_recurring(node, resource)
 
     def _cancel(self, flight: Flight) -> None:
         action = flight.action
-        key = (action.resource, action.cancels, action.interval_ms)
+        key = (action.node, action.resource, action.cancels, action.interval_ms)
         old = self._recurring.pop(key, None)
         if old is not None:
             self._begun.pop(old, None)
         self._report(report_cancelled(flight), is_urgent=True)
-        self._outlet.emit(_cancel_effect(key))
+        self._end_watch(key, old)
 
     # Results
 
     def finished(self, event: OperationFinished) -> None:
         """Take a result; one that belongs to nothing that runs is late, or was cancelled."""
-        result = event.result
+        self._take_result(event.result, None)
+
+    def _take_result(self, result: OperationResult, change: HoldChange | None) -> None:
         begun = self._begun.get(result.operation_id)
         if begun is None:
             text = f"{result.operation_id} is not awaited any more"
@@ -208,7 +239,7 @@ class Execution:
             del self._begun[result.operation_id]
             self._probes -= is_probe(action)
             self._outlet.want(Turn.RESULTS)
-            key = (action.resource, action.task, action.interval_ms)
+            key = (action.node, action.resource, action.task, action.interval_ms)
             if self._recurring.get(key) == result.operation_id:
                 del self._recurring[key]
         if begun.is_reported and result.entry.outcome is OperationOutcome.CANCELLED:
@@ -222,15 +253,34 @@ class Execution:
             recurring=_recurring_rows(action, history.values()) if action.task == "stop" else (),
             standing=history.get((action.resource, f"{action.resource}_last_0")),
         )
+        if change is not None:
+            report = replace(report, change=change)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
+
+    def _read_deeds(self, node: NodeName, taken: Taken) -> tuple[Reported, ...]:
+        """Return what a remote node says of itself; our call ids go on after those of others."""
+        is_fatal = self._settings.read().start_failure_is_fatal
+        deeds = tuple(
+            report_deed(node, deed, is_start_failure_fatal=is_fatal)
+            for deed in taken.deeds
+            if is_possible(deed)
+        )
+        told = (row for deed in deeds for row in deed.rows)
+        for row in (*self._log.state.history_of(node).values(), *told):
+            self._numbers = max(self._numbers, row.call_id)
+        return deeds
+
+    def remote_changed(self, happening: RemoteChanged) -> None:
+        """A remote node may be this member's no more."""
+        self.links.follow_log(happening.node)
 
     def _note_active(self, action: PlannedAction, result: OperationResult) -> None:
         """Keep what was started or found running here, until it is seen to have stopped."""
         rc, is_done = result.entry.rc, result.entry.outcome is OperationOutcome.DONE
         if action.agent is None or action.agent.agent_class == "stonith":
             return
-        if action.node != self._identity.node:
-            return  # It runs on a remote node, which outlives this one.
+        if action.node != self._identity.node or action.agent == CONNECTION_AGENT:
+            return  # A remote node outlives this one, and a connection ends with this daemon.
         if is_done and (rc == RC_NOT_RUNNING or (action.task == "stop" and rc == RC_OK)):
             self._active.pop(action.resource, None)
         elif action.task in BEGINNINGS or (is_done and action.task in MONITORS):
@@ -268,6 +318,7 @@ class Execution:
         me = self._identity
         if (happening.node, happening.incarnation) == (me.node, me.incarnation):
             self._batch_is_over(happening.number)
+            self.links.follow_log()
 
     def refused(self, happening: Refused) -> None:
         """An entry of ours was refused for good; a batch is not said again."""
@@ -281,6 +332,7 @@ class Execution:
     def view_established(self, happening: ViewEstablished) -> None:
         """The plan of the view before is over, and a batch that was under way may be lost."""
         self.flights_halted(happening)
+        self.links.follow_log()
         self._batches.send_again()
         self._outlet.want(Turn.RESULTS)
 
@@ -345,7 +397,3 @@ def _recurring_rows(action: PlannedAction, rows: Iterable[HistoryEntry]) -> tupl
         for row in rows
         if row.resource == action.resource and row.interval_ms > 0 and row.entry_id != last_failure
     )
-
-
-def _cancel_effect(key: tuple[ResourceId, str, int]) -> CancelRecurring:
-    return CancelRecurring(resource=key[0], task=key[1], interval_ms=key[2])

@@ -1,5 +1,6 @@
 """What is told of applied entries: lines for the log, and alerts."""
 
+from paceline.model.status import Reach
 from paceline.replica.identity import Identity
 from paceline.replica.log.happenings import (
     AttributeChanged,
@@ -11,6 +12,7 @@ from paceline.replica.log.happenings import (
     PlanBegan,
     PlanEnded,
     Refused,
+    RemoteChanged,
     ResourceReported,
     ViewEstablished,
 )
@@ -47,6 +49,15 @@ class Notes:
             self._outlet.alert("node", node, (("desc", "member"),))
         elif after in GONE_WORDS and before not in GONE_WORDS:
             self._outlet.alert("node", node, (("desc", "lost"),))
+
+    def remote_changed(self, happening: RemoteChanged) -> None:
+        """Say how a remote node stands now; alert agents are not told that its connection moves."""
+        node, before, after = happening.node, happening.before, happening.after
+        level = "warning" if after is Reach.LOST else "notice"
+        self._outlet.note(level, "remote-changed", f"remote node {node}: {before} -> {after}")
+        was_there, is_there = (each in (Reach.HELD, Reach.IDLE) for each in (before, after))
+        if was_there != is_there:
+            self._outlet.alert("node", node, (("desc", "member" if is_there else "lost"),))
 
     def attribute_changed(self, happening: AttributeChanged) -> None:
         """Tell alert agents, at the coordinator only."""

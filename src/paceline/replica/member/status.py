@@ -2,7 +2,7 @@
 
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
-from paceline.model.status import ClusterStatus, HistoryEntry, NodeKind, NodeStatus
+from paceline.model.status import ClusterStatus, HistoryEntry, NodeKind, NodeStatus, Reach
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.plan_run import PlanRun
@@ -44,13 +44,16 @@ def read_status(
             name
             for name in (*state.history, *state.attributes.keys())
             if name not in known and (len(state.history_of(name)) or name in state.attributes)
-        }
+        }.union(state.remotes.keys())
     )
+    reaches = {name: row.reach for name, row in state.remotes.items()}
     remotes = [
         NodeStatus(
             name=name,
             kind=NodeKind.REMOTE,
             is_seen=True,
+            is_fenced=reaches.get(name) is Reach.DOWN,
+            reach=reaches.get(name, Reach.UNSEEN),
             attributes=state.attributes.get(name) or (),
             history=_rows(state, name, pending),
         )

@@ -1,0 +1,1 @@
+"""`paceline-daemon --remote`: the service of a remote node."""

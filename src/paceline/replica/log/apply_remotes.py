@@ -1,0 +1,226 @@
+"""Who holds each remote node, and how much its history is worth (docs/remote-nodes.md).
+
+    any --taken--> held --released--> idle, or down where it was closed and nothing runs
+    held --its line, or its holder, is lost--> lost;      any --fenced--> down
+
+The history of a remote node is shared state, and only its holder's results change it. A holder that
+is lost may have done anything there: "stopped" counts no more until the node itself was asked.
+"""
+
+from collections.abc import Container, Iterable
+
+from msgspec.structs import replace
+
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.status import HistoryEntry, OperationOutcome, Reach
+from paceline.replica.log.apply_results import put_result
+from paceline.replica.log.entries import HoldChange, HoldStep, Reported
+from paceline.replica.log.happenings import RemoteChanged
+from paceline.replica.log.history_rows import MONITORS, pending_row
+from paceline.replica.log.plan_run import START_LIKE, executor_of
+from paceline.replica.log.tables import RemoteRow, State
+from paceline.replica.log.unheard_migrations import find_arrivals, forget_arrivals
+from paceline.replica.remote.messages import CONNECTION_AGENT
+
+WITH_REMOTES = 3
+"""From this feature level on there are remote nodes; below it their table is empty."""
+TAKING_TASKS = ("start", "migrate_from")
+GUEST_FENCED = "guest-fenced"
+"""The point of a plan at which a guest's machine has been stopped."""
+LEAVING_ATTRIBUTE = "shutdown"
+NOT_THERE = (2, 5, 7)
+"""A probe's word for what does not run: bad arguments, not installed, not running."""
+
+
+def is_taking(action: PlannedAction) -> bool:
+    """Say whether a member gets hold of a remote node by this."""
+    return action.agent == CONNECTION_AGENT and action.task in TAKING_TASKS
+
+
+def note_connection(state: State, node: NodeName) -> None:
+    """The log reads no configuration: it learns of a remote node from a plan for its connection."""
+    if state.core.value.level < WITH_REMOTES:
+        return
+    member = state.nodes.get(node)
+    if node not in state.remotes and (member is None or not member.is_ring_member):
+        state.nodes.drop(node)
+        state.reporters.drop(node)
+        state.history_of(node).clear()
+        state.remotes.put(node, RemoteRow())
+
+
+def find_doer(state: State, action: PlannedAction) -> NodeName | None:
+    """Return the member that carries out an agent's operation; None where none may now."""
+    row = state.remotes.get(action.node)
+    if row is not None:
+        return None if is_being_fenced(state, action.node) else row.holder
+    if is_taking(action) and NodeName(action.resource) in state.remotes:
+        return None if is_being_fenced(state, NodeName(action.resource)) else action.node
+    return executor_of(action)
+
+
+def is_being_fenced(state: State, node: NodeName) -> bool:
+    """Say whether a fencing of the node is in flight. Most have none on record: that is cheap."""
+    return any(each.target == node for each in state.fencing.value) and any(
+        flight.action.kind is ActionKind.FENCE
+        and flight.action.node == node
+        and flight.action.task != "on"
+        for flight in state.flights.values()
+    )
+
+
+def has_the_say(state: State, sender: NodeName, reported: Reported) -> bool:
+    """Say whether a result counts: not of another's remote node, nor an overtaken take."""
+    change = reported.change
+    if change is not None and change.step is HoldStep.TAKEN:
+        row = state.remotes.get(change.hold.node)
+        if row is None:
+            return state.core.value.level < WITH_REMOTES
+        is_newest = row.hold is None or row.hold < change.hold
+        return is_newest and not is_being_fenced(state, change.hold.node)
+    row = state.remotes.get(reported.node)
+    return row is None or row.holder == sender
+
+
+def forget_broken(state: State, reported: Reported) -> None:
+    """Of a connection that broke only its failure stays: cleared, it must not seem to run."""
+    change = reported.change
+    if change is None or change.step is not HoldStep.LOST or reported.ref:
+        return
+    if change.hold.node in state.remotes:
+        state.forget_resource(change.hold.member, change.hold.node)
+
+
+def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
+    """Apply what a member says of its hold."""
+    node = change.hold.node
+    row = state.remotes.get(node)
+    if row is None:
+        return ()
+    if change.step is HoldStep.TAKEN:
+        if row.boot_id not in ("", change.boot_id):
+            state.attributes.drop(node)
+        state.remotes.put(node, replace(row, hold=change.hold, boot_id=change.boot_id))
+        _take_deeds(state, change)
+        return _move(state, node, Reach.HELD)
+    if row.reach is not Reach.HELD or row.hold != change.hold:
+        return ()
+    if change.step is HoldStep.LEAVING:
+        values = dict(state.attributes.get(node) or ())
+        values[LEAVING_ATTRIBUTE] = str(max(1, state.core.value.time_ms // 1000))
+        state.set_attributes(node, values)
+        state.want_plan(f"{node} wants to leave")
+        return ()
+    if change.step is HoldStep.LOST:
+        return _lose(state, node)
+    is_empty = all(map(_is_stopped, _rows_by_resource(state, node).values()))
+    if change.step is HoldStep.CLOSED and is_empty:
+        return put_down(state, node)
+    return _move(state, node, Reach.IDLE)
+
+
+def _take_deeds(state: State, change: HoldChange) -> None:
+    """Bring the history to what the node says of itself; what it does not know is probed."""
+    node = change.hold.node
+    table, known = state.history_of(node), _rows_by_resource(state, node)
+    deeds = {deed.rows[-1].resource: deed for deed in change.deeds if deed.rows}
+    for key, row in table.items():
+        if row.outcome is OperationOutcome.PENDING and row.task == "migrate_to":
+            forget_arrivals(state, node)
+        if row.resource not in deeds or row.outcome is OperationOutcome.PENDING:
+            table.drop(key)
+    for resource, deed in deeds.items():
+        rows = known.get(resource, [])
+        is_heard = any(row.call_id == deed.rows[-1].call_id for row in rows)
+        if not is_heard and (rows or not _is_stopped(deed.rows)):
+            put_result(state, change.hold.member, deed)
+
+
+def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
+    """Nothing runs on the node for certain: its history and its attributes go."""
+    _keep_unheard(state, node)
+    forget_arrivals(state, node)
+    state.history_of(node).clear()
+    state.attributes.drop(node)
+    state.want_plan(f"{node} is down")
+    return _move(state, node, Reach.DOWN)
+
+
+def forget_remote(state: State, node: NodeName) -> None:
+    """Drop a remote node that was removed; not while a member holds it."""
+    row = state.remotes.get(node)
+    if row is not None and row.reach is not Reach.HELD:
+        state.remotes.drop(node)
+        state.history_of(node).clear()
+        state.attributes.drop(node)
+
+
+def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChanged]:
+    """All other members are gone, or went on without us: so is what they held or were taking."""
+    if state.core.value.level < WITH_REMOTES:
+        state.remotes.clear()
+    if not len(state.remotes):
+        return []
+    gone = [row.name for row in state.nodes.values() if row.name not in staying]
+    for resource, target in find_arrivals(state, gone):
+        if NodeName(target) in state.remotes:
+            state.forget_resource(NodeName(target), resource)
+    taken = {
+        NodeName(flight.action.resource)
+        for flight in state.flights.values()
+        if flight.executor in gone and is_taking(flight.action)
+    }
+    return [
+        change
+        for node, row in state.remotes.items()
+        if row.holder in gone or node in taken
+        for change in _lose(state, node)
+    ]
+
+
+def _lose(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
+    _keep_unheard(state, node)
+    table = state.history_of(node)
+    for rows in _rows_by_resource(state, node).values():
+        for row in rows if _is_stopped(rows) else ():
+            table.drop((row.resource, row.entry_id))
+    state.want_plan(f"the connection to {node} is lost")
+    return _move(state, node, Reach.LOST)
+
+
+def _keep_unheard(state: State, node: NodeName) -> None:
+    """What was being started there, or sent away, may come to run, and nobody will hear of it."""
+    for flight in state.flights.values():
+        may_run = flight.action.node == node and flight.action.task in START_LIKE
+        if may_run and (row := pending_row(flight)) is not None:
+            state.history_of(node).put((row.resource, row.entry_id), row)
+
+
+def _move(state: State, node: NodeName, reach: Reach) -> tuple[RemoteChanged, ...]:
+    """A hold begins or ends; monitors and the wish to leave were those of the one before."""
+    before = state.remotes.get(node) or RemoteRow()
+    state.remotes.put(node, replace(before, reach=reach))
+    table = state.history_of(node)
+    for key, row in table.items():
+        if row.interval_ms and row.entry_id != f"{row.resource}_last_failure_0":
+            table.drop(key)
+    values = dict(state.attributes.get(node) or ())
+    values.pop(LEAVING_ATTRIBUTE, None)
+    state.set_attributes(node, values)
+    return (RemoteChanged(node=node, before=before.reach, after=reach),)
+
+
+def _rows_by_resource(state: State, node: NodeName) -> dict[str, list[HistoryEntry]]:
+    found: dict[str, list[HistoryEntry]] = {}
+    for row in state.history_of(node).values():
+        found.setdefault(row.resource, []).append(row)
+    return found
+
+
+def _is_stopped(rows: Iterable[HistoryEntry]) -> bool:
+    """Say whether the last that is known of a resource is that it does not run."""
+    last = max(rows, key=lambda row: (row.outcome is OperationOutcome.PENDING, row.call_id))
+    if last.task in MONITORS:
+        return last.rc in NOT_THERE and (not last.interval_ms or last.rc == last.target_rc)
+    return (last.task, last.outcome, last.rc) == ("stop", OperationOutcome.DONE, 0)

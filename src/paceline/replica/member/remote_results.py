@@ -1,0 +1,67 @@
+"""What is believed of a remote node's results: how its own operations ended, and no more."""
+
+from msgspec.structs import replace
+
+from paceline.model.identifiers import NodeName
+from paceline.model.operation import Operation, OperationResult
+from paceline.model.plain_text import as_plain_text, is_plain_text
+from paceline.model.status import OperationOutcome
+from paceline.replica.log.entries import Flight, Reported
+from paceline.replica.member.results import report_result
+from paceline.replica.remote.messages import CONNECTION_AGENT, Deed, plain_result
+
+TEXT_CHARACTERS_MAX = 4096
+NUMBER_MAX = 2**44
+"""Of call ids and milliseconds: a time in the 26th century, which can still be shown."""
+NO_ENDS = (OperationOutcome.PENDING, OperationOutcome.CANCELLED)
+
+
+def as_ordered(operation: Operation, result: OperationResult) -> OperationResult:
+    """Return a result that names what was ordered, whatever the node named, within limits."""
+    said = result.entry
+    outcome = OperationOutcome.UNKNOWN if said.outcome in NO_ENDS else said.outcome
+    ordered = plain_result(operation, outcome, said.rc, wall_ms=_number(said.last_run_ms))
+    entry = replace(
+        ordered.entry,
+        exit_reason=_text(said.exit_reason),
+        last_rc_change_ms=_number(said.last_rc_change_ms),
+        exec_ms=_number(said.exec_ms),
+        queue_ms=_number(said.queue_ms),
+        restart_digest=_text(said.restart_digest),
+        restart_parameters=_text(said.restart_parameters),
+    )
+    return replace(ordered, entry=entry)
+
+
+def is_possible(deed: Deed) -> bool:
+    """Say whether a member can have ordered this on a remote node."""
+    action, agent = deed.action, deed.action.agent
+    if agent is None or agent == CONNECTION_AGENT or agent.agent_class == "stonith":
+        return False
+    return not action.interval_ms and is_plain_text(action.resource + action.task)
+
+
+def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> Reported:
+    """Return a deed as its member would have told it."""
+    action = replace(deed.action, node=node)
+    operation = Operation(
+        operation_id=deed.result.operation_id,
+        action=action,
+        call_id=_number(deed.result.entry.call_id),
+        node=node,
+    )
+    return report_result(
+        Flight(ref="", executor=node, action=action, boot_id="", incarnation=0, position=0),
+        as_ordered(operation, deed.result),
+        is_settling=False,
+        is_start_failure_fatal=is_start_failure_fatal,
+        recurring=(),
+    )
+
+
+def _number(number: int) -> int:
+    return min(max(0, number), NUMBER_MAX)
+
+
+def _text(text: str) -> str:
+    return as_plain_text(text[:TEXT_CHARACTERS_MAX])
