@@ -1,7 +1,7 @@
 """Run commands on a configuration in memory, as a user would type them."""
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import NoReturn
 
 from paceline.commands.dispatch.run import Places, Session, run_words
@@ -11,6 +11,7 @@ from paceline.model.json import JsonRecord
 from paceline.ports.agents import AgentMetadataError
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
+from paceline.ports.peers import Peers
 
 EMPTY = """<cib epoch="1"><configuration><crm_config/><nodes>
 <node id="1" uname="worker1"/><node id="2" uname="worker2"/></nodes>
@@ -186,6 +187,7 @@ class CommandLine:
         self.editor = EditorInMemory()
         self._style = style
         self.now_ms = NOW_MS
+        self.open_peers: Callable[[], Peers] = _not_here
 
     def __call__(self, line: str) -> tuple[int, str, str]:
         terminal = TerminalInMemory()
@@ -206,7 +208,7 @@ class CommandLine:
             corosync_conf_path=places.corosync_conf or "corosync.conf",
             now_ms=lambda: self.now_ms,
             open_node=_not_here,
-            open_peers=_not_here,
+            open_peers=self.open_peers,
             open_engine_tools=_not_here,
             open_report_files=_not_here,
             open_checkpoints=lambda: self.checkpoints,

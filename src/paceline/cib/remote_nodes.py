@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from paceline.cib.nvsets import set_values
 from paceline.cib.resources import agent_of, iterate_resources
-from paceline.cib.tree import Element, has_id, nodes
+from paceline.cib.tree import Element, add_element, get_section, has_id, nodes
 from paceline.model.agent_name import AgentName
 from paceline.model.node_name import find_name
 from paceline.model.reports import Report
@@ -52,6 +52,18 @@ def node_names(root: Element) -> frozenset[str]:
 def find_node(root: Element, name: str) -> str | None:
     """Return a node's name as it is written there; None where there is no such node."""
     return find_name(name, (*sorted(node_names(root)), *bundle_replicas(root)))
+
+
+def find_entry(root: Element, name: str) -> Element | None:
+    """Return a node's entry in `<nodes>`; a remote one gets it where it has none yet."""
+    found = find_node(root, name)
+    if found is None:
+        return None
+    for node in nodes(root):
+        if node.get("uname") == found:
+            return node
+    pairs = (("id", found), ("type", "remote"), ("uname", found))
+    return add_element(get_section(root, "nodes"), "node", pairs)
 
 
 def bundle_replicas(root: Element) -> Iterator[str]:

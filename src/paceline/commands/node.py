@@ -4,10 +4,10 @@ import json
 from collections.abc import Callable, Mapping
 
 from paceline.cib.nvsets import add_pair, add_set, pairs_of, update_first_set, update_set
-from paceline.cib.remote_nodes import bundle_replicas, find_node, node_names
+from paceline.cib.remote_nodes import bundle_replicas, find_entry, find_node, node_names
 from paceline.cib.rule_parsing import DateCompare
 from paceline.cib.rules import add_rule
-from paceline.cib.tree import Element, add_element, get_section, nodes, remove, unique_id
+from paceline.cib.tree import Element, nodes, remove, unique_id
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
@@ -33,14 +33,10 @@ def get_node(root: Element, name: str) -> Element:
 
     Raises InvalidRequestError where there is none.
     """
-    found = find_node(root, name)
-    for node in nodes(root):
-        if found is not None and node.get("uname") == found:
-            return node
-    if found is not None:
-        pairs = (("id", found), ("type", "remote"), ("uname", found))
-        return add_element(get_section(root, "nodes"), "node", pairs)
-    raise refusal("node-unknown", f"Unable to find a node: {name}")
+    found = find_entry(root, name)
+    if found is None:
+        raise refusal("node-unknown", f"Unable to find a node: {name}")
+    return found
 
 
 def unknown_node(name: str) -> Report:

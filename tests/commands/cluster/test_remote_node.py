@@ -2,6 +2,7 @@
 
 import pytest
 from tests.commands.command_line import EMPTY, CommandLine
+from tests.commands.nodes_in_memory import MemoryNetwork, MemoryPeers
 
 MACHINE = EMPTY.replace(
     "<resources/>",
@@ -36,11 +37,14 @@ def test_a_dry_run_adds_and_removes_no_node() -> None:
     assert pcs.cib.pushes == 0
 
 
-def test_the_removal_of_a_remote_node_is_waited_for() -> None:
+def test_the_removal_of_a_remote_node_waits_for_its_stop_and_its_end() -> None:
     pcs = CommandLine(MACHINE, settles=True)
+    network = MemoryNetwork()
+    network.add("near")
+    pcs.open_peers = lambda: MemoryPeers(network, "near")
     assert pcs("cluster node delete-remote far --wait")[0] == 0
     assert pcs.daemon is not None
-    assert ['id="far"' in document for document in pcs.daemon.seen] == [False]
+    assert ['id="far"' in document for document in pcs.daemon.seen] == [True, False]
 
 
 @pytest.mark.parametrize(

@@ -1,11 +1,13 @@
 """`cluster node add-remote`, `add-guest` and their opposites: nodes without a daemon of their own.
 
-Only the configuration is changed here. The key that the cluster and the node share, and the
-service on the node, are brought there by hand; each command says so.
+A machine that was authenticated gets its key and its service, and loses them (`remote_host`). For
+any other, and on a file, only the configuration is changed; each command says what is left to do.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from paceline.cib.agent_metadata import AgentMetadata
 from paceline.cib.names import already_exists, check_id_form
@@ -32,6 +34,7 @@ from paceline.cib.wording import (
     quoted,
     quoted_sorted,
 )
+from paceline.commands.cluster import remote_host
 from paceline.commands.corosync.options import PORT
 from paceline.commands.request.arguments import parse_pairs, split_sections
 from paceline.commands.request.contract import (
@@ -43,16 +46,32 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.edit import edit_cib
-from paceline.commands.request.waiting import check_wait, wait_if_asked
+from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.waiting import (
+    check_wait,
+    wait_if_asked,
+    wait_limit_ms,
+    wait_until_idle,
+)
 from paceline.commands.resource.agent_lookup import metadata_or_unknown
 from paceline.commands.resource.create import parse_operations
-from paceline.commands.resource.delete import tell_removal, warn_of_running, warn_of_unchecked
+from paceline.commands.resource.delete import (
+    STOP_WAIT_MS,
+    tell_removal,
+    warn_of_running,
+    warn_of_unchecked,
+)
+from paceline.commands.resource.meta import set_meta
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.findings import Findings
 from paceline.model.node_name import find_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
+from paceline.model.status import Reach
+from paceline.ports.node_calls import NodeFacts
 
 SERVICE = "pacemaker_remote"
+USUAL_PORT = "3121"
 CONNECTION_OPTIONS = ("port", "reconnect_interval", "trace_file", "trace_ra")
 
 
@@ -71,7 +90,7 @@ def add_remote(request: Request, ports: Ports) -> Outcome:
     _say_unchecked(request, ports)
     address = _address(request, name, address)
 
-    def change(root: Element) -> str:
+    def change(request: Request, root: Element) -> str:
         _refuse_taken(request, root, name, address)
         findings = request.findings
         if "server" in options:  # the address has its own place
@@ -81,6 +100,8 @@ def add_remote(request: Request, ports: Ports) -> Outcome:
             today, notices = normalize(operation)
             modern.append(today)
             findings.extend(notices)
+        if ports.cib.is_live and not PORT.is_valid(options.get("port", USUAL_PORT)):
+            findings.add(bad_value("port", options["port"], PORT.words))
         parameters = {**options, "server": address}
         findings.extend(tuple(check_operations(modern, agent)))
         findings.extend(tuple(check_new_parameters(_without_server(agent), options)))
@@ -93,13 +114,84 @@ def add_remote(request: Request, ports: Ports) -> Outcome:
         )  # fmt: skip
         return ""
 
-    edit_cib(request, ports, change)
-    _say_by_hand_after_adding(request, ports, name)
+    _add(request, ports, name, address, options.get("port", ""), change)
     wait_if_asked(request, ports)
     return Outcome()
 
 
 _KEYWORDS = ("op", "meta")
+
+
+def _add(
+    request: Request,
+    ports: Ports,
+    name: str,
+    address: str,
+    port: str,
+    change: Callable[[Request, Element], str],
+) -> None:
+    """Check, equip the machine, change the configuration; what is refused leaves nothing there."""
+    if ports.cib.is_live:
+        remote_host.check_members(ports)
+    facts = remote_host.find_facts(request, ports, name)
+    if facts is None:
+        edit_cib(request, ports, partial(change, request))
+        _say_by_hand_after_adding(request, ports, name)
+        return
+    try:
+        change(_unheard(request), read_cib(ports))
+    except InvalidRequestError:
+        change(request, read_cib(ports))  # Once more, to say why.
+        raise
+    remote_host.check_host(request, ports, name, address, facts)
+    key = remote_host.key_for(ports, name)
+    if port not in ("", USUAL_PORT):
+        message = f"'{name}' needs PACELINE_REMOTE_PORT={port} in /etc/paceline/paceline.conf"
+        request.findings.warn("port-by-hand", message)
+    try:
+        remote_host.equip(request, ports, name, key)
+        edit_cib(request, ports, partial(change, request))
+    except InvalidRequestError:
+        with suppress(InvalidRequestError):
+            remote_host.empty(_unheard(request), ports, name)
+        raise
+
+
+def _unheard(request: Request) -> Request:
+    """Return the request with findings of its own, which nobody is told."""
+    return replace(request, findings=Findings(is_forced=request.is_forced))
+
+
+def _find_hosts(
+    request: Request, ports: Ports, choose: Callable[[Request, Element], Sequence[RemoteNode]]
+) -> dict[str, NodeFacts | None]:
+    """Return the nodes that are to go from a live cluster, with what their machines say."""
+    try:
+        chosen = choose(_unheard(request), read_cib(ports)) if ports.cib.is_live else ()
+    except InvalidRequestError:
+        return {}  # The change itself says why.
+    return {one.name: remote_host.find_facts(request, ports, one.name) for one in chosen}
+
+
+def _close_first(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """Have all stopped on the nodes. Raises InvalidRequestError where something may run on."""
+
+    def disable(root: Element) -> str:
+        for one in remote_nodes(root):
+            if one.name in names:
+                set_meta(root, one.resource, {"target-role": "Stopped"})
+        return ""
+
+    edit_cib(request, ports, disable)
+    wait_until_idle(request, ports, wait_limit_ms(request) if request.has("wait") else STOP_WAIT_MS)
+    status = ports.cib.read().status
+    for node in status.nodes if status is not None else ():
+        if node.name in names and node.reach in (Reach.HELD, Reach.IDLE, Reach.LOST):
+            raise refusal(
+                "not-stopped",
+                f"resources may still run on '{node.name}': it is disabled, and not removed",
+                advice=f"  look:  pcs status;  if it is off:  pcs stonith confirm {node.name}",
+            )
 
 
 def _without_server(agent: AgentMetadata) -> AgentMetadata:
@@ -156,7 +248,7 @@ def add_guest(request: Request, ports: Ports) -> Outcome:
     _say_unchecked(request, ports)
     options.setdefault("remote-addr", _address(request, name, options.get("remote-addr", "")))
 
-    def change(root: Element) -> str:
+    def change(request: Request, root: Element) -> str:
         findings = request.findings
         findings.extend(check_option_names(options, GUEST_OPTIONS, what="guest"))
         findings.extend(tuple(_check_guest_values(options)))
@@ -168,8 +260,7 @@ def add_guest(request: Request, ports: Ports) -> Outcome:
             update_first_set(root, element, "meta_attributes", changes, position=0)
         return ""
 
-    edit_cib(request, ports, change)
-    _say_by_hand_after_adding(request, ports, name)
+    _add(request, ports, name, options["remote-addr"], options.get("remote-port", ""), change)
     wait_if_asked(request, ports)
     return Outcome()
 
@@ -201,15 +292,24 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
     wanted = _one_word(request)
     check_wait(request, ports)
 
+    def choose(request: Request, root: Element) -> Sequence[RemoteNode]:
+        found = [one for one in remote_nodes(root) if wanted in (one.name, one.address)]
+        return _the_one(request, found, wanted, "remote")
+
+    hosts = _find_hosts(request, ports, choose)
+    if hosts and not any(map(request.has, ("force", "no-stop", "dry-run"))):
+        _close_first(request, ports, list(hosts))
+
     def change(root: Element) -> str:
         if not ports.cib.is_live:
             warn_of_running(request)
-        found = [one for one in remote_nodes(root) if wanted in (one.name, one.address)]
-        chosen = _the_one(request, found, wanted, "remote")
+        chosen = choose(request, root)
         removal = plan_removal(root, [one.resource for one in chosen])
         if not ports.cib.is_live:
             warn_of_unchecked(request, removal)
-        _say_by_hand_after_removing(request, ports, chosen)
+        _say_by_hand_after_removing(
+            request, ports, [one for one in chosen if not hosts.get(one.name)]
+        )
         names = quoted_sorted(one.resource.get("id", "") for one in chosen)
         noun = "resource" if len(chosen) == 1 else "resources"
         request.findings.inform("removing", f"Removing {noun}: {names}")
@@ -219,6 +319,8 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
         return ""
 
     edit_cib(request, ports, change)
+    for name in filter(hosts.get, hosts):
+        remote_host.empty(request, ports, name)
     wait_if_asked(request, ports)
     return Outcome()
 
@@ -228,14 +330,21 @@ def remove_guest(request: Request, ports: Ports) -> Outcome:
     wanted = _one_word(request)
     check_wait(request, ports)
 
-    def change(root: Element) -> str:
+    def choose(request: Request, root: Element) -> Sequence[RemoteNode]:
         found = [
             one
             for one in guest_nodes(root)
             if wanted in (one.name, one.address, one.resource.get("id"))
         ]
-        chosen = _the_one(request, found, wanted, "guest")
-        _say_by_hand_after_removing(request, ports, chosen)
+        return _the_one(request, found, wanted, "guest")
+
+    hosts = _find_hosts(request, ports, choose)
+
+    def change(root: Element) -> str:
+        chosen = choose(request, root)
+        _say_by_hand_after_removing(
+            request, ports, [one for one in chosen if not hosts.get(one.name)]
+        )
         _warn_of_known_name(request, ports, chosen)
         gone = dict.fromkeys((GUEST_NAME, *GUEST_OPTIONS), "")
         for one in chosen:
@@ -243,6 +352,8 @@ def remove_guest(request: Request, ports: Ports) -> Outcome:
         return ""
 
     edit_cib(request, ports, change)
+    for name in filter(hosts.get, hosts):
+        remote_host.empty(request, ports, name)
     wait_if_asked(request, ports)
     return Outcome()
 
@@ -289,6 +400,8 @@ def _say_by_hand_after_adding(request: Request, ports: Ports, name: str) -> None
 def _say_by_hand_after_removing(
     request: Request, ports: Ports, chosen: Sequence[RemoteNode]
 ) -> None:
+    if not chosen:
+        return
     why = _why_by_hand(ports)
     names = quoted(sorted(one.name for one in chosen))
     request.findings.inform(
@@ -318,7 +431,7 @@ def _warn_of_known_name(request: Request, ports: Ports, chosen: Sequence[RemoteN
 
 def _why_by_hand(ports: Ports) -> str:
     if ports.cib.is_live:
-        return "the node may run another cluster stack's remote daemon"
+        return "the host is not authenticated (pcs host auth), or does not answer"
     return "the command does not run on a live cluster (e.g. -f was used)"
 
 

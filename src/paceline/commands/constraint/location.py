@@ -11,7 +11,8 @@ from paceline.cib.constraints import (
     iterate_constraints,
 )
 from paceline.cib.names import clean_id
-from paceline.cib.tree import Element, nodes, remove, unique_id
+from paceline.cib.remote_nodes import find_node
+from paceline.cib.tree import Element, remove, unique_id
 from paceline.cib.wording import bad_score, quoted_sorted
 from paceline.commands.constraint.listing import list_command, location_config
 from paceline.commands.constraint.rule import DISCOVERY, PATTERN_PREFIX, add_with_rule
@@ -28,7 +29,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.notices import note_bare_score
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import find_name, is_same_name
+from paceline.model.node_name import is_same_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.model.scores import parse_score
@@ -72,7 +73,7 @@ def _check_node(request: Request, ports: Ports, root: Element, name: str) -> str
 
     On a file nothing is checked, as pcs has it.
     """
-    found = find_name(name, [node.get("uname", "") for node in nodes(root)])
+    found = find_node(root, name)
     if not ports.cib.is_live:
         request.findings.warn(
             "node-not-checked", "Validation for node existence in the cluster will be skipped"

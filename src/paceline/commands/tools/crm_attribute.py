@@ -287,15 +287,15 @@ def _delete(section: str, name: str, sets: "Sequence[Element]", given: Given) ->
 
 
 def _find_node(root: "Element", node: str, ports: ToolPorts) -> "Element | None":
+    from paceline.cib.remote_nodes import find_entry
+
     wanted = node or own_node(ports)
     if not wanted and ports.cib.is_live:
         wanted = Facts(ports).local_node
-    found = (
-        each
-        for each in root.iterfind("configuration/nodes/node")
-        if wanted == each.get("id") or is_same_name(wanted, each.get("uname", ""))
-    )
-    return next(found, None)
+    for each in root.iterfind("configuration/nodes/node"):
+        if wanted == each.get("id") or is_same_name(wanted, each.get("uname", "")):
+            return each
+    return find_entry(root, wanted)
 
 
 OF_NODE = (

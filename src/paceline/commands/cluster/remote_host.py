@@ -1,0 +1,134 @@
+"""The machine of a remote node: look at it, give it key and service, take them away again.
+
+It gets a key of its own, and nothing else of the cluster (`model.remote_keys`).
+"""
+
+from dataclasses import replace
+
+from paceline.commands.peers.asking import ask_all
+from paceline.commands.peers.checks import check_not_in_cluster, read_facts
+from paceline.commands.peers.dry_run import deed
+from paceline.commands.request.contract import Ports, Request
+from paceline.model.errors import refusal
+from paceline.model.findings import Findings
+from paceline.ports.node_calls import (
+    ControlServices,
+    File,
+    FileName,
+    NodeFacts,
+    PutFiles,
+    ReadServices,
+    RemoveFiles,
+    Service,
+    ServiceAction,
+    ServicesRead,
+)
+from paceline.ports.peers import PeerProblem, Place
+
+LEVEL_MIN = 3
+"""The feature level from which members hold remote nodes (docs/releases.md)."""
+ASK_MS_MAX = 10_000
+
+
+def check_members(ports: Ports) -> None:
+    """Raise InvalidRequestError while a member's release knows no remote nodes."""
+    internals = ports.daemon.ask({"do": "internals"}).get("internals")
+    if isinstance(internals, dict) and int(str(internals.get("feature-level", 1))) < LEVEL_MIN:
+        raise refusal(
+            "release-too-old",
+            "a member's release knows no remote nodes",
+            advice="  upgrade all members first:  paceline upgrade status",
+        )
+
+
+def find_facts(request: Request, ports: Ports, name: str) -> NodeFacts | None:
+    """Return what a machine says of itself; None where it is left to a person.
+
+    That is one that is not authenticated, or with `--skip-offline` one that does not answer.
+    Raises InvalidRequestError.
+    """
+    if not ports.cib.is_live:
+        return None
+    peers = ports.open_peers()
+    if all(host.name != name for host in peers.known_hosts()):
+        return None
+    if request.has("skip-offline"):
+        return read_facts(replace(request, findings=Findings(is_forced=False)), peers, (name,)).get(
+            name
+        )
+    facts = read_facts(request, peers, (name,)).get(name)
+    if facts is None:
+        request.findings.error("nodes-missing", f"--skip-offline goes on without '{name}'")
+        request.findings.stop_if_errors()
+    return facts
+
+
+def check_host(request: Request, ports: Ports, name: str, address: str, facts: NodeFacts) -> None:
+    """Raise InvalidRequestError for a machine that is in use, or is not at the address.
+
+    A remote node that nobody can connect to would be fenced.
+    """
+    peers, findings = ports.open_peers(), request.findings
+    check_not_in_cluster(findings, name, facts)
+    asked = [(name, ReadServices(others=(Service.REMOTE,)))]
+    for _, answer in peers.ask(asked, ServicesRead, wait_ms_max=ASK_MS_MAX):
+        if isinstance(answer, PeerProblem):
+            findings.error(
+                "release-too-old", f"{name}: its Paceline cannot be a remote node: upgrade it"
+            )
+        elif answer.is_active(Service.REMOTE):
+            message = (
+                f"{name}: '{Service.REMOTE}' is running, the host seems to be in a cluster already"
+            )
+            findings.error("in-cluster", message, is_forceable=True)
+    host = next(host for host in peers.known_hosts() if host.name == name)
+    for _, greeting in peers.greet([Place(name=name, address=address, port=host.port)]):
+        if isinstance(greeting, PeerProblem) or greeting.fingerprint != host.fingerprint:
+            message = f"'{name}' does not answer at the address '{address}'"
+            findings.error("address-wrong", message, is_forceable=True)
+    findings.stop_if_errors()
+
+
+def key_for(ports: Ports, name: str) -> File:
+    """Return the key file of a remote node. Raises InvalidRequestError."""
+    from paceline.model.remote_keys import node_key_file  # `cryptography` loads slowly
+
+    try:
+        content = node_key_file(ports.open_node().files.read(FileName.REMOTE_AUTHKEY) or b"", name)
+    except ValueError as problem:
+        raise refusal(
+            "keys-missing",
+            f"this node has no usable key for remote nodes: {problem}",
+            advice="  put the same random bytes into /etc/pacemaker/authkey on all members",
+        ) from problem
+    return File(name=FileName.PACEMAKER_AUTHKEY, content=content)
+
+
+def equip(request: Request, ports: Ports, name: str, key: File) -> None:
+    """Send the key, enable and start the service. Raises InvalidRequestError."""
+    if request.has("dry-run"):
+        request.progress(deed("put", f"a key, and enable and start {Service.REMOTE},", (name,)))
+        return
+    _control(request, ports, name, ServiceAction.STOP)  # It reads its key when it starts.
+    request.progress(f"Sending 'pacemaker authkey' to '{name}'")
+    ask_all(request, ports.open_peers(), [(name, PutFiles(files=(key,)))])
+    request.progress(f"Enabling and starting '{Service.REMOTE}' on '{name}'")
+    _control(request, ports, name, ServiceAction.ENABLE, ServiceAction.START)
+
+
+def empty(request: Request, ports: Ports, name: str) -> None:
+    """Stop and disable the service, remove the key. Raises InvalidRequestError."""
+    if request.has("dry-run"):
+        request.progress(
+            deed("stop", f"and disable {Service.REMOTE}, and remove its key,", (name,))
+        )
+        return
+    request.progress(f"Stopping and disabling '{Service.REMOTE}' on '{name}', removing its key")
+    _control(request, ports, name, ServiceAction.DISABLE, ServiceAction.STOP)
+    ask_all(request, ports.open_peers(), [(name, RemoveFiles(names=(FileName.PACEMAKER_AUTHKEY,)))])
+
+
+def _control(request: Request, ports: Ports, name: str, *actions: ServiceAction) -> None:
+    for action in actions:
+        step = ControlServices(action=action, services=(Service.REMOTE,))
+        ask_all(request, ports.open_peers(), [(name, step)])
