@@ -9,6 +9,7 @@ PATH=$PATH:/usr/sbin:/sbin
 agents=/usr/lib/ocf/resource.d/heartbeat
 policy=/usr/sbin/policy-rc.d
 saved=$policy.before-paceline
+unpacked=/usr/local/lib/pacemaker-remote
 
 have() { command -v "$1" >/dev/null 2>&1; }
 say() { printf '%s\n' "$*"; }
@@ -38,8 +39,14 @@ missing() {
         say python3-venv python3 "the Python environment in .venv"
 }
 
+missing_remoted() {
+    [ -x $unpacked/usr/sbin/pacemaker-remoted ] || have dnf ||
+        say pacemaker-remote - "Pacemaker's service for remote nodes, unpacked in $unpacked"
+}
+
 # What `./dev test --all` tries Paceline with, in the same form.
 missing_large() {
+    missing_remoted
     have crm || say crmsh crmsh "its command line, over our tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || have dnf || say pcs pcs "its command line, over our tools"
     [ -d /usr/lib/python3/dist-packages/ansible_collections ] || have dnf ||
@@ -84,6 +91,12 @@ missing_more_machines() {
     have crm_mon || say pacemaker-cli-utils - "its tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || say pcs - "its command line"
     [ -x ${agents%/*}/pacemaker/booth-site ] || say booth-pacemaker - "tickets between sites"
+    have podman || say podman - "the containers of bundles"
+    have crun || say crun - "podman runs them by it"
+    have dockerd || say docker.io - "the other engine for them"
+    have iptables-legacy || say iptables - "their ports"
+    have busybox || say busybox-static - "the web server in their image"
+    missing_remoted
 }
 
 # What is wanted beyond the ordinary: the list, by the name of a function.
@@ -115,6 +128,11 @@ install_with_apt() {
         # shellcheck disable=SC2046
         set -- $(say "$@" | sed 's/\bresource-agents\b/resource-agents-base resource-agents-extra/')
     fi
+    case " $* " in *" pacemaker-remote "*)
+        unpack_remoted || { apt-get update -q && unpack_remoted; }
+        # shellcheck disable=SC2046
+        set -- $(printf '%s\n' "$@" | grep -vx pacemaker-remote) ;;
+    esac
     before=$(enabled $(services "$@"))
     apt_install "$@" || { apt-get update -q && apt_install "$@"; }
     # Enabled by their packages: they would start at the next boot.
@@ -122,6 +140,19 @@ install_with_apt() {
         case " $before " in *" $service "*) ;; *) systemctl --quiet disable "$service" || true ;; esac
     done
 }
+
+# Installing pacemaker-remote would remove pacemaker: it is unpacked aside, with the tools that its
+# agents call, and only their libraries and schemas are installed.
+unpack_remoted() (
+    set -- pacemaker pacemaker-cli-utils pacemaker-remote # crm_node is in the first
+    folder=$(mktemp -d)
+    trap 'rm -rf "$folder"' EXIT
+    # shellcheck disable=SC2046
+    apt_install --no-upgrade pacemaker-common pacemaker-resource-agents \
+        $(LC_ALL=C apt-cache depends "$@" | awk '$1 == "Depends:" && $2 ~ /^lib/ { print $2 }') &&
+        cd "$folder" && chown _apt . && apt-get download -q "$@" &&
+        for package in "$@"; do dpkg-deb -x "$package"_*.deb $unpacked || return; done
+)
 
 # Those of the services that start at boot, in one line.
 enabled() {
@@ -144,6 +175,8 @@ services() {
             uml-utilities) say uml-utilities ;;
             targetcli-fb) say rtslib-fb-targetctl targetclid targetclid.socket ;;
             open-iscsi) say open-iscsi iscsid iscsid.socket ;;
+            podman) say podman podman.socket podman-restart podman-auto-update podman-auto-update.timer ;;
+            docker.io) say docker docker.socket containerd ;;
             drbd-utils) say drbd ;;
             dlm-controld) say dlm ;;
             prometheus-hacluster-exporter) say ha_cluster_exporter ;;
