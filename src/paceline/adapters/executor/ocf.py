@@ -55,6 +55,7 @@ def ocf_command(
     agent = action.agent
     if agent is None:
         raise ValueError(f"operation {operation.operation_id} names no agent")
+    parameters = dict(action.parameters) | meta_parameters(operation, node_id)
     environment = {
         **base,
         **_FIXED,
@@ -63,8 +64,7 @@ def ocf_command(
         "OCF_RESOURCE_TYPE": agent.agent_type,
         "OCF_RESOURCE_PROVIDER": agent.provider,
         OPERATION_VARIABLE: operation.operation_id,
-        **{f"OCF_RESKEY_{name}": value for name, value in action.parameters},
-        **_meta(operation, node_id),
+        **{f"OCF_RESKEY_{name}": value for name, value in parameters.items()},
     }
     for name, value in (*action.parameters, *action.meta):
         if name == CHECK_LEVEL:
@@ -88,7 +88,7 @@ def metadata_command(path: Path, ocf_root: Path, base: Mapping[str, str]) -> Com
     )
 
 
-def _meta(operation: Operation, node_id: int) -> dict[str, str]:
+def meta_parameters(operation: Operation, node_id: int = 0) -> dict[str, str]:
     """Return the CRM_meta_* variables: those of the plan, and those of every operation."""
     action = operation.action
     known = {
@@ -102,9 +102,7 @@ def _meta(operation: Operation, node_id: int) -> dict[str, str]:
         **({"migrate_target": action.migrate_target} if action.migrate_target else {}),
         **dict(action.meta),
     }
-    return {
-        f"OCF_RESKEY_CRM_meta_{_NOT_IN_NAME.sub('_', name)}": value for name, value in known.items()
-    }
+    return {f"CRM_meta_{_NOT_IN_NAME.sub('_', name)}": value for name, value in known.items()}
 
 
 def find_exit_reason(output: str) -> str:

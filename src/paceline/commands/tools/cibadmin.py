@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from lxml import etree
 
 from paceline.cib.patches import VERSION_NAMES
+from paceline.cib.queries import find_scope, path_of, select, without_children
 from paceline.cib.saving import Brought, keep_comments
 from paceline.cib.tree import Element, merge_into, parse_cib
 from paceline.cib.xml_text import EMPTY_CIB
@@ -152,63 +153,26 @@ def _query(given: Given, ports: ToolPorts) -> Said:
         if not found:
             return Said(status=EXIT_NO_SUCH, err=NO_SUCH)
         if given.has("node-path"):
-            return Said("\n".join(_path(each) for each in found))
+            return Said("\n".join(path_of(each) for each in found))
         if given.has("no-children"):
-            found = [_bare(each) for each in found]
+            found = [without_children(each) for each in found]
         if len(found) == 1:
             return Said(xml_text(found[0]))
         whole = etree.Element("xpath-query")
         whole.extend(etree.fromstring(etree.tostring(each, with_tail=False)) for each in found)
         return Said(xml_text(whole))
     scope = given.get("scope")
-    target = root if not scope or scope == "cib" else _section(root, scope)
+    target = root if not scope or scope == "cib" else find_scope(root, scope)
     if target is None:
         return Said(status=EXIT_NO_SUCH, err=NO_SUCH)
-    return Said(xml_text(_bare(target) if given.has("no-children") else target))
-
-
-def _bare(element: Element) -> Element:
-    copy = etree.Element(element.tag)
-    copy.attrib.update(element.attrib)
-    return copy
-
-
-def _section(root: Element, scope: str) -> Element | None:
-    if scope in ("configuration", "status"):
-        return root.find(scope)
-    return root.find(f"configuration/{scope}")
+    return Said(xml_text(without_children(target) if given.has("no-children") else target))
 
 
 def _select(root: Element, xpath: str) -> list[Element]:
-    """Return the elements that an XPath matches; an attribute stands for its element."""
     try:
-        found = root.xpath(xpath)
+        return select(root, xpath)
     except etree.XPathError as problem:
         raise ToolError(f"bad XPath '{xpath}': {problem}", EXIT_USAGE) from problem
-    matches = found if isinstance(found, list) else []
-    elements: list[Element] = []
-    for each in matches:
-        element = each if isinstance(each, etree._Element) else _owner(each)
-        if element is not None and isinstance(element.tag, str):
-            elements.append(element)
-    return elements
-
-
-def _owner(match: object) -> Element | None:
-    """Return the element that an attribute's or a text's match belongs to."""
-    find = getattr(match, "getparent", None)
-    owner = find() if callable(find) else None
-    return owner if isinstance(owner, etree._Element) else None
-
-
-def _path(element: Element) -> str:
-    steps: list[str] = []
-    at: Element | None = element
-    while at is not None:
-        name = at.get("id")
-        steps.append(f"{at.tag}[@id='{name}']" if name else str(at.tag))
-        at = at.getparent()
-    return "/" + "/".join(reversed(steps))
 
 
 def _input_text(given: Given, ports: ToolPorts) -> bytes:
@@ -328,7 +292,7 @@ def _parent(root: Element, new: Element, given: Given) -> Element:
         scope = "configuration"
     if not scope:
         raise _no_such()
-    target = _section(root, scope)
+    target = find_scope(root, scope)
     if target is None:
         configuration = root.find("configuration")
         if configuration is None or scope not in SECTION_TAGS:
@@ -345,7 +309,7 @@ def _find_same(root: Element, new: Element, given: Given) -> Element | None:
     if given.has("xpath") and not given.has("create"):
         return next(iter(_select(root, given.get("xpath"))), None)
     scope = given.get("scope") or "configuration"
-    place = _section(root, scope)
+    place = find_scope(root, scope)
     if place is None or new.tag == scope:
         return place
     if new.get("id") is None:
@@ -374,7 +338,7 @@ def _delete(given: Given, ports: ToolPorts, *, is_every: bool) -> Said:
         if pattern is None:
             found = _select(root, given.get("xpath"))
         else:
-            place = _section(root, given.get("scope")) if given.has("scope") else root
+            place = find_scope(root, given.get("scope")) if given.has("scope") else root
             found = [] if place is None else _alike(place, pattern)
         for each in found if is_every else found[:1]:
             holder = each.getparent()
