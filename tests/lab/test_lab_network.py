@@ -38,7 +38,7 @@ def test_rules_are_empty_but_replace_the_former_when_nothing_is_wrong() -> None:
 def test_spoil_replaces_the_former_one_of_the_same_node() -> None:
     faults = Faults().with_spoil(Spoil(member="worker1", delay_ms=10))
     faults = faults.with_spoil(Spoil(member="worker1", loss_permille=5))
-    assert faults.delay_ms("worker1") == 0
+    assert faults.held_ms("worker1") == (0, 0)
     assert len(faults.spoils) == 1
 
 

@@ -58,6 +58,16 @@ def fence_device_command(node: str) -> str:
     return " ".join((f"pcs stonith create ipmi-{node} fence_ipmilan", *fence_options(node)))
 
 
+def allow_real_time(lab: Lab) -> None:
+    """Let `cluster setup` measure plain nodes as it does real machines, until they boot."""
+    lab.shell_everywhere(
+        "systemctl stop paceline-api\n"
+        "export PACELINE_COROSYNC_SYSTEM=${PACELINE_COROSYNC_SYSTEM/sched_rr=no/}\n"
+        "setsid -f paceline-api >>/var/log/lab/paceline-api.log 2>&1\n"
+        "until ss -ltn | grep -q :2224; do sleep 0.2; done"
+    )
+
+
 def run_in_real_time(lab: Lab) -> None:
     """Let Corosync, and so the daemon, go before all others, as on real machines.
 

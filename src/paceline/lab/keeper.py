@@ -3,7 +3,7 @@
 It is process 1 of a pid namespace and sits in a mount and a network namespace of its own (for an
 ordinary user in a user namespace too), so its end is the end of everything. It answers requests on
 `control.sock` for the people outside, and on each node's `power.sock` for `fence_lab`
-(where the nodes are machines, on that of their controllers).
+(where the nodes have controllers, on theirs).
 """
 
 import asyncio
@@ -216,8 +216,8 @@ class Keeper:
                 await self._halt_or_thaw(verb, self._member(name))
             case "cut", (first, second, device, ways):
                 self._cut(first, second, device, is_one_way=ways == "one-way")
-            case "spoil" | "spoil-one-way", (name, loss_permille, delay_ms):
-                self._spoil(name, int(loss_permille), int(delay_ms), is_one_way=verb != "spoil")
+            case "spoil" | "spoil-one-way", (name, loss, delay, jitter):
+                self._spoil(name, int(loss), int(delay), int(jitter), is_one_way=verb != "spoil")
             case "heal", (name,):
                 self._heal(name)
             case "fill", (name,):
@@ -300,7 +300,9 @@ class Keeper:
         cut = Cut(first=first, second=second, devices=chosen, is_one_way=is_one_way)
         self._set_faults(self._faults.with_cut(cut))
 
-    def _spoil(self, name: str, loss_permille: int, delay_ms: int, *, is_one_way: bool) -> None:
+    def _spoil(
+        self, name: str, loss_permille: int, delay_ms: int, jitter_ms: int, *, is_one_way: bool
+    ) -> None:
         self._member(name)
         if is_one_way:
             self._machine(name, "spoiling one way")
@@ -308,8 +310,16 @@ class Keeper:
             raise RefusedError(
                 f"loss is 0 to 100 percent, delay 0 to {network.DELAY_MS_MAX} milliseconds"
             )
+        if not 0 <= jitter_ms <= network.DELAY_MS_MAX:
+            raise RefusedError(f"jitter is 0 to {network.DELAY_MS_MAX} milliseconds")
+        if jitter_ms and is_one_way:
+            raise RefusedError("jitter is for both ways only")
         wanted = Spoil(
-            member=name, loss_permille=loss_permille, delay_ms=delay_ms, is_one_way=is_one_way
+            member=name,
+            loss_permille=loss_permille,
+            delay_ms=delay_ms,
+            jitter_ms=jitter_ms,
+            is_one_way=is_one_way,
         )
         self._set_faults(self._faults.with_spoil(wanted))
 
@@ -327,9 +337,9 @@ class Keeper:
         before, self._faults = self._faults, faults
         nft(network.filter_rules(faults))
         for name in self._members:
-            if before.delay_ms(name) != faults.delay_ms(name):
+            if before.held_ms(name) != faults.held_ms(name):
                 self._stop_relay(name)
-                if faults.delay_ms(name):
+                if any(faults.held_ms(name)):
                     self._start_relay(name)
 
     def _start_relay(self, name: str) -> None:
@@ -351,7 +361,7 @@ class Keeper:
             sys.executable,
             "-m",
             "paceline.lab.relay",
-            str(self._faults.delay_ms(name)),
+            *map(str, self._faults.held_ms(name)),
             *pairs,
         ]
         with open(os.devnull, "rb") as nothing:

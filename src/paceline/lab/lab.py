@@ -74,12 +74,13 @@ class Lab:
         disk_mib: int = 256,
         disk_folder: str = "",
         machines: bool = False,
+        controllers: bool = False,
         is_installed: bool = True,
     ) -> None:
         """Describe the lab; one that is up already is what it was made as.
 
         With `machines` each node has a kernel of its own; without `is_installed` such nodes have
-        nothing of Paceline.
+        nothing of Paceline. With `controllers` plain nodes are switched by IPMI, as machines are.
         """
         if token_ms is None:
             token_ms = TOKEN_MS_OF_MACHINES if machines else TOKEN_MS_DEFAULT
@@ -90,6 +91,7 @@ class Lab:
             disk_mib=disk_mib,
             disk_folder=disk_folder,
             has_machines=machines,
+            has_controllers=controllers,
         )
         self.paths = LabPaths(places.labs_folder() / name)
         record = places.read_record(self.paths)
@@ -126,7 +128,9 @@ class Lab:
                 " give another name"
             )
         try:
-            launching.check_machine(for_machines=self._wanted.has_machines)
+            launching.check_machine(
+                for_machines=self._wanted.has_machines, for_controllers=self._wanted.has_controllers
+            )
             launching.check_disks(self._wanted.disk_folder)
             self._launch()
         except LaunchError as error:
@@ -268,14 +272,20 @@ class Lab:
         self._ask("cut", first, second, device, "one-way" if is_one_way else "both-ways")
 
     def spoil(
-        self, name: str, *, loss_percent: float = 0.0, delay_ms: int = 0, is_one_way: bool = False
+        self,
+        name: str,
+        *,
+        loss_percent: float = 0.0,
+        delay_ms: int = 0,
+        jitter_ms: int = 0,
+        is_one_way: bool = False,
     ) -> None:
-        """Lose packets of a member by chance, and hold them, each way.
+        """Lose packets of a member by chance, and hold them, each way; up to `jitter_ms` longer.
 
         `is_one_way`: only those that it sends; it must be a machine.
         """
         verb = "spoil-one-way" if is_one_way else "spoil"
-        self._ask(verb, name, str(round(loss_percent * 10)), str(delay_ms))
+        self._ask(verb, name, str(round(loss_percent * 10)), str(delay_ms), str(jitter_ms))
 
     def fill(self, name: str) -> None:
         """Fill a node's disk; `heal` gives it room again."""

@@ -44,11 +44,12 @@ class LaunchError(Exception):
     """The lab cannot be made here; the text says why and what to do."""
 
 
-def check_machine(*, for_machines: bool = False) -> None:
+def check_machine(*, for_machines: bool = False, for_controllers: bool = False) -> None:
     """Raise LaunchError naming everything that is missing, with the command that brings it."""
     is_user = os.geteuid() != 0
     needed = {**_NEEDED, **(_NEEDED_BY_USERS if is_user else {})}
     needed |= _NEEDED_BY_MACHINES if for_machines else {}
+    needed |= {"ipmi_sim": _NEEDED_BY_MACHINES["ipmi_sim"]} if for_controllers else {}
     path = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
     missing = {
         name: package for name, package in needed.items() if not shutil.which(name, path=path)

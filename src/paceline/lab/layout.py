@@ -70,6 +70,7 @@ class LabSpec:
     `disk_mib` is the size of each node's private disk. It is in memory, or with `disk_folder` an
     image in that folder of the host, so that a sync costs what it costs there (root only).
     `has_machines`: each node has a kernel of its own, and disks of fixed sizes (`machines`).
+    `has_controllers`: plain nodes have baseboard controllers too, in place of `fence_lab`.
     """
 
     name: str
@@ -78,6 +79,7 @@ class LabSpec:
     disk_mib: int = 256
     disk_folder: str = ""
     has_machines: bool = False
+    has_controllers: bool = False
 
     def problems(self) -> tuple[str, ...]:
         """Return everything wrong with the request, as sentences."""
@@ -103,8 +105,9 @@ class LabSpec:
 
     @property
     def controller_names(self) -> tuple[str, ...]:
-        """The baseboard controllers, one a machine."""
-        return tuple(controller_of(name) for name in self.node_names if self.has_machines)
+        """The baseboard controllers, one a node."""
+        has_them = self.has_machines or self.has_controllers
+        return tuple(controller_of(name) for name in self.node_names if has_them)
 
     @property
     def member_names(self) -> tuple[str, ...]:

@@ -88,6 +88,9 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             one.add_argument("node")
             one.add_argument("--loss", type=float, default=0.0, metavar="PERCENT")
             one.add_argument("--delay", type=int, default=0, metavar="MS", help="each way")
+            one.add_argument(
+                "--jitter", type=int, default=0, metavar="MS", help="up to so much more"
+            )
             one.add_argument("--one-way", action="store_true", help="only what a machine sends")
         case "probe":
             one.add_argument("target", help="http://HOST/PATH, HOST:PORT or HOST")
@@ -188,7 +191,11 @@ def _cut(words: Words) -> int:
 
 def _spoil(words: Words) -> int:
     _lab(words).spoil(
-        words.node, loss_percent=words.loss, delay_ms=words.delay, is_one_way=words.one_way
+        words.node,
+        loss_percent=words.loss,
+        delay_ms=words.delay,
+        jitter_ms=words.jitter,
+        is_one_way=words.one_way,
     )
     return 0
 

@@ -61,6 +61,8 @@ class Spoil:
     member: str
     loss_permille: int = 0
     delay_ms: int = 0
+    jitter_ms: int = 0
+    """Up to so much longer, by chance."""
     is_one_way: bool = False
 
 
@@ -79,7 +81,7 @@ class Faults:
     def with_spoil(self, spoil: Spoil) -> "Faults":
         """Return the faults with this member spoiled so, and not as it was before."""
         others = tuple(known for known in self.spoils if known.member != spoil.member)
-        wanted = (spoil,) if spoil.loss_permille or spoil.delay_ms else ()
+        wanted = (spoil,) if spoil.loss_permille or spoil.delay_ms or spoil.jitter_ms else ()
         return Faults(cuts=self.cuts, spoils=(*others, *wanted))
 
     def healed(self, member: str = "") -> "Faults":
@@ -91,10 +93,10 @@ class Faults:
             spoils=tuple(spoil for spoil in self.spoils if spoil.member != member),
         )
 
-    def delay_ms(self, member: str) -> int:
-        """Return how long a member's packets are held, each way."""
+    def held_ms(self, member: str) -> tuple[int, int]:
+        """Return how long a member's packets are held, each way: delay and jitter."""
         spoil = self.find_spoil(member, is_one_way=False)
-        return 0 if spoil is None else spoil.delay_ms
+        return (0, 0) if spoil is None else (spoil.delay_ms, spoil.jitter_ms)
 
     def find_spoil(self, member: str, *, is_one_way: bool) -> Spoil | None:
         """Return how a member is spoiled, if it is in this manner."""

@@ -52,7 +52,7 @@ class Record:
         told = {
             "name": self.spec.name, "nodes": self.spec.nodes, "token_ms": self.spec.token_ms,
             "disk_mib": self.spec.disk_mib, "disk_folder": self.spec.disk_folder,
-            "has_machines": self.spec.has_machines,
+            "has_machines": self.spec.has_machines, "has_controllers": self.spec.has_controllers,
             "pid": self.pid, "started": self.started, "boot": self.boot,
         }  # fmt: skip
         aside = paths.spec.with_suffix(".new")
@@ -68,6 +68,7 @@ def read_record(paths: LabPaths) -> Record | None:
             name=told["name"], nodes=told["nodes"], token_ms=told["token_ms"],
             disk_mib=told["disk_mib"], disk_folder=told.get("disk_folder", ""),
             has_machines=told.get("has_machines", False),
+            has_controllers=told.get("has_controllers", False),
         )  # fmt: skip
         return Record(spec=spec, pid=told["pid"], started=told["started"], boot=told["boot"])
     except (OSError, ValueError, KeyError, TypeError):

@@ -1,4 +1,4 @@
-"""Hold a member's packets for a while, each way: `relay DELAY_MS PORT=RELAY_PORT ...`.
+"""Hold a member's packets for a while, each way: `relay DELAY_MS JITTER_MS PORT=RELAY_PORT ...`.
 
 The kernel's own way (netem) is often not built in, so this copies frames between packet sockets.
 Each frame keeps its virtio header: frames between namespaces of one machine have no checksums yet
@@ -6,6 +6,7 @@ and may be far larger than the MTU, and the header tells the next interface so.
 """
 
 import collections
+import random
 import selectors
 import socket
 import sys
@@ -24,11 +25,13 @@ _BUFFER_BYTES = 8 << 20
 class Line:
     """One direction between two interfaces: frames in the order of their time."""
 
-    def __init__(self, source: socket.socket, target: socket.socket, delay_s: float) -> None:
-        """Copy from source to target after the delay."""
+    def __init__(
+        self, source: socket.socket, target: socket.socket, delay_s: float, jitter_s: float
+    ) -> None:
+        """Copy from source to target after the delay and up to `jitter_s`; none overtakes."""
         self.source = source
         self._target = target
-        self._delay_s = delay_s
+        self._held_s = (delay_s, delay_s + jitter_s)
         self._held: collections.deque[tuple[float, bytes]] = collections.deque()
 
     def take(self) -> None:
@@ -39,7 +42,7 @@ class Line:
             except (BlockingIOError, OSError):
                 return
             if len(self._held) < _FRAMES_MAX:
-                self._held.append((time.monotonic() + self._delay_s, frame))
+                self._held.append((time.monotonic() + random.uniform(*self._held_s), frame))
 
     def give(self, now_s: float) -> None:
         """Send every frame whose time has come; what the link refuses is lost."""
@@ -68,12 +71,12 @@ def _open(interface: str) -> socket.socket:
 
 def main() -> int:
     """Relay until killed."""
-    delay_s = int(sys.argv[1]) / 1000
+    times_s = int(sys.argv[1]) / 1000, int(sys.argv[2]) / 1000
     lines = []
-    for pair in sys.argv[2:]:
+    for pair in sys.argv[3:]:
         one, _, other = pair.partition("=")
         first, second = _open(one), _open(other)
-        lines += [Line(first, second, delay_s), Line(second, first, delay_s)]
+        lines += [Line(first, second, *times_s), Line(second, first, *times_s)]
     selector = selectors.DefaultSelector()
     for line in lines:
         selector.register(line.source, selectors.EVENT_READ, line)

@@ -15,6 +15,7 @@ from paceline.lab.demo.scene import ACTIVE, CLIENT, NODES, PASSIVE, PASSWORD, VI
 from paceline.lab.demo.services import WRITE_STATUS_CONF
 from paceline.lab.demo.stage import Stage, StepFailedError, Typed
 from paceline.lab.lab import Completed, Lab, LabError
+from paceline.lab.layout import TOKEN_MS_OF_MACHINES
 from paceline.lab.machines.controller import fence_options
 from paceline.model.corosync_conf import is_package_example
 
@@ -103,7 +104,9 @@ def _make_cluster(stage: Stage) -> None:
     )
     stage.shell(ACTIVE, f"paceline host auth {both}", typed=login, expect=("worker2: Authorized",))
     stage.shell(ACTIVE, f"paceline doctor {both}", unexpected=("FAIL",))
-    stage.shell(ACTIVE, f"paceline cluster setup mycluster {both} --start --enable --wait")
+    # These kernels are programs of a host that may be busy later, which no measuring foretells.
+    token = f"totem token={TOKEN_MS_OF_MACHINES}"
+    stage.shell(ACTIVE, f"paceline cluster setup mycluster {both} {token} --start --enable --wait")
 
 
 def _configure(stage: Stage) -> None:
