@@ -58,7 +58,7 @@ def section() -> str:
     return f"""## On machines
 
 Seconds without the page, for a client that asks every 100 ms. Two machines of the lab
-with the package, as `cluster setup` leaves them (token 3000 ms), fenced by
+with the package and Corosync's own timers (token 3000 ms), fenced by
 `fence_ipmilan`. Agents take many times as long in User-Mode Linux as on hardware.
 
 | what | seconds |

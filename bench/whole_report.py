@@ -14,6 +14,7 @@ def report(folder: Path = HERE) -> str:
     """Return the text: of the fail-overs in `folder`/results, and everybody's sections."""
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
+    import false_alarms
     import results
     import ring
     import scale
@@ -28,7 +29,17 @@ def report(folder: Path = HERE) -> str:
         results.report(results.read_all(folder / "results")),
         *(
             part.section()
-            for part in (machines, scale, ring, scheduler, small_files, simulation, cli, agreement)
+            for part in (
+                false_alarms,
+                machines,
+                scale,
+                ring,
+                scheduler,
+                small_files,
+                simulation,
+                cli,
+                agreement,
+            )
         ),
     )
     return "\n".join(section for section in sections if section)

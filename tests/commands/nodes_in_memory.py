@@ -36,9 +36,11 @@ from paceline.ports.node_calls import (
     NodeRequest,
     PeerSeen,
     PeersSeen,
+    RingRead,
     Service,
     ServiceAction,
     ServiceState,
+    StandstillMeasured,
     TryDatagrams,
 )
 from paceline.ports.peers import CALL_MS_MAX, AnswerT, Greeting, PeerProblem, Place, Trouble
@@ -76,6 +78,9 @@ class MemoryNode:
     disks: dict[str, str] = field(default_factory=dict)
     """Block devices and watchdogs by path, and what is written there."""
     clock_ms: int = 0
+    standstill_ms: int | None = 6
+    """None where it allows no real-time priority."""
+    ring: RingRead | None = None
     links: tuple[tuple[int, int, str], ...] = ()
     log_folders: tuple[str, ...] = ("/var/log/corosync",)
     resolves: dict[str, tuple[str, ...]] = field(default_factory=dict)
@@ -243,6 +248,15 @@ class MemoryNode:
         heard = tuple((address, 1472) for node in others for address in node.addresses)
         return DatagramsTried(heard=heard)
 
+    def measure_standstill(self, for_ms: int) -> StandstillMeasured:
+        found_ms = self.standstill_ms
+        return StandstillMeasured(is_real_time=found_ms is not None, longest_ms=found_ms or 0)
+
+    def read_ring(self, days: int) -> RingRead:
+        if self.ring is None:
+            raise UnreachableError("no Corosync")
+        return self.ring
+
     def time_ms(self) -> int:
         return self.clock_ms
 
@@ -374,6 +388,7 @@ class _Look:
     def __init__(self, node: MemoryNode) -> None:
         self._node = node
         self.facts, self.probe, self.resolve = node.facts, node.probe, node.resolve
+        self.measure_standstill, self.read_ring = node.measure_standstill, node.read_ring
         self.try_datagrams, self.time_ms, self.version = (
             node.try_datagrams,
             node.time_ms,

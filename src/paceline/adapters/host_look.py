@@ -29,6 +29,8 @@ from paceline.ports.node_calls import (
     NodeFacts,
     PeerSeen,
     PeersSeen,
+    RingRead,
+    StandstillMeasured,
     TryDatagrams,
 )
 from paceline.ports.peers import Place
@@ -116,6 +118,18 @@ class LocalHostLook:
         """Look at other nodes' services, all at once."""
         with ThreadPoolExecutor(max_workers=PROBES_AT_ONCE_MAX) as pool:
             return PeersSeen(seen=tuple(pool.map(_probe, targets)))
+
+    def measure_standstill(self, for_ms: int) -> StandstillMeasured:
+        """Watch this machine for so long."""
+        from paceline.adapters import ring_look  # Slow to load, and seldom needed.
+
+        return ring_look.measure_standstill(for_ms)
+
+    def read_ring(self, days: int) -> RingRead:
+        """Return how the ring is, and what was seen of it. Raises UnreachableError."""
+        from paceline.adapters import ring_look
+
+        return ring_look.read_ring(self._paths, days, wall_ms=self.time_ms())
 
     def try_datagrams(self, request: TryDatagrams) -> DatagramsTried:
         """Do one end of a test of UDP."""

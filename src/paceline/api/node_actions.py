@@ -30,17 +30,20 @@ from paceline.ports.node_calls import (
     Hello,
     IssueTokens,
     MakeCertificateRequest,
+    MeasureStandstill,
     NodeAnswer,
     NodeRequest,
     ProbePeers,
     PutFiles,
     ReadFacts,
+    ReadRing,
     ReadSbd,
     ReadServices,
     ReadStatus,
     RememberHosts,
     RemoveFiles,
     RevokeTokens,
+    RingRead,
     SayHello,
     SbdRead,
     Service,
@@ -106,6 +109,10 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return _read_sbd(request, node)
         case ReadStatus():
             return _read_status(request, node)
+        case MeasureStandstill():
+            return node.look.measure_standstill(request.for_ms)
+        case ReadRing():
+            return _read_ring(request, node)
         case ProbePeers():
             _check_count(len(request.targets))
             _check_ports(port for _, _, port in request.targets)
@@ -278,6 +285,14 @@ def _read_status(request: ReadStatus, node: Node) -> StatusRead:
     except UnreachableError as error:
         raise refusal("no-status", str(error)) from error
     return StatusRead(text=text)
+
+
+def _read_ring(request: ReadRing, node: Node) -> RingRead:
+    try:
+        return node.look.read_ring(request.days)
+    except UnreachableError as error:
+        words = "Corosync does not run there; start it:  pcs cluster start --all"
+        raise refusal("no-ring", words) from error
 
 
 def _read_sbd(request: ReadSbd, node: Node) -> SbdRead:

@@ -1,7 +1,7 @@
 """One user request each. The first word that a user types is a folder or a file here, the second a
 file in it: `pcs constraint order` is `constraint/order.py`.
 
-    resource constraint stonith cluster quorum status config booth doctor     folders
+    resource constraint stonith cluster quorum status config booth doctor tune     folders
     acl alert client completion description dr host node property qdevice storage tag     files
     upgrade why
     tools       Pacemaker's programs (`crm_mon`, ...), a file each, named as they are called

@@ -31,6 +31,7 @@ from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.remote.dialer import Dialer
+from paceline.adapters.ring_watch import RingWatch
 from paceline.adapters.scheduler_process import SchedulerProcess
 from paceline.adapters.stopped_cib import StoppedCib
 from paceline.adapters.urgency import Urgency, go_first, is_engine_urgent
@@ -352,6 +353,9 @@ class Daemon:
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
         ]
+        watch = RingWatch(
+            self._clock, runtime=self._settings.runtime_dir, state=self._settings.state_dir
+        )
         is_clean = False
         try:
             leave: Leave = await driver.leaving
@@ -363,6 +367,7 @@ class Daemon:
             await dialer.close()
             if self._feeder is not None:
                 await self._feeder.close(is_clean=is_clean)
+            watch.close()
         if self._failure is not None:
             raise self._failure
         if leave.is_clean:

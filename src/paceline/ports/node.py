@@ -14,9 +14,11 @@ from paceline.ports.node_calls import (
     KnownHost,
     NodeFacts,
     PeersSeen,
+    RingRead,
     Service,
     ServiceAction,
     ServiceState,
+    StandstillMeasured,
     TryDatagrams,
 )
 from paceline.ports.quorum_device import QuorumDeviceTools
@@ -197,6 +199,14 @@ class HostLook(Protocol):
 
     def try_datagrams(self, request: TryDatagrams) -> DatagramsTried:
         """Do one end of a test of UDP."""
+        ...
+
+    def measure_standstill(self, for_ms: int) -> StandstillMeasured:
+        """Watch this machine for so long."""
+        ...
+
+    def read_ring(self, days: int) -> RingRead:
+        """Return how the ring is, and what was seen of it. Raises UnreachableError."""
         ...
 
 

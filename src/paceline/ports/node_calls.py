@@ -10,6 +10,7 @@ from enum import StrEnum
 from msgspec import Struct
 
 from paceline.model.rights import Right
+from paceline.model.ring_record import Seen
 
 INSTANCE_LENGTH_MAX = 128
 """The name of one file among several of a kind."""
@@ -442,6 +443,35 @@ class DatagramsTried(Struct, frozen=True, kw_only=True):
     problem: str = ""
 
 
+class MeasureStandstill(Struct, frozen=True, kw_only=True):
+    """How long does this machine stand still? It is watched for `for_ms`, five seconds at most."""
+
+    for_ms: int
+
+
+class StandstillMeasured(Struct, frozen=True, kw_only=True):
+    """The longest standstill; nothing is measured where no real-time priority can be had."""
+
+    is_real_time: bool
+    longest_ms: int = 0
+
+
+class ReadRing(Struct, frozen=True, kw_only=True):
+    """How is Corosync's ring, and what was seen of it in so many days?"""
+
+    days: int
+
+
+class RingRead(Struct, frozen=True, kw_only=True):
+    """The timers in effect; `breaks` counts how often this Corosync began to form a ring."""
+
+    token_ms: int
+    consensus_ms: int
+    members: int
+    breaks: int
+    seen: Seen
+
+
 NodeRequest = (
     SayHello
     | Authenticate
@@ -461,6 +491,8 @@ NodeRequest = (
     | HandleDeviceKeys
     | ReadSbd
     | ReadStatus
+    | MeasureStandstill
+    | ReadRing
 )
 NodeAnswer = (
     Hello
@@ -476,6 +508,8 @@ NodeAnswer = (
     | DeviceKeysHandled
     | SbdRead
     | StatusRead
+    | StandstillMeasured
+    | RingRead
 )
 
 KEYS = frozenset({
@@ -504,6 +538,8 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("device-keys", HandleDeviceKeys, DeviceKeysHandled, Right.EVERYTHING),
     ("sbd", ReadSbd, SbdRead, Right.READ),
     ("status", ReadStatus, StatusRead, Right.EVERYTHING),
+    ("standstill", MeasureStandstill, StandstillMeasured, Right.READ),
+    ("ring", ReadRing, RingRead, Right.READ),
 )
 """Name on the wire, request, answer, and what who asks needs: more than nothing is a token."""
 

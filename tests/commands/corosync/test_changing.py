@@ -19,6 +19,7 @@ from paceline.commands.request.contract import Ports
 from paceline.model.corosync_conf import Section, parse_corosync_conf, read_link_numbers
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError
+from paceline.model.ring_timers import AS_SET_UP
 from paceline.ports.node_calls import FileName
 
 
@@ -195,7 +196,7 @@ def test_a_link_is_added_with_the_lowest_free_number(network: MemoryNetwork) -> 
         found = [
             dict(link.options) for link in next(conf.all_named("totem")).all_named("interface")
         ]
-        assert {"linknumber": "2", "knet_link_priority": "5"} in found
+        assert {"linknumber": "2", "knet_link_priority": "5", **dict(AS_SET_UP.pings)} in found
     remove_links(ask("cluster link remove", "2").request, ports)
     for conf in _confs(network):
         assert read_link_numbers(conf) == (0, 1)

@@ -21,6 +21,7 @@ KEYS_MAX = 100_000
 _TRACK_ADD_DELETE_MODIFY = 4 | 1 | 2
 _TRACK_PREFIX = 8
 _TYPE_STRING = 11
+_NUMBER_BYTES_MAX = 8
 _NUMBER_FORMATS = {
     1: "=b", 2: "=B", 3: "=h", 4: "=H", 5: "=i", 6: "=I", 7: "=q", 8: "=Q", 9: "=f", 10: "=d",
 }  # fmt: skip
@@ -90,6 +91,21 @@ class Cmap(Connection):
             return None
         check_result("cmap_get", result)
         return _decode(value_type.value, buffer.raw[: length.value])
+
+    def number(self, key: str) -> int:
+        """Return a key's whole number, 0 where there is no such key. Raises CorosyncError.
+
+        It takes one question where `find` takes two.
+        """
+        buffer = ctypes.create_string_buffer(_NUMBER_BYTES_MAX)
+        length, value_type = ctypes.c_size_t(_NUMBER_BYTES_MAX), ctypes.c_int(0)
+        result = self._get(
+            self._handle, key.encode(), buffer, ctypes.byref(length), ctypes.byref(value_type)
+        )
+        if result == Result.NOT_EXIST:
+            return 0
+        check_result("cmap_get", result)
+        return int(_decode(value_type.value, buffer.raw[: length.value]))
 
     def keys(self, prefix: str = "") -> tuple[str, ...]:
         """Return the keys that begin with `prefix`, sorted. Raises CorosyncError."""

@@ -35,6 +35,7 @@ from paceline.model.corosync_conf import ConfNode, Section, read_cluster_name, r
 from paceline.model.findings import Findings
 from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.ring_timers import without_step
 
 FIXED_WHILE_RUNNING = ("ip_version", "netmtu")
 """Transport options that Corosync reads only when it starts. Source: corosync.conf(5)."""
@@ -238,6 +239,8 @@ def update(request: Request, ports: Ports) -> Outcome:
         *((f"knet_compression_{name}", value) for name, value in sorted(compression.items())),
         *((f"crypto_{name}", value) for name, value in sorted(crypto.items())),
     ]
+    if "token" in totem and totem["token"] != conf.whole("totem").find_option("token"):
+        conf = without_step(conf)
     changed = conf.whole("totem").with_options(changes)
     fixed = [name for name in sorted(transport) if name in FIXED_WHILE_RUNNING]
     write_conf(request, ports, conf.with_sections("totem", (changed,)), needs_stopped=fixed)

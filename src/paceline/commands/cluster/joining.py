@@ -42,6 +42,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.node_name import find_name
 from paceline.model.reports import Report
+from paceline.model.ring_timers import with_safe_timers
 from paceline.ports.node_calls import (
     COROSYNC_LOG_FOLDERS,
     CertificateRequested,
@@ -115,7 +116,7 @@ def look(request: Request, ports: Ports, peers: Peers, words: NodeWords) -> Newc
     check_versions_agree(findings, {**present, name: facts[name]})
     _check_log_folder(findings, root, name, facts[name])
     new = _place(findings, words, members, present, facts[name])
-    after = with_nodes(root, (*members, new))
+    after = with_safe_timers(with_nodes(root, (*members, new)))
     old, text = render_corosync_conf(root), render_corosync_conf(after)
     check_engine_takes(request, ports, text, old=old)
     settings = stonith_sbd.prepare_node(

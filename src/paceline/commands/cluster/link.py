@@ -31,6 +31,7 @@ from paceline.model.errors import refusal
 from paceline.model.findings import Findings
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.ring_timers import find_step
 
 
 def add_link(request: Request, ports: Ports) -> Outcome:
@@ -56,6 +57,8 @@ def add_link(request: Request, ports: Ports) -> Outcome:
     findings.stop_if_errors()
     number = int(wanted) if wanted else free[0]
     changed = _with_addresses(root, number, addresses)
+    if step := find_step(root):
+        changed = _with_options(changed, number, dict(step.pings), is_knet=True)
     if options:
         changed = _with_options(changed, number, options, is_knet=True)
     spread_conf(request, ports, changed)

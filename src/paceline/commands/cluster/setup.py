@@ -9,6 +9,7 @@ corosync.conf comes after the keys, so that a node that got only a part of it st
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from paceline.commands.cluster.first_timers import with_first_timers
 from paceline.commands.cluster.link_addresses import find_second_link
 from paceline.commands.cluster.services import enable_nodes, start_nodes, wait_for_nodes
 from paceline.commands.cluster.setup_words import (
@@ -42,6 +43,8 @@ from paceline.model.corosync_conf import (
     ClusterConf,
     ConfNode,
     build_corosync_conf,
+    parse_corosync_conf,
+    render_corosync_conf,
 )
 from paceline.model.errors import refusal
 from paceline.model.findings import ErrorsHaveOccurredError
@@ -107,7 +110,7 @@ def set_up(request: Request, ports: Ports) -> Outcome:
     nodes = _addressed(request, peers, words, facts)
     requests = _certificate_requests(request, peers, names)
     request.findings.stop_if_errors()
-    cluster = _prepare(words, nodes, facts, requests, node)
+    cluster = _timed(request, peers, _prepare(words, nodes, facts, requests, node))
     if request.has("no-keys-sync"):
         cluster = replace(cluster, keys=())
     check_engine_takes(request, ports, cluster.conf.content.decode())
@@ -272,6 +275,17 @@ def _prepare(
         ),
         certificates=certificates,
     )
+
+
+def _timed(request: Request, peers: Peers, cluster: NewCluster) -> NewCluster:
+    """Return the cluster with the timers that fit its nodes; say what was chosen."""
+    conf, chosen = with_first_timers(peers, parse_corosync_conf(cluster.conf.content.decode()))
+    if not chosen:
+        return cluster
+    if not request.is_classic:
+        request.progress(chosen)
+    content = render_corosync_conf(conf).encode()
+    return replace(cluster, conf=File(name=FileName.COROSYNC_CONF, content=content))
 
 
 def _pairs(text: str) -> tuple[tuple[str, str], ...]:
@@ -591,7 +605,9 @@ COMMANDS = (
         help="Make a cluster of the nodes, which have to be authenticated before.",
         details="Every check is made on every node before anything changes. Where no addresses are "
         "given, the names' are used, and a second network that all nodes have in common becomes a "
-        "second link. With --no-keys-sync no keys are made: they have to be brought to the nodes "
+        "second link. Where no timer is given, the nodes are measured for two seconds, and get "
+        "quicker timers than Corosync's own. "
+        "With --no-keys-sync no keys are made: they have to be brought to the nodes "
         "before the start. The words of pcs 0.9 (--name, NODE,ALTERNATE, --token, ...) are taken "
         "too.",
     ),

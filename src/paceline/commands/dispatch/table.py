@@ -171,6 +171,7 @@ MODULES: Mapping[str, str] = {
     "tag": "tag",
     "cib": "description",
     "doctor": "doctor.doctor",
+    "tune": "tune.tune",
     "why": "why",
     "completion": "completion",
 }
@@ -200,6 +201,7 @@ AREAS: Mapping[str, str] = {
     "adopt": "Take over a running Pacemaker cluster node by node, or give it back.",
     "storage": "Set up a file system that all nodes write to.",
     "cib": "Manage the configuration as such.",
+    "tune": "Notice a lost node as soon as these machines and this network allow.",
     "doctor": "Check every precondition, and print the fix for what does not hold.",
     "why": "Say why a resource is where it is, or why it does not run.",
     "completion": "Print a shell's completion script.",

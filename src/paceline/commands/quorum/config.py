@@ -19,6 +19,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.model.corosync_conf import Section, with_two_node
 from paceline.model.rights import Right
+from paceline.model.ring_timers import with_safe_step
 
 QUORUM_SHOWN = (
     "auto_tie_breaker", "last_man_standing", "last_man_standing_window", "wait_for_all",
@@ -90,7 +91,9 @@ def quorum_update(request: Request, ports: Ports) -> Outcome:
         )
     request.findings.stop_if_errors()
     changed = conf.with_sections("quorum", (quorum.with_options(sorted(changes.items())),))
-    write_conf(request, ports, with_two_node(changed), needs_stopped=("quorum options",))
+    write_conf(
+        request, ports, with_safe_step(with_two_node(changed)), needs_stopped=("quorum options",)
+    )
     return Outcome()
 
 

@@ -26,6 +26,7 @@ from paceline.commands.request.contract import (
 from paceline.model.corosync_conf import Section, read_nodes, with_two_node
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
+from paceline.model.ring_timers import with_safe_step
 
 MODEL_NET = "net"
 GENERIC: Mapping[str, Kind] = {
@@ -178,7 +179,7 @@ def add(request: Request, ports: Ports) -> Outcome:
     device = Section(name="device", options=tuple(own), sections=tuple(sections))
     changed = quorum.with_options(tuple((name, "") for name in WITH_DEVICE_REMOVED))
     changed = changed.with_sections("device", (device,))
-    conf = with_two_node(conf.with_sections("quorum", (changed,)))
+    conf = with_safe_step(with_two_node(conf.with_sections("quorum", (changed,))))
     if _is_on_file(request):
         write_conf(request, ports, conf)
     else:

@@ -1,0 +1,146 @@
+"""False alarms: clusters of two under load, loss and jitter, each with other timers, side by side.
+
+Nothing is crashed, so every node that leaves a ring is a false alarm. They are counted in
+Corosync's own logs. Pacemaker has the same Corosync, and so the same alarms with the same timers.
+"""
+
+import argparse
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import msgspec
+from origin import Origin, origin_now
+
+from paceline.model.corosync_conf import parse_corosync_conf, render_corosync_conf
+from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, read_timers, with_step
+
+if TYPE_CHECKING:
+    from paceline.lab.lab import Member
+
+RESULTS = Path(__file__).resolve().parent / "results/false_alarms.json"
+LAB_NAME = "bench-alarms"
+CLUSTERS = {
+    "Corosync's own": None,
+    "as set up": AS_SET_UP,
+    "second step of `tune`": STEPS[1],
+    "quickest step of `tune`": STEPS[0],
+}
+SIGNS = {"false alarms": "Members left", "tokens lost": "token timed out", "links down": " is down"}
+CONF, LOG = "/etc/corosync/corosync.conf", "/var/log/corosync/corosync.log"
+SETTLE_SECONDS = 15
+"""Until knet has its pings' time limits as they are set."""
+
+
+class Found(Origin, frozen=True, kw_only=True):
+    """The counts of `SIGNS` by cluster, and under what they came about."""
+
+    conditions: str
+    counts: dict[str, list[int]]
+
+
+def main(words: list[str]) -> int:
+    """Measure, and keep the figures."""
+    from paceline.lab import Lab
+    from paceline.lab.cluster import set_password
+
+    parser = argparse.ArgumentParser(prog="./dev bench false_alarms", description=__doc__)
+    parser.add_argument("--minutes", type=int, default=120)
+    parser.add_argument("--burners", type=int, default=2 * (os.cpu_count() or 1), help="busy loops")
+    parser.add_argument("--disk", type=int, default=64, metavar="MIB", help="synced each second")
+    parser.add_argument("--loss", type=float, default=1.0, metavar="PERCENT", help="each way")
+    parser.add_argument("--jitter", type=int, default=5, metavar="MS", help="each way")
+    given = parser.parse_args(words)
+    with Lab(LAB_NAME, nodes=2 * len(CLUSTERS)) as lab, ExitStack() as stack:
+        set_password(lab)
+        pairs = {}
+        for number, (title, step) in enumerate(CLUSTERS.items()):
+            pair = lab.nodes[2 * number : 2 * number + 2]
+            lab.spoil(pair[1].name, loss_percent=given.loss, jitter_ms=given.jitter)
+            pairs[f"{title} ({_set_up(pair, step)})"] = pair
+        for _ in range(given.burners):
+            burner = subprocess.Popen([sys.executable, "-c", "while 1: 0"], start_new_session=True)
+            stack.callback(stack.enter_context(burner).kill)
+        time.sleep(SETTLE_SECONDS)
+        counts, load = _watch(pairs, given.minutes, given.disk)
+        is_real_time = all("RR" in n.shell("ps -o cls= -C corosync").out for n in lab.nodes)
+        conditions = (
+            f"{given.minutes} minutes, two links with {given.loss:g} % loss and {given.jitter} ms "
+            f"of jitter each way, {load}, up to {given.disk} MiB synced to the disk each second, "
+            f"Corosync {'with' if is_real_time else 'without'} real-time priority"
+        )
+        origin = msgspec.structs.asdict(origin_now("bench", "false_alarms", *words))
+        found = Found(conditions=conditions, counts=counts, **origin)
+        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(found)))
+        for title, pair in pairs.items():
+            print(title, pair[0].shell("paceline tune --without-fencing 2>&1").out, sep="\n")
+    print(section())
+    return 0
+
+
+def _set_up(pair: "tuple[Member, ...]", step: Step | None) -> str:
+    """Make and start a cluster, in real time as on real machines; return its timers in words."""
+    from paceline.lab.cluster import PASSWORD
+
+    first, names = pair[0], " ".join(node.name for node in pair)
+    first.shell(f"pcs host auth {names} -u hacluster -p {PASSWORD}").check()
+    first.shell(f"pcs cluster setup of-{first.name} {names}").check()
+    conf = parse_corosync_conf(first.read_text(CONF).replace("sched_rr: no", "sched_rr: yes"))
+    conf = conf if step is None else with_step(conf, step)
+    for node in pair:
+        node.write_text(CONF, render_corosync_conf(conf))
+    first.shell("pcs cluster start --all --wait && pcs property set stonith-enabled=false").check()
+    timers = read_timers(conf)
+    return f"{timers.token_ms} + {timers.consensus_ms}"
+
+
+def _watch(
+    pairs: "dict[str, tuple[Member, ...]]", minutes: int, disk_mib: int
+) -> tuple[dict[str, list[int]], str]:
+    """Keep the disk busy; return the counts, of the node that has more, and the load in words."""
+    from paceline.adapters.ring_watch import read_ticks
+
+    skipped = {node.name: len(node.read_text(LOG)) for pair in pairs.values() for node in pair}
+    block, began, ticks = os.urandom(disk_mib << 20), time.monotonic(), read_ticks()
+    counts, loads, load = {}, [], ""
+    with tempfile.TemporaryFile(dir=RESULTS.parent) as file:
+        for minute in range(1, minutes + 1):
+            while time.monotonic() < began + 60 * minute:
+                os.pwrite(file.fileno(), block, 0)
+                os.fsync(file.fileno())
+                time.sleep(1 - time.monotonic() % 1)
+            for title, pair in pairs.items():
+                logs = [node.read_text(LOG)[skipped[node.name] :] for node in pair]
+                counts[title] = [max(log.count(sign) for log in logs) for sign in SIGNS.values()]
+            loads.append(os.getloadavg()[0])
+            now = read_ticks()
+            busy = 100 - 100 * (now.idle - ticks.idle) / (now.whole - ticks.whole)
+            load = f"processors {busy:.0f} % busy (mean load {statistics.mean(loads):.1f})"
+            print(f"minute {minute}, {load}; {', '.join(SIGNS)}: {counts}", flush=True)
+    return counts, load
+
+
+def section() -> str:
+    """Return the section of RESULTS.md; empty where nothing was measured."""
+    if not RESULTS.exists():
+        return ""
+    found = msgspec.json.decode(RESULTS.read_bytes(), type=Found)
+    rows = "\n".join(
+        f"| {title} | {' | '.join(map(str, counts))} |" for title, counts in found.counts.items()
+    )
+    return f"""## False alarms
+
+Clusters of two side by side: {found.conditions}.
+
+| timers (token + consensus) | {" | ".join(SIGNS)} |
+| --- | --- | --- | --- |
+{rows}
+
+Made by {found.sentence}.
+"""

@@ -1,0 +1,78 @@
+"""The tables that `paceline tune` shows."""
+
+from collections.abc import Mapping, Sequence
+
+from paceline.foresight.false_alarms import Verdict, loss_of
+from paceline.model.corosync_conf import ConfNode
+from paceline.model.ring_record import PAUSE_MS_MIN, Seen
+from paceline.model.ring_timers import Timers
+
+_UNITS = (("days", 86_400_000), ("h", 3_600_000), ("min", 60_000))
+
+
+def seen_lines(seen: Mapping[str, Seen], nodes: Sequence[ConfNode]) -> list[str]:
+    """Return what the nodes saw, of themselves and of each link."""
+    names = {node.nodeid: node.name for node in nodes}
+    own = [
+        (
+            name,
+            _time(its.watched_ms),
+            _time(its.busy_ms),
+            f"{100 * its.stolen_ms / max(1, its.watched_ms):.1f} %",
+            f"{its.round_ms} ms",
+            _longest(its.standstills),
+            _longest(its.silences),
+        )
+        for name, its in seen.items()
+    ]
+    links = [
+        (
+            f"{link.link}: {name} to {names.get(link.node_id, link.node_id)}",
+            str(link.pings),
+            f"{100 * loss_of(link):.2f} %",
+            f"{link.delay_us / 1000:.1f} ms",
+            str(link.downs),
+        )
+        for name, its in seen.items()
+        for link in its.links
+    ]
+    head = ("Node", "watched", "under load", "stolen", "token's round", "stood still", "silence")
+    return [
+        *_table(head, *own),
+        "",
+        *_table(("Link", "pings", "lost", "round trip", "went down"), *links),
+    ]
+
+
+def verdict_lines(verdicts: Sequence[Verdict], now: Timers, advised: Timers | None) -> list[str]:
+    """Return what would have come of each set of timers."""
+    rows = []
+    for verdict in verdicts:
+        timers = verdict.timers
+        marks = {"now": timers == now, "advised": timers == advised, "risky": not verdict.is_safe}
+        rows.append(
+            (
+                f"{timers.token_ms} + {timers.consensus_ms}",
+                f"{timers.noticed_ms / 1000:.1f} s",
+                f"{timers.borne_ms} ms",
+                str(verdict.by_pauses),
+                f"{verdict.by_loss_a_year:.2f}",
+                ", ".join(mark for mark, is_so in marks.items() if is_so),
+            )
+        )
+    head = ("Token + consensus", "noticed in", "bears", "false alarms", "by loss, a year", "")
+    return _table(head, *rows)
+
+
+def _time(time_ms: int) -> str:
+    unit, size = next(((unit, size) for unit, size in _UNITS if time_ms >= 2 * size), ("s", 1000))
+    return f"{time_ms // size} {unit}"
+
+
+def _longest(pauses: Mapping[int, int]) -> str:
+    return f"{max(pauses)} ms" if pauses else f"< {PAUSE_MS_MIN} ms"
+
+
+def _table(*rows: Sequence[str]) -> list[str]:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]

@@ -1,0 +1,148 @@
+"""`paceline tune [--apply]`: judge each step of timers, advise one, and set it."""
+
+from collections.abc import Mapping
+
+from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.tune.tables import seen_lines, verdict_lines
+from paceline.commands.tune.trial import change_timers, find_disorder, read_rings
+from paceline.foresight.false_alarms import judge
+from paceline.model.corosync_conf import Section, read_nodes
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+from paceline.model.ring_record import DAYS_KEPT, Seen
+from paceline.model.ring_timers import (
+    AS_SET_UP,
+    FINE_OPTIONS,
+    Timers,
+    read_timers,
+    steps_for,
+    with_step,
+)
+from paceline.ports.node_calls import Service
+from paceline.replica.member.settings import read_settings
+
+MINUTE_MS = 60_000
+WATCHED_MS_MIN = 10 * MINUTE_MS
+BUSY_MS_MIN = MINUTE_MS
+WATCH_SECONDS_DEFAULT, WATCH_SECONDS_MAX = 60, 1800
+
+
+def tune(request: Request, ports: Ports) -> Outcome:
+    """`tune [--days N] [--without-fencing] [--apply [--watch SECONDS]]`."""
+    if request.arguments:
+        raise UsageError
+    if not request.has("apply") and (request.has("watch") or request.has("dry-run")):
+        raise UsageError("'--watch' and '--dry-run' go with '--apply'")
+    days = _number(request, "days", DAYS_KEPT, DAYS_KEPT)
+    watch_ms = 1000 * _number(request, "watch", WATCH_SECONDS_DEFAULT, WATCH_SECONDS_MAX)
+    conf = read_cluster_conf(ports)
+    _check_tunable(conf)
+    settings = read_settings(ports.cib.read().document)
+    rings = read_rings(ports, conf, days)
+    seen = {name: ring.seen for name, ring in rings.items()}
+    now = read_timers(conf)
+    confs = {read_timers(c): c for c in (with_step(conf, step) for step in steps_for(conf))}
+    verdicts = [judge(timers, seen.values()) for timers in {**confs, now: conf}]
+    verdicts.sort(key=lambda verdict: verdict.timers.noticed_ms)
+    safe = [verdict.timers for verdict in verdicts if verdict.is_safe]
+    floor_ms, why = _floor(request, conf, seen, has_fencing=settings.is_fencing_on)
+    advised = next((timers for timers in safe if timers.noticed_ms >= floor_ms), None)
+    lines = [*seen_lines(seen, read_nodes(conf)), "", *verdict_lines(verdicts, now, advised), ""]
+    if advised is not None and advised != safe[0]:
+        lines.append(f"Not quicker, as {why}.")
+    request.progress("\n".join(lines))
+    if advised is None:
+        raise refusal(
+            "no-safe-timers",
+            "none of these timers bears what was seen",
+            advice="  mend the cause; then leave the days before it out:  paceline tune --days N",
+        )
+    if advised == now:
+        return Outcome(text="The timers stay as they are.")
+    if not request.has("apply"):
+        return Outcome(text=f"Add --apply to set {_in_words(advised)}.")
+    if disorder := find_disorder(conf, rings):
+        raise refusal("ring-not-whole", disorder, advice="  look:  paceline doctor")
+    (sbd,) = ports.open_node().services.states((Service.SBD,))
+    has_watchdogs = settings.watchdog_timeout_ms > 0 or sbd.active == "active"
+    if has_watchdogs and advised.noticed_ms > now.noticed_ms:
+        request.findings.error(
+            "watchdogs-too-quick",
+            f"a watchdog that does not wait {advised.noticed_ms / 1000 + 1:.1f} s for a new ring "
+            "would reset its node when another one is lost: see to their times first",
+            is_forceable=True,
+        )
+        request.findings.stop_if_errors()
+    change_timers(request, ports, conf, confs[advised], watch_ms=watch_ms, days=days)
+    return Outcome(text="" if request.has("dry-run") else f"All nodes have {_in_words(advised)}.")
+
+
+def _number(request: Request, option: str, default: int, most: int) -> int:
+    word = request.options.get(option, str(default))
+    if not (word.isdecimal() and len(word) <= len(str(most)) and 1 <= int(word) <= most):
+        raise UsageError(f"'--{option}' takes a number from 1 to {most}, not '{word}'")
+    return int(word)
+
+
+def _check_tunable(conf: Section) -> None:
+    totem = conf.whole("totem")
+    if len(read_nodes(conf)) == 1:
+        raise refusal("one-node", "a cluster of one node loses none: there is nothing to tune")
+    if totem.find_option("transport") not in (None, "knet"):
+        raise refusal(
+            "not-knet",
+            "only the transport knet tells of its links, and this cluster uses another",
+            advice="  set the token by hand:  pcs cluster config update totem token=MILLISECONDS",
+        )
+    if own := [name for name in FINE_OPTIONS if totem.find_option(name)]:
+        raise refusal(
+            "own-timers",
+            f"corosync.conf sets {', '.join(own)}, which may not fit other timers",
+            advice=f"  leave that to Corosync:  pcs cluster config update totem {'= '.join(own)}=",
+        )
+
+
+def _floor(
+    request: Request, conf: Section, seen: Mapping[str, Seen], *, has_fencing: bool
+) -> tuple[int, str]:
+    """Return how soon a node may be lost at the soonest, in milliseconds, and why."""
+    now_ms = read_timers(conf).noticed_ms
+    usual_ms = min(now_ms, read_timers(with_step(conf, AS_SET_UP)).noticed_ms)
+    new = ", ".join(name for name, its in seen.items() if its.watched_ms < WATCHED_MS_MIN)
+    idle = ", ".join(name for name, its in seen.items() if its.busy_ms < BUSY_MS_MIN)
+    if new and not request.is_forced:
+        return now_ms, f"less than {WATCHED_MS_MIN // MINUTE_MS} minutes were seen of {new}"
+    if idle and not request.is_forced:
+        return usual_ms, f"less than a minute under load was seen of {idle}"
+    if not has_fencing and not request.has("without-fencing"):
+        return usual_ms, (
+            "without fencing a false alarm runs services twice (--without-fencing accepts that)"
+        )
+    return 0, ""
+
+
+def _in_words(timers: Timers) -> str:
+    return (
+        f"token {timers.token_ms} ms and consensus {timers.consensus_ms} ms: a lost node is "
+        f"noticed within {timers.noticed_ms / 1000:.1f} s"
+    )
+
+
+COMMANDS = (
+    Command(
+        words="tune",
+        handler=tune,
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="[--days <n>] [--without-fencing] [--apply [--watch <seconds>]]",
+        options=("apply", "days=<n>", "watch=<seconds>", "without-fencing", "force", "dry-run"),
+        help="Show how soon a lost node could be noticed here without false alarms, or set that.",
+        details=f"Each node keeps {DAYS_KEPT} days of its pauses and of its links' loss and delay; "
+        "--days takes fewer. --apply sets the advised timers of Corosync while services run. "
+        f"Quicker ones are tried first, for {WATCH_SECONDS_DEFAULT} seconds or as --watch says, "
+        "and taken back if the ring does not hold. --force does not wait until the nodes were seen "
+        "for ten minutes, and under load. Without fencing it goes below the timers of a new "
+        "cluster only with --without-fencing.",
+    ),
+)
