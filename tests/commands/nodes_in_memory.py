@@ -344,9 +344,11 @@ class MemoryNode:
 
     # ---- cluster text ----
 
-    def status(self, *, is_full: bool, hides_inactive: bool) -> str:
+    def status(self, *, is_full: bool, hides_inactive: bool, is_json: bool = False) -> str:
         if not self.active.get(Service.PACELINE):
             raise UnreachableError("cluster is not currently running on this node")
+        if is_json:
+            return f'{{"coordinator": "{self.name}"}}'
         return f"Status as {self.name} sees it{', in full' * is_full}\n"
 
     # ---- booth ----

@@ -21,11 +21,11 @@ class StatusProgram:
             **{k: v for k, v in environment.items() if k.startswith("PACELINE_")},
         }
 
-    def status(self, *, is_full: bool, hides_inactive: bool) -> str:
+    def status(self, *, is_full: bool, hides_inactive: bool, is_json: bool = False) -> str:
         """Return the text of `pcs status`."""
         program = str(Path(sys.executable).with_name("pcs"))
         options = (*(["--full"] * is_full), *(["--hide-inactive"] * hides_inactive))
-        words = (program, "status", *options)
+        words = (program, "status", *options, *(["--json"] * is_json))
         done = run_bounded(words, self._environment, STATUS_MS_MAX)
         if done.rc != 0:
             said = " ".join((done.err or done.out).decode(errors="replace").split())

@@ -280,7 +280,7 @@ def _handle_device_keys(request: HandleDeviceKeys, tools: QuorumDeviceTools) -> 
 def _read_status(request: ReadStatus, node: Node) -> StatusRead:
     try:
         text = node.cluster_text.status(
-            is_full=request.is_full, hides_inactive=request.hides_inactive
+            is_full=request.is_full, hides_inactive=request.hides_inactive, is_json=request.is_json
         )
     except UnreachableError as error:
         raise refusal("no-status", str(error)) from error

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from paceline.cib.operations import BOOLEANS, flag_digit, modern_role
 from paceline.cib.resources import OLD_CLONE_META, RESOURCE_TAGS, clone_meta, inner_resources
 from paceline.cib.tree import Element, attributes_of, find_section
+from paceline.model.json import Json
 
 SECTIONS = (
     "crm_config", "nodes", "resources", "constraints", "fencing-topology", "rsc_defaults",
@@ -180,6 +181,21 @@ def differences(before: dict[Thing, Facts], after: dict[Thing, Facts]) -> tuple[
         elif old is not None and old != new:
             found.append(Difference("~", thing, _changes(old, new)))
     return tuple(found)
+
+
+def difference_records(before: dict[Thing, Facts], after: dict[Thing, Facts]) -> list[Json]:
+    """Return the differences for programs, with each value that differs as it was and will be."""
+    found: list[Json] = []
+    for mark, thing, _ in differences(before, after):
+        old, new = before.get(thing, {}), after.get(thing, {})
+        values = [
+            {"path": path, "before": old.get(path), "after": new.get(path)}
+            for path in sorted({*old, *new})
+            if old.get(path) != new.get(path)
+        ]
+        change = {"+": "added", "-": "removed", "~": "changed"}[mark]
+        found.append({"change": change, "kind": thing.kind, "name": thing.name, "values": values})
+    return found
 
 
 def _shown(facts: Facts) -> tuple[str, ...]:

@@ -62,6 +62,7 @@ def _run_command(program: str, words: Sequence[str]) -> int:
 
 def _simulate(words: list[str]) -> int:
     load_libraries()
+    words = ["--json" if word == "--output-format=json" else word for word in words]
     if {"--json", "--batch"} & set(words):
         from paceline.cli.simulating_json import main as simulate
     else:

@@ -7,6 +7,7 @@ from paceline.cib.nvsets import pairs_of, update_set
 from paceline.cib.tree import (
     Element,
     add_element,
+    attributes_of,
     find_section,
     get_section,
     has_id,
@@ -26,6 +27,8 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.notices import deprecate
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
 
 KINDS, SCOPES = ("deny", "read", "write"), ("id", "xpath")
@@ -74,6 +77,8 @@ def config(request: Request, ports: Ports) -> Outcome:
     enabled = nvset is not None and pairs_of(nvset).get(ENABLE, "false").lower() in (
         "true", "yes", "on", "1", "y",
     )  # fmt: skip
+    if wants_json(request):
+        return as_json({"is_enabled": enabled, **_record(root)})
     if enabled:
         lines = ["ACLs are enabled", ""]
     else:
@@ -85,6 +90,24 @@ def config(request: Request, ports: Ports) -> Outcome:
     for role in _elements(root, ROLE):
         lines += _role_lines(role)
     return Outcome(text="\n".join(lines))
+
+
+def _record(root: Element) -> JsonRecord:
+    def holders(tag: str) -> list[Json]:
+        return [
+            {"id": one.get("id"), "roles": [role.get("id") for role in one.iterfind("role")]}
+            for one in _elements(root, tag)
+        ]
+
+    roles: list[Json] = [
+        {
+            "id": role.get("id"),
+            "description": role.get("description"),
+            "permissions": [attributes_of(one) for one in role.iterfind(PERMISSION)],
+        }
+        for role in _elements(root, ROLE)
+    ]
+    return {"users": holders(USER), "groups": holders(GROUP), "roles": roles}
 
 
 def _role_lines(role: Element) -> list[str]:
@@ -391,6 +414,7 @@ COMMANDS = (
         handler=config,
         needs=Needs.CIB,
         right=Right.READ,
+        options=(JSON,),
         help="List users, groups and roles.",
         aliases=(
             Alias(words="acl", takes_arguments=False),

@@ -1,6 +1,5 @@
 """`alert`: programs that are called when something happens."""
 
-import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from paceline.cib.names import check_id_form, check_id_free, check_new_id
@@ -26,7 +25,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
-from paceline.commands.request.output_format import output_format
+from paceline.commands.request.output_format import as_json, output_format
 from paceline.display.configuration.commands import alert_commands
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import set_lines
@@ -72,14 +71,16 @@ def config(request: Request, ports: Ports) -> Outcome:
     root = read_cib(ports)
     match output_format(request):
         case "json":
-            now_ms = ports.now_ms()
-            return Outcome(
-                text=json.dumps({"alerts": [_record(one, now_ms) for one in _alerts(root)]})
-            )
+            return as_json({"alerts": records(root, ports.now_ms())})
         case "cmd":
             return Outcome(text=";\n".join(alert_commands(root)))
         case _:
             return Outcome(text="\n".join(listing(root)))
+
+
+def records(root: Element, now_ms: int) -> list[Json]:
+    """Return all alerts, for programs."""
+    return [_record(one, now_ms) for one in _alerts(root)]
 
 
 def _record(alert: Element, now_ms: int) -> Json:

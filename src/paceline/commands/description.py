@@ -11,6 +11,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.resource.delete import KINDS
 from paceline.model.findings import ErrorsHaveOccurredError
 from paceline.model.rights import Right
@@ -31,7 +32,10 @@ def describe(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     wanted = request.arguments[0]
     if len(request.arguments) == 1:
-        return Outcome(text=_get(request, read_cib(ports), wanted).get("description", ""))
+        found = _get(request, read_cib(ports), wanted).get("description")
+        if wants_json(request):
+            return as_json({"id": wanted, "description": found})
+        return Outcome(text=found or "")
     text = request.arguments[1]
 
     def change(root: Element) -> str:
@@ -70,7 +74,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<element id> [<text>]",
-        options=("force",),
+        options=("force", JSON),
         help="Show or set the description of a resource, a node, an alert, ...",
         aliases=(Alias(words="resource description"), Alias(words="stonith description")),
     ),

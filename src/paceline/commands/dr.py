@@ -14,9 +14,11 @@ from paceline.commands.peers.asking import ask_all
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError
+from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     Done,
@@ -98,6 +100,9 @@ def show(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     sites = _get_sites(request, ports)
+    if wants_json(request):
+        remote: list[Json] = [{"role": one.role.value, "nodes": one.nodes} for one in sites.remote]
+        return as_json({"local": {"role": sites.local.value}, "remote_sites": remote})
     lines = ["Local site:", f"  Role: {sites.local.shown}"]
     for site in sites.remote:
         lines += ["Remote site:", f"  Role: {site.role.shown}", "  Nodes:"]
@@ -177,7 +182,13 @@ def status(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     sites = _get_sites(request, ports)
-    wanted = ReadStatus(is_full=request.has("full"), hides_inactive=request.has("hide-inactive"))
+    wanted = ReadStatus(
+        is_full=request.has("full"),
+        hides_inactive=request.has("hide-inactive"),
+        is_json=wants_json(request),
+    )
+    if wanted.is_json:
+        return _status_as_json(request, ports, sites, wanted)
     blocks = [f"--- Local cluster - {sites.local.shown} site ---"]
     is_whole = True
     try:
@@ -194,6 +205,30 @@ def status(request: Request, ports: Ports) -> Outcome:
         blocks.append(found or "Error: Unable to get status of the cluster from any node")
         is_whole = is_whole and bool(found)
     return Outcome(text="\n".join(blocks), status=0 if is_whole else 1)
+
+
+def _status_as_json(request: Request, ports: Ports, sites: Sites, wanted: ReadStatus) -> Outcome:
+    """Show the status of each site, this one first; null where it cannot be had."""
+    try:
+        own = ports.open_node().cluster_text.status(
+            is_full=wanted.is_full, hides_inactive=wanted.hides_inactive, is_json=True
+        )
+    except UnreachableError:
+        own = ""
+    texts = [(sites.local, own)]
+    texts += [
+        (one.role, _ask_site(request, ports.open_peers(), one, wanted)) for one in sites.remote
+    ]
+    records: list[Json] = []
+    for role, text in texts:
+        try:
+            found = json.loads(text)
+        except ValueError:
+            found = None
+            why = "its release has no JSON" if text else "no cluster answers there"
+            request.findings.error("no-status", f"No status of the {role.shown} site: {why}")
+        records.append({"role": role.value, "status": found})
+    return as_json({"local": records[0], "remote_sites": records[1:]})
 
 
 def _ask_site(request: Request, peers: Peers, site: Site, wanted: ReadStatus) -> str:
@@ -248,6 +283,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.CLUSTER,
         right=Right.READ,
+        options=(JSON,),
         help="Show which cluster is the primary site and which the recovery site.",
     ),
     Command(
@@ -255,7 +291,7 @@ COMMANDS = (
         handler=status,
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
-        options=("full", "hide-inactive", "request-timeout"),
+        options=("full", "hide-inactive", "request-timeout", JSON),
         help="Show the status of this cluster and of the other site's.",
     ),
     Command(

@@ -157,7 +157,7 @@ def _absent(node: Element, changes: Mapping[str, str]) -> tuple[str, ...]:
 
 def utilization(request: Request, ports: Ports) -> Outcome:
     """Show or set what a node offers: `node utilization [NODE [NAME=[VALUE]...]]`."""
-    if not request.has("output-format"):
+    if not (request.has("output-format") or request.has("json")):
         note_utilization_without_effect(request, read_cib(ports))
     if len(request.arguments) < 2:
         return _list(request, ports, UTILIZATION, "Utilization")

@@ -32,7 +32,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
-from paceline.commands.request.output_format import output_format
+from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
 from paceline.display.configuration.commands import property_commands
 from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
@@ -275,6 +275,8 @@ def _defaults() -> dict[str, str]:
 def defaults(request: Request, ports: Ports) -> Outcome:
     """List defaults of options: `property defaults [NAME...] [--full]`."""
     chosen = _chosen_options(request, "default value", _OFFERED)
+    if wants_json(request):
+        return as_json({"defaults": {option.name: option.default for option in chosen}})
     return Outcome(text="\n".join(f"{option.name}={option.default}" for option in chosen))
 
 
@@ -365,7 +367,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.NOTHING,
         arguments="[<property>...]",
-        options=("full",),
+        options=("full", JSON),
         help="List what cluster options are where they are not set.",
     ),
     Command(

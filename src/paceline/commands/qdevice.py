@@ -12,6 +12,8 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.tool_output import arbiter_record
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
 from paceline.ports.node import Node
@@ -43,6 +45,8 @@ def status(request: Request, ports: Ports) -> Outcome:
         if not _is_running(ports.open_node()):
             raise refusal("device-not-running", "Quorum device 'net' is not running") from error
         raise refusal("device-status", f"Unable to get status of the device: {error}") from error
+    if wants_json(request):
+        return as_json(arbiter_record(text))
     return Outcome(text=text.rstrip("\n"))
 
 
@@ -214,7 +218,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.READ,
         arguments=f"{_MODEL} [<cluster name>]",
-        options=("full",),
+        options=("full", JSON),
         help="Show the quorum device provider of this machine, and the clusters that it serves.",
         aliases=(Alias(words="status qdevice"),),
     ),

@@ -1,7 +1,6 @@
 """`tag`: names for several resources at once."""
 
-import json
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from paceline.cib.constraints import references
 from paceline.cib.names import check_new_id
@@ -19,8 +18,9 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.named_resources import ANY_RESOURCE, unknown_text
-from paceline.commands.request.output_format import output_format
+from paceline.commands.request.output_format import as_json, output_format
 from paceline.display.configuration.commands import tag_commands
+from paceline.model.json import Json
 from paceline.model.rights import Right
 
 
@@ -53,11 +53,15 @@ def config(request: Request, ports: Ports) -> Outcome:
     request.findings.stop_if_errors()
     chosen = tags if request.arguments else all_tags(root)
     if wanted_format == "json":
-        record = {"tags": [{"id": tag.get("id"), "idref_list": _members(tag)} for tag in chosen]}
-        return Outcome(text=json.dumps(record))
+        return as_json({"tags": records(chosen)})
     if wanted_format == "cmd":
         return Outcome(text=";\n".join(tag_commands(chosen)))
     return Outcome(text="\n".join(listing(chosen)))
+
+
+def records(tags: Iterable[Element]) -> list[Json]:
+    """Return these tags, for programs."""
+    return [{"id": tag.get("id"), "idref_list": _members(tag)} for tag in tags]
 
 
 def listing(tags: Sequence[Element]) -> list[str]:

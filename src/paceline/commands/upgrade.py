@@ -12,6 +12,7 @@ from paceline.cib.tree import Element, parse_cib
 from paceline.commands.property import all_properties, get_property_set
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import status_of
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
@@ -45,6 +46,15 @@ def show(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     formats = _read_formats(ports)
+    if wants_json(request):
+        return as_json(
+            {
+                "format": formats.allowed,
+                "formats_read": formats.read,
+                "missing": formats.missing,
+                "behind": formats.behind,
+            }
+        )
     lines = [f"Format that is written: {formats.allowed}"]
     lines += [f"  {name} reads up to format {form}" for name, form in formats.read.items()]
     lines += [f"  {name} is not here" for name in formats.missing]
@@ -140,6 +150,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.CLUSTER,
         right=Right.READ,
+        options=(JSON,),
         help="Show which format is written, which one each node reads, and what may be done next.",
     ),
     Command(

@@ -6,18 +6,22 @@ from msgspec.structs import replace
 
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.dates import date_text
 from paceline.display.reasons.explanation import node_text, why_text
 from paceline.display.reasons.fencing import last_tries
+from paceline.display.reasons.records import explanation_record, node_task_record, score_record
 from paceline.display.reasons.scores import score_blocks
 from paceline.display.status.history import task_text
+from paceline.display.status.records import agent_text, failure_record, fencing_record
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import StatusView, find_resources, primitives, view_of
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.exit_status import rc_text
-from paceline.model.explanation import Explanation
+from paceline.model.explanation import Explanation, ScoreTable
 from paceline.model.identifiers import ResourceId
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation, ResourceState
@@ -53,6 +57,8 @@ def why(request: Request, ports: Ports) -> Outcome:
     states = find_resources(view.resources, name)
     named = view.node(name)
     if not states and node is None and named is not None:
+        if wants_json(request):
+            return as_json(_node_record(whole, named.name))
         return Outcome(text=_node(whole, named.name))
     if not states:
         raise refusal("no-such-resource", f"there is no resource '{name}'")
@@ -63,8 +69,21 @@ def why(request: Request, ports: Ports) -> Outcome:
         node = found.name
     parts = tuple(primitives(states))
     if request.has("scores"):
-        return Outcome(text="\n\n".join(_scores(whole, {each.id for each in parts}, node)))
+        tables = _scores(whole, {each.id for each in parts}, node)
+        if wants_json(request):
+            return as_json({"scores": [score_record(each) for each in tables]})
+        return Outcome(text="\n\n".join(score_blocks(tables)))
     explanations = {each.resource: each for each in explain_all(whole)}
+    if wants_json(request):
+        records = [
+            {
+                **explanation_record(explanations[each.id], node),
+                "failures": [failure_record(one) for one in _failures(each, view, node)],
+            }
+            for each in parts
+            if each.id in explanations
+        ]
+        return as_json({"resources": records})
     blocks = []
     for each in parts:
         explanation = explanations.get(each.id)
@@ -74,7 +93,8 @@ def why(request: Request, ports: Ports) -> Outcome:
         for cause in explanation.causes:
             if cause.code in ("waits-for-fencing", "unfenced"):
                 lines.extend(last_tries(view.fencing, dict(cause.facts)["node"]))
-        lines.extend(_failures(each, view, node))
+        for failure in _failures(each, view, node):
+            lines.extend(_failure(failure, each))
         blocks.append("\n".join(lines))
     return Outcome(text=with_program("\n\n".join(blocks), request.program))
 
@@ -86,13 +106,20 @@ def _node(whole: Snapshot, name: str) -> str:
     return "\n".join((*found, *last_tries(whole.status.fencing, name)))
 
 
-def _scores(whole: Snapshot, names: set[ResourceId], node: str | None) -> Iterator[str]:
-    tables = [
+def _node_record(whole: Snapshot, name: str) -> JsonRecord:
+    return {
+        "node": name,
+        "tasks": [node_task_record(each) for each in explain_nodes(whole) if each.node == name],
+        "fencing": [fencing_record(each) for each in whole.status.fencing if each.target == name],
+    }
+
+
+def _scores(whole: Snapshot, names: set[ResourceId], node: str | None) -> list[ScoreTable]:
+    return [
         each
         for each in score_tables(whole)
         if each.resource in names and (node is None or each.node == node)
     ]
-    return score_blocks(tables)
 
 
 def _without_failures(explanation: Explanation) -> Explanation:
@@ -101,19 +128,19 @@ def _without_failures(explanation: Explanation) -> Explanation:
     return replace(explanation, failures=counted)
 
 
-def _failures(resource: ResourceState, view: StatusView, node: str | None) -> Iterator[str]:
+def _failures(
+    resource: ResourceState, view: StatusView, node: str | None
+) -> Iterator[FailedOperation]:
     base = resource.id.partition(":")[0]
     for failure in view.failures:
         if failure.resource.partition(":")[0] != base or (node and failure.node != node):
             continue
-        yield from _failure(failure, resource)
+        yield failure
 
 
 def _failure(failure: FailedOperation, resource: ResourceState) -> Iterator[str]:
     """Yield what happened, in the agent's own words, and what to look at."""
-    agent = ":".join(
-        word for word in (resource.agent_class, resource.provider, resource.agent_type) if word
-    )
+    agent = agent_text(resource)
     name = resource.id.partition(":")[0]
     when = f" at {date_text(failure.last_rc_change_ms)}" if failure.last_rc_change_ms else ""
     task = task_text(failure)
@@ -147,7 +174,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="<resource id> [<node>] | <node>",
-        options=("scores",),
+        options=("scores", JSON),
         help="Say why a resource is where it is, why not elsewhere, or why it does not run.",
         details="With --scores: every node's score, and all that it is made of. Of a node alone it"
         " is said why it is fenced, or should be.",

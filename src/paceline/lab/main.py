@@ -1,8 +1,10 @@
 """`paceline lab ...`: several real nodes on this machine, to break on purpose."""
 
 import argparse
+import json
 import sys
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import asdict
 from pathlib import Path
 
 from paceline.lab import cluster, terminal
@@ -97,7 +99,10 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             one.add_argument("--interval", type=int, default=10, metavar="MS")
             one.add_argument("--seconds", type=float, default=0.0, help="end after this time")
             one.add_argument("--json", action="store_true")
-        case "down" | "list" | "ledger":
+        case "list" | "ledger":
+            one.add_argument("--output-format", choices=("text", "json"))
+            one.add_argument("--json", action="store_const", const="json", dest="output_format")
+        case "down":
             pass
         case _:
             one.add_argument("node")
@@ -151,8 +156,11 @@ def _down(words: Words) -> int:
     return 0
 
 
-def _list(_: Words) -> int:
+def _list(words: Words) -> int:
     labs = all_labs()
+    if words.output_format == "json":
+        print(json.dumps({"labs": [{"name": lab.spec.name, **asdict(lab.state)} for lab in labs]}))
+        return 0
     if not labs:
         print("No labs.")
     for lab in labs:
@@ -210,6 +218,9 @@ def _probe(words: Words) -> int:
 
 
 def _ledger(words: Words) -> int:
+    if words.output_format == "json":
+        print(json.dumps({"ledger": [asdict(entry) for entry in _lab(words).ledger()]}))
+        return 0
     for entry in _lab(words).ledger():
         took_s = (entry.ended_ms - entry.begun_ms) / 1000
         outcome = "done" if entry.is_done else f"failed: {entry.error}"

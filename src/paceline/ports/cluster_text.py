@@ -6,6 +6,6 @@ from typing import Protocol
 class ClusterText(Protocol):
     """What a user here would see."""
 
-    def status(self, *, is_full: bool, hides_inactive: bool) -> str:
+    def status(self, *, is_full: bool, hides_inactive: bool, is_json: bool = False) -> str:
         """Return what `pcs status` prints. Raises UnreachableError with its words."""
         ...

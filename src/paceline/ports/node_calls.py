@@ -370,10 +370,11 @@ class ReadStatus(Struct, frozen=True, kw_only=True):
 
     is_full: bool = False
     hides_inactive: bool = False
+    is_json: bool = False
 
 
 class StatusRead(Struct, frozen=True, kw_only=True):
-    """The text, for people."""
+    """The text; JSON where that was asked for, and the release has it."""
 
     text: str
 

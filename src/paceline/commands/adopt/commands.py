@@ -1,29 +1,45 @@
 """The commands of `adopt`, and `adopt status`."""
 
+from collections.abc import Sequence
 from functools import partial
 
 from paceline.cib.hold import is_held, is_intact
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import Element, parse_cib
 from paceline.commands.adopt.check import check
 from paceline.commands.adopt.finish import finish
 from paceline.commands.adopt.looking import COMMAND_TO, get_running, open_managers, state_of
 from paceline.commands.adopt.node import to_paceline, to_pacemaker
 from paceline.commands.request.contract import Alias, Command, Needs, Outcome, Ports, Request
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.ports.managers import RingNode, Side
 
 
 def show(request: Request, ports: Ports) -> Outcome:
     """`adopt status`: who runs what. In a move a lost node and a broken hold are errors."""
     managers = open_managers(request, ports)
     ring = managers.read_ring()
-    for node in ring:
+    for node in () if wants_json(request) else ring:
         request.progress(f"{node.name} {state_of(node)}")
     side = get_running(managers)
     root = parse_cib(managers.get(side).read().document)
     if managers.find_luggage() is not None:
         request.findings.error("interrupted", "the change of this node has not ended: repeat it")
+    if is_held(root):
+        _check_hold(request, ring, side, root)
+    if wants_json(request):
+        nodes: list[Json] = [
+            {"name": node.name, "is_member": node.is_member, "managers": node.sides}
+            for node in ring
+        ]
+        return as_json({"manager": side, "is_held": is_held(root), "nodes": nodes})
     if not is_held(root):
         return Outcome(text=f"No move is under way: {side} is in charge")
+    return Outcome(text="The cluster is held until all nodes run the same: paceline adopt finish")
+
+
+def _check_hold(request: Request, ring: Sequence[RingNode], side: Side, root: Element) -> None:
     for node in ring:
         if not node.is_member:
             text = f"{node.name} is lost, and nobody fences it or recovers its services"
@@ -31,7 +47,6 @@ def show(request: Request, ports: Ports) -> Outcome:
     if not is_intact(root):
         text = f"maintenance or fencing was changed: '{COMMAND_TO[side.other]}' here sets it again"
         request.findings.error("hold-broken", text)
-    return Outcome(text="The cluster is held until all nodes run the same: paceline adopt finish")
 
 
 # In place, because the node service is among what they stop and start.
@@ -67,6 +82,7 @@ COMMANDS = (
     _command(
         words="adopt status",
         handler=show,
+        options=(JSON,),
         help="Show which manager each node runs; fail where a node is lost in a move.",
     ),
     _command(

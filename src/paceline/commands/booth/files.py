@@ -6,8 +6,11 @@ booth is another program. With `--booth-conf` and `--booth-key` the files are th
 from pathlib import PurePosixPath
 
 from paceline.commands.booth.config_file import (
+    ARBITRATOR,
     AUTHFILE,
+    SITE,
     USE_AUTHFILE,
+    BoothConfig,
     Ticket,
     check_peers,
     check_ticket,
@@ -36,7 +39,9 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     File,
@@ -122,10 +127,25 @@ def show(request: Request, ports: Ports) -> Outcome:
     """`booth config [NODE]`."""
     if len(request.arguments) > 1:
         raise UsageError
-    if not request.arguments:
-        return Outcome(text=render_booth(place_of(request, ports).get()).rstrip("\n"))
-    files = _fetch(request, ports, request.arguments[0])
-    return Outcome(text=files[0].content.decode(errors="replace").rstrip("\n"))
+    if request.arguments:
+        text = _fetch(request, ports, request.arguments[0])[0].content.decode(errors="replace")
+    else:
+        text = render_booth(place_of(request, ports).get())
+    if not wants_json(request):
+        return Outcome(text=text.rstrip("\n"))
+    try:
+        return as_json(_record(parse_booth(text)))
+    except ValueError as problem:
+        raise refusal("booth-broken", f"Unable to parse booth config: {problem}") from problem
+
+
+def _record(config: BoothConfig) -> JsonRecord:
+    return {
+        "sites": config.values(SITE),
+        "arbitrators": config.values(ARBITRATOR),
+        "options": {key: value for key, value in config.options if key not in (SITE, ARBITRATOR)},
+        "tickets": [{"name": one.name, "options": dict(one.options)} for one in config.tickets],
+    }
 
 
 def pull(request: Request, ports: Ports) -> Outcome:
@@ -296,7 +316,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.READ,
         arguments="[<node>]",
-        options=(*_NAMED, "request-timeout"),
+        options=(*_NAMED, "request-timeout", JSON),
         help="Show booth's configuration of this machine, or of another.",
     ),
     Command(

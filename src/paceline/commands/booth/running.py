@@ -17,9 +17,11 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.resource.create import add_resource
 from paceline.commands.resource.delete import delete as delete_resources
 from paceline.commands.resource.restart import restart as restart_resource
+from paceline.display.tool_output import booth_record
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
@@ -147,17 +149,15 @@ def status(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     name, booth = name_of(request), ports.open_node().booth
-    blocks = []
     try:
-        for title, command in (
-            ("TICKETS:", "list"), ("PEERS:", "peers"), ("DAEMON STATUS:", "status"),
-        ):  # fmt: skip
-            text = booth.ask(command, name).rstrip("\n")
-            blocks += [f"{title}\n{text}"] if text else []
+        texts = [booth.ask(command, name).rstrip("\n") for command in ("list", "peers", "status")]
     except UnreachableError as error:
         message = f"unable to get status of booth daemon: {error}"
         raise refusal("booth-status", message) from error
-    return Outcome(text="\n".join(blocks))
+    if wants_json(request):
+        return as_json(booth_record(*texts))
+    blocks = zip(("TICKETS:", "PEERS:", "DAEMON STATUS:"), texts, strict=True)
+    return Outcome(text="\n".join(f"{title}\n{text}" for title, text in blocks if text))
 
 
 def _service(action: ServiceAction) -> Callable[[Request, Ports], Outcome]:
@@ -253,7 +253,7 @@ COMMANDS = (
         handler=status,
         needs=Needs.NOTHING,
         right=Right.READ,
-        options=_NAMED,
+        options=(*_NAMED, JSON),
         help="Show booth's tickets and peers, as the booth of this machine knows them.",
         aliases=(Alias(words="status booth"),),
     ),

@@ -4,7 +4,7 @@ import re
 import shlex
 from collections.abc import Sequence
 
-from paceline.cib.comparing import Difference, differences, things_of
+from paceline.cib.comparing import Difference, difference_records, differences, things_of
 from paceline.cib.old_words import UPGRADED, has_old_words, in_todays_words, upgrade
 from paceline.cib.resources import find_resource
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
@@ -19,6 +19,7 @@ from paceline.commands.corosync.options import choice
 from paceline.commands.dispatch.run import Session
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib, tell_upgrade
+from paceline.commands.request.output_format import JSON, as_json, asked_format, wants_json
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.waiting import (
     check_wait,
@@ -32,7 +33,7 @@ from paceline.model.rights import Right
 
 YAML_ENDINGS = (".yaml", ".yml")
 FILE_ENDINGS = (".pcs", ".sh", *YAML_ENDINGS)
-FORMATS = ("cmd", "yaml")
+FORMATS = ("cmd", "json", "yaml")
 NOTHING = "The cluster is as described; nothing to do."
 OTHERS_WORDS = ("cluster", "host", "quorum", "config", "status")
 """First words of commands that describe no configuration: they are told of, and passed over."""
@@ -46,7 +47,8 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
     for path in _paths(ports, request.arguments[0]):
         try:
             text = ports.files.read(path)
-            is_yaml = _unpacked_name(path).endswith(YAML_ENDINGS) and not begins_with_command(text)
+            is_named = _unpacked_name(path).endswith((*YAML_ENDINGS, ".json"))  # JSON is YAML
+            is_yaml = is_named and not begins_with_command(text)
             found = _described(text) if is_yaml else read_commands(text)
         except OSError as problem:
             message = f"Unable to read '{path}': {problem.strerror or problem}"
@@ -128,6 +130,13 @@ def plan(request: Request, ports: Ports) -> Outcome:
     snapshot = ports.cib.read()
     current = in_todays_words(parse_cib(snapshot.document))
     wanted = _wanted(request, ports, commands, current)
+    if wants_json(request):
+        from paceline.foresight.records import action_records  # brings the scheduler
+
+        sections = sections_of(commands)
+        records = difference_records(things_of(current, sections), things_of(wanted, sections))
+        then = with_configuration(cluster_of(snapshot, ports.now_ms()), wanted)
+        return as_json({"differences": records, "actions": action_records(then)})
     found = _differences(current, wanted, commands)
     if not found:
         return Outcome(text=NOTHING)
@@ -216,16 +225,14 @@ def export(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) > 1:
         raise UsageError
     path = "".join(request.arguments)
-    wanted = request.value("output-format") or (
-        "yaml" if path.lower().endswith(YAML_ENDINGS) else "cmd"
-    )
+    wanted = asked_format(request) or ("yaml" if path.lower().endswith(YAML_ENDINGS) else "cmd")
     if wanted not in FORMATS:
         request.findings.add(bad_value("--output-format", wanted, choice(*FORMATS).words))
         request.findings.refuse_if_errors()
     from paceline.commands.cluster.described.export import describe  # few commands need YAML
 
     root = in_todays_words(read_cib(ports))
-    text = describe(root, _session(request), ports, is_yaml=wanted == "yaml")
+    text = describe(root, _session(request), ports, form=wanted)
     if not request.arguments:
         return Outcome(text=text.rstrip("\n"))
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):
@@ -243,6 +250,7 @@ COMMANDS = (
         right=Right.READ,
         is_in_place=True,
         arguments="<file or folder>",
+        options=(JSON,),
         help="Show what 'cluster apply' would change, and what the cluster would then do.",
     ),
     Command(
@@ -263,9 +271,9 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         is_in_place=True,
-        arguments="[<file>] [--output-format cmd|yaml]",
+        arguments="[<file>] [--output-format cmd|yaml|json]",
         options=("force", "overwrite", "output-format"),
-        help="Write the commands that make this configuration, or its description in YAML.",
+        help="Write the commands that make this configuration, or its description in YAML or JSON.",
         details="A file's ending .yaml or .yml chooses YAML, too.",
     ),
 )

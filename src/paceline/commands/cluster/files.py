@@ -9,8 +9,10 @@ from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf_text
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.model.corosync_conf import read_cluster_name, read_nodes
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.model.corosync_conf import Section, parse_corosync_conf, read_cluster_name, read_nodes
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     CertificateRequested,
@@ -101,15 +103,29 @@ def show_conf(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) > 1:
         raise UsageError
     if not request.arguments:
-        return Outcome(text=read_conf_text(ports).rstrip("\n"))
+        return _shown(request, read_conf_text(ports))
     (name,) = request.arguments
     asked: list[tuple[str, NodeRequest]] = [(name, GetFiles(names=(FileName.COROSYNC_CONF,)))]
     for _, answer in ports.open_peers().ask(asked, FilesRead):
         if isinstance(answer, PeerProblem):
             raise InvalidRequestError(report_problem(name, answer))
         for file in answer.files:
-            return Outcome(text=file.content.decode(errors="replace").rstrip("\n"))
+            return _shown(request, file.content.decode(errors="replace"))
     raise refusal("no-cluster", f"{name}: there is no corosync.conf")
+
+
+def _shown(request: Request, text: str) -> Outcome:
+    if not wants_json(request):
+        return Outcome(text=text.rstrip("\n"))
+    try:
+        return as_json(_section_record(parse_corosync_conf(text)))
+    except ValueError as problem:
+        raise refusal("conf-broken", f"Unable to parse corosync.conf: {problem}") from problem
+
+
+def _section_record(section: Section) -> JsonRecord:
+    inner = [_section_record(each) for each in section.sections]
+    return {"name": section.name, "options": dict(section.options), "sections": inner}
 
 
 def renew_certificates(request: Request, ports: Ports) -> Outcome:
@@ -177,7 +193,7 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="[<node>]",
-        options=("request-timeout",),
+        options=("request-timeout", JSON),
         help="Print corosync.conf of this node, or of another.",
     ),
     Command(

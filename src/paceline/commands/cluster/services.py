@@ -22,6 +22,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.waiting import Obstacles
 from paceline.model.corosync_conf import TWO_NODES
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
@@ -151,15 +152,18 @@ def show_node_services(request: Request, ports: Ports) -> Outcome:
     """
     names = request.arguments or cluster_names(ports)
     peers = ports.open_peers()
-    lines = []
+    states = []
     status = 0
     # Asking for nothing shows that the node answers and accepts our token.
     asked: list[tuple[str, NodeRequest]] = [(name, GetFiles(names=())) for name in names]
     limit_ms = answer_limit_ms(request, STATE_MS_MAX)
     for name, answer in peers.ask(asked, FilesRead, wait_ms_max=limit_ms):
-        lines.append(f"{name}: {_online(answer)}")
+        states.append((name, _online(answer)))
         status = EXIT_NOT_ALL_ONLINE if isinstance(answer, PeerProblem) else status
-    return Outcome(text="\n".join(lines), status=status)
+    if wants_json(request):
+        nodes = [{"name": name, "state": state} for name, state in states]
+        return as_json({"nodes": nodes}, status=status)
+    return Outcome(text="\n".join(f"{name}: {state}" for name, state in states), status=status)
 
 
 def services_of(ports: Ports) -> tuple[Service, ...]:
@@ -517,7 +521,7 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="[<node>]...",
-        options=("request-timeout",),
+        options=("request-timeout", JSON),
         help="Show whether the node services answer.",
         aliases=(Alias(words="status pcsd"), Alias(words="cluster pcsd-status")),
     ),

@@ -15,6 +15,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -32,6 +33,10 @@ def show(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     found = [pair for _, pair in _entries(ports.open_node().files)]
+    if wants_json(request):
+        return as_json(
+            {"uidgids": [{"uid": uid or None, "gid": gid or None} for uid, gid in found]}
+        )
     lines = [f"UID/GID: uid={uid} gid={gid}" for uid, gid in found]
     if not lines:
         request.findings.inform("no-uidgids", "No uidgids configured")
@@ -106,6 +111,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.NOTHING,
         right=Right.READ,
+        options=(JSON,),
         help="List the users and groups that may speak to Corosync on this node.",
     ),
     Command(

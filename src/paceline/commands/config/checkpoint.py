@@ -3,10 +3,10 @@
 from copy import deepcopy
 from datetime import UTC, datetime
 
-from paceline.cib.comparing import differences, things_of
+from paceline.cib.comparing import difference_records, differences, things_of
 from paceline.cib.tree import Element, find_section, parse_cib
 from paceline.commands.cluster.apply import difference_lines
-from paceline.commands.config.show import configuration_lines
+from paceline.commands.config.show import configuration_lines, configuration_record
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -17,6 +17,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -28,6 +29,10 @@ def listing(request: Request, ports: Ports) -> Outcome:
     """List what is kept: `config checkpoint [list]`."""
     if request.arguments:
         raise UsageError
+    if wants_json(request):
+        return as_json(
+            {"checkpoints": [one._asdict() for one in ports.open_checkpoints().all_kept()]}
+        )
     lines = [
         f"checkpoint {one.number}: date {_date(one.replaced_ms)}"
         for one in ports.open_checkpoints().all_kept()
@@ -56,6 +61,8 @@ def view(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) != 1:
         raise UsageError
     root = _get(ports, request.arguments[0])
+    if wants_json(request):
+        return as_json(configuration_record(root, ports.now_ms()))
     lines = configuration_lines(root, is_classic=request.is_classic)
     return Outcome(text="\n".join(lines))
 
@@ -68,6 +75,8 @@ def diff(request: Request, ports: Ports) -> Outcome:
     if first == second:
         raise UsageError("cannot diff a checkpoint against itself")
     before, after = _get(ports, first), _get(ports, second)
+    if wants_json(request):
+        return as_json({"differences": difference_records(things_of(before), things_of(after))})
     found = differences(things_of(before), things_of(after))
     head = f"Differences between {_name(first)} (-) and {_name(second)} (+):"
     return Outcome(text="\n".join((head, *(difference_lines(found) or ["There are none."]))))
@@ -116,6 +125,7 @@ COMMANDS = (
         handler=listing,
         needs=Needs.CLUSTER,
         right=Right.READ,
+        options=(JSON,),
         help="List the older versions of the configuration that this node keeps.",
         aliases=(Alias(words="config checkpoint", takes_arguments=False),),
     ),
@@ -125,6 +135,7 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="<checkpoint number>",
+        options=(JSON,),
         help="Show an older version.",
     ),
     Command(
@@ -133,6 +144,7 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="<checkpoint number> <checkpoint number | live>",
+        options=(JSON,),
         help="Show what differs between two versions, thing by thing.",
     ),
     Command(

@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 
 from paceline.cib.resources import is_stonith, iterate_resources, parent_resource
-from paceline.cib.tree import Element, nodes
+from paceline.cib.tree import Element, get_section, nodes
 from paceline.commands import alert, property, tag
 from paceline.commands.peers.members import read_conf
-from paceline.commands.quorum.config import quorum_lines
+from paceline.commands.quorum.config import quorum_lines, quorum_settings
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -17,13 +17,17 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.resource import defaults
 from paceline.commands.resource.config import KIND_ORDER
-from paceline.commands.stonith.level import level_lines
+from paceline.commands.stonith.level import level_lines, level_record
 from paceline.display.configuration import constraints as constraint_texts
 from paceline.display.configuration import constraints_classic as constraint_classic
+from paceline.display.configuration.constraint_records import constraint_record
+from paceline.display.configuration.resource_records import resource_records, set_records
 from paceline.display.configuration.resources import resource_lines
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
+from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
 
 
@@ -33,6 +37,15 @@ def show(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     root = read_cib(ports)
     conf = read_conf(ports)
+    if wants_json(request):
+        return as_json(
+            {
+                "cluster_name": read_cluster_name(conf),
+                "corosync_nodes": [node.name for node in read_nodes(conf)],
+                **configuration_record(root, ports.now_ms()),
+                "quorum": quorum_settings(conf),
+            }
+        )
     lines = [
         f"Cluster Name: {read_cluster_name(conf)}",
         "Corosync Nodes:",
@@ -42,6 +55,25 @@ def show(request: Request, ports: Ports) -> Outcome:
     if quorum := quorum_lines(conf):
         lines += ["", "Quorum:", *_indented(quorum, "  ")]
     return Outcome(text="\n".join(lines))
+
+
+def configuration_record(root: Element, now_ms: int) -> JsonRecord:
+    """Return what a CIB configures, for programs: each part as its own `config` has it."""
+
+    def sets(section: str, kind: str) -> list[Json]:
+        return set_records(get_section(root, section), kind, now_ms)
+
+    return {
+        "nodes": [node.get("uname") for node in nodes(root)],
+        "resources": resource_records(iterate_resources(root), now_ms),
+        "fencing_levels": level_record(root),
+        "constraints": constraint_record(root, now_ms),
+        "alerts": alert.records(root, now_ms),
+        "resource_defaults": sets("rsc_defaults", "meta_attributes"),
+        "operation_defaults": sets("op_defaults", "meta_attributes"),
+        "properties": sets("crm_config", "cluster_property_set"),
+        "tags": tag.records(tag.all_tags(root)),
+    }
 
 
 def configuration_lines(root: Element, *, is_classic: bool) -> list[str]:
@@ -87,7 +119,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.CIB_AND_COROSYNC_CONF,
         right=Right.READ,
-        options=("show-secrets",),
+        options=("show-secrets", JSON),
         help="Show everything that is configured.",
         aliases=(Alias(words="config", takes_arguments=False),),
     ),

@@ -15,6 +15,8 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.model.json import Json
 from paceline.model.rights import Right
 
 
@@ -24,6 +26,7 @@ def ref(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     root = read_cib(ports)
     lines: list[str] = []
+    record: dict[str, Json] = {}
     for resource_id in sorted(set(request.arguments)):
         lines.append(f"Resource: {resource_id}")
         found = references(root, resource_id)
@@ -33,6 +36,9 @@ def ref(request: Request, ports: Ports) -> Outcome:
             found += references(root, parent.get("id", ""))
         names = sorted({one.get("id", "") for one in found})
         lines += [f"  {one}" for one in names] or ["  No Matches"]
+        record[resource_id] = names
+    if wants_json(request):
+        return as_json({"constraints": record})
     return Outcome(text="\n".join(lines))
 
 
@@ -49,6 +55,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="<resource>...",
+        options=(JSON,),
         help="List the ids of the constraints that name a resource.",
     ),
 )

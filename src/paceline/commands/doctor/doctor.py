@@ -16,6 +16,7 @@ from paceline.commands.doctor.checks import (
 from paceline.commands.peers.checks import names_as_addresses, was_reached
 from paceline.commands.peers.members import NO_CLUSTER, read_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import (
     UDP_PORT,
     Section,
@@ -23,6 +24,7 @@ from paceline.model.corosync_conf import (
     read_nodes,
 )
 from paceline.model.errors import InvalidRequestError
+from paceline.model.json import Json
 from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
@@ -61,6 +63,19 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     found = _look(peers, names, token, conf)
     checks = examine(found)
     status = 1 if is_broken(checks) or request.findings.has_errors() else 0
+    if wants_json(request):
+        records: list[Json] = [
+            {
+                "node": name,
+                "what": one.what,
+                "state": one.state.name.lower(),
+                "detail": one.detail,
+                "fix": one.fix,
+            }
+            for name, of_node in checks
+            for one in of_node
+        ]
+        return as_json({"checks": records}, status=status)
     text = with_program(_text(checks), request.program)
     return Outcome(text=text, status=status)
 
@@ -218,6 +233,7 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="[<node>]...",
+        options=(JSON,),
         help="Check every precondition from each node to each, and print the fix for each.",
         details="Names, ports, clocks, packages, versions, disk, MTU, services, Corosync's links. "
         "Exit status 1 where something is broken.",

@@ -17,7 +17,9 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import Section, with_two_node
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.model.ring_timers import with_safe_step
 
@@ -34,7 +36,20 @@ def quorum_config(request: Request, ports: Ports) -> Outcome:
     """Show quorum options and the quorum device."""
     if request.arguments:
         raise UsageError
+    if wants_json(request):
+        return as_json(quorum_settings(read_conf(ports)))
     return Outcome(text="\n".join(quorum_lines(read_conf(ports))))
+
+
+def quorum_settings(conf: Section) -> JsonRecord:
+    """Return the options of quorum and its device, for programs."""
+    quorum = conf.whole("quorum")
+    options = {name: value for name, value in quorum.options if name in QUORUM_SHOWN}
+    device = next(quorum.all_named("device"), None)
+    if device is None:
+        return {"options": options, "device": None}
+    inner = {each.name: options_of(each) for each in device.sections}
+    return {"options": options, "device": {**options_of(device), **inner}}
 
 
 def quorum_lines(conf: Section) -> list[str]:
@@ -103,6 +118,7 @@ COMMANDS = (
         handler=quorum_config,
         needs=Needs.CIB_AND_COROSYNC_CONF,
         right=Right.READ,
+        options=(JSON,),
         help="Show quorum options and the quorum device.",
         aliases=(Alias(words="quorum", takes_arguments=False),),
     ),

@@ -23,6 +23,8 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.tool_output import device_record
 from paceline.model.corosync_conf import Section, read_nodes, with_two_node
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
@@ -280,6 +282,8 @@ def status(request: Request, ports: Ports) -> Outcome:
         text = ports.open_node().quorum_device.device_text(is_full=request.has("full"))
     except UnreachableError as error:
         raise refusal("device-status", f"Unable to get quorum status: {error}") from error
+    if wants_json(request):
+        return as_json(device_record(text))
     return Outcome(text=text.rstrip("\n"))
 
 
@@ -308,7 +312,7 @@ COMMANDS = (
         handler=status,
         needs=Needs.NOTHING,
         right=Right.READ,
-        options=("full",),
+        options=("full", JSON),
         help="Show what the quorum device's end on this node says.",
     ),
     Command(

@@ -10,13 +10,19 @@ JSON = "output-format=text|json"
 """The option of a command that shows something. `--json` is short for it, wherever it is taken."""
 
 
+def asked_format(request: Request) -> str | None:
+    """Return the format that the options name, if any. Raises UsageError where they name two."""
+    value = request.value("output-format")
+    if not request.has("json"):
+        return value
+    if value not in (None, "json"):
+        raise UsageError("Only one of '--json', '--output-format' can be used")
+    return "json"
+
+
 def output_format(request: Request, formats: tuple[str, ...] = FORMATS) -> str:
     """Return the wanted format. Raises UsageError where it is none of those there are."""
-    value = request.value("output-format")
-    if request.has("json"):
-        if value not in (None, "json"):
-            raise UsageError("Only one of '--json', '--output-format' can be used")
-        value = "json"
+    value = asked_format(request)
     if value is None:
         return "text"
     if value not in formats:

@@ -1,9 +1,13 @@
 """`resource standards|providers|agents|list|describe`, `stonith list|describe`: what there is."""
 
+from collections.abc import Sequence
+from dataclasses import asdict
+
 from paceline.cib.agent_metadata import AgentMetadata, AgentParameter
 from paceline.cib.operations import CHECK_LEVEL, default_operations
 from paceline.cib.wording import quoted_sorted
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.resource.agent_lookup import (
     fence_agent_name,
     load_metadata,
@@ -14,6 +18,7 @@ from paceline.display.configuration.resources import OPERATION_ORDER
 from paceline.model.agent_name import AgentName
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.ports.agents import AgentMetadataError
 
@@ -22,7 +27,7 @@ def standards(request: Request, ports: Ports) -> Outcome:
     """List the classes of agents."""
     if request.arguments:
         raise UsageError
-    return Outcome(text="\n".join(ports.agents.standards()))
+    return _names(request, "standards", ports.agents.standards())
 
 
 def providers(request: Request, ports: Ports) -> Outcome:
@@ -32,7 +37,7 @@ def providers(request: Request, ports: Ports) -> Outcome:
     found = ports.agents.providers()
     if not found:
         raise refusal("no-providers", "No ocf providers")
-    return Outcome(text="\n".join(found))
+    return _names(request, "providers", found)
 
 
 def agents(request: Request, ports: Ports) -> Outcome:
@@ -50,7 +55,11 @@ def agents(request: Request, ports: Ports) -> Outcome:
         found.sort(key=str.lower)
     if not found:
         raise refusal("no-agents", f"No agents found{f' for {wanted}' if wanted else ''}")
-    return Outcome(text="\n".join(found))
+    return _names(request, "agents", found)
+
+
+def _names(request: Request, what: str, names: Sequence[str]) -> Outcome:
+    return as_json({what: names}) if wants_json(request) else Outcome(text="\n".join(names))
 
 
 def _all_names(ports: Ports) -> list[AgentName]:
@@ -96,20 +105,22 @@ def _listed(
     request: Request, ports: Ports, agents: list[tuple[AgentName, str]], what: str
 ) -> Outcome:
     """Return the list; an agent that cannot say what it is is reported instead."""
-    lines = []
+    found = []
     for name, shown in agents:
         if request.has("nodesc"):
-            lines.append(shown)
+            found.append((shown, ""))
             continue
         try:
             text = " ".join(load_metadata(ports, name).shortdesc.split())
-            lines.append(f"{shown} - {text}" if text else shown)
+            found.append((shown, text))
         except AgentMetadataError as problem:
             reason = missing_metadata(name, problem, is_forceable=False)
             request.findings.warn(reason.code, reason.message)
-    if not lines:
+    if not found:
         raise refusal("no-agents", f"No {what} matching the filter.")
-    return Outcome(text="\n".join(lines))
+    if wants_json(request):
+        return as_json({"agents": [{"name": one, "shortdesc": text} for one, text in found]})
+    return Outcome(text="\n".join(f"{one} - {text}" if text else one for one, text in found))
 
 
 def describe(request: Request, ports: Ports) -> Outcome:
@@ -143,6 +154,8 @@ def _describe(request: Request, ports: Ports, name: AgentName) -> Outcome:
         request.findings.add(missing_metadata(name, problem, is_forceable=False))
         request.findings.stop_if_errors()
         raise
+    if wants_json(request):
+        return as_json(_agent_record(agent))
     is_fence = name.standard == "stonith"
     shown_name = name.type if is_fence else str(name)
     lines = [f"{shown_name} - {_one_line(agent.shortdesc)}" if agent.shortdesc else shown_name, ""]
@@ -154,6 +167,18 @@ def _describe(request: Request, ports: Ports, name: AgentName) -> Outcome:
         lines += [*(line for one in shown for line in _parameter_lines(one)), ""]
     lines += ["Default operations:", *_operation_lines(request, agent)]
     return Outcome(text="\n".join(lines))
+
+
+def _agent_record(agent: AgentMetadata) -> JsonRecord:
+    """Return an agent for programs, with all of its parameters."""
+    return {
+        "name": str(agent.name),
+        "shortdesc": agent.shortdesc,
+        "longdesc": agent.longdesc,
+        "parameters": [asdict(one) for one in agent.parameters],
+        "actions": [asdict(one) for one in agent.actions],
+        "default_operations": default_operations(agent, only_monitor=False)[0],
+    }
 
 
 def _one_line(text: str) -> str:
@@ -208,7 +233,7 @@ COMMANDS = (
         handler=standards,
         needs=Needs.NOTHING,
         right=Right.NOTHING,
-        options=("f",),
+        options=("f", JSON),
         help="List the classes of agents: ocf, systemd, lsb, service.",
     ),
     Command(
@@ -216,7 +241,7 @@ COMMANDS = (
         handler=providers,
         needs=Needs.NOTHING,
         right=Right.NOTHING,
-        options=("f",),
+        options=("f", JSON),
         help="List the providers of OCF agents.",
     ),
     Command(
@@ -224,7 +249,7 @@ COMMANDS = (
         handler=agents,
         needs=Needs.NOTHING,
         right=Right.NOTHING,
-        options=("f",),
+        options=("f", JSON),
         arguments="[<standard>[:<provider>]]",
         help="List the agents that are installed.",
     ),
@@ -234,7 +259,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.NOTHING,
         arguments="[<filter>]",
-        options=("nodesc",),
+        options=("nodesc", JSON),
         help="List agents with what they are for.",
     ),
     Command(
@@ -243,7 +268,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.NOTHING,
         arguments="[<filter>]",
-        options=("nodesc",),
+        options=("nodesc", JSON),
         help="List fence agents with what they are for.",
     ),
     Command(
@@ -252,7 +277,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.NOTHING,
         arguments="[<standard>:[<provider>:]]<type>",
-        options=("full",),
+        options=("full", JSON),
         help="Describe an agent, its parameters and its operations.",
     ),
     Command(
@@ -261,7 +286,7 @@ COMMANDS = (
         needs=Needs.NOTHING,
         right=Right.NOTHING,
         arguments="<agent>",
-        options=("full",),
+        options=("full", JSON),
         help="Describe a fence agent, its parameters and its operations.",
     ),
 )

@@ -22,12 +22,13 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import read_cib
-from paceline.commands.request.output_format import output_format
+from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
 from paceline.commands.stonith.level import level_lines
 from paceline.display.configuration.commands import level_commands
 from paceline.display.configuration.resource_records import resource_records
 from paceline.display.configuration.resources import command_texts, resource_lines
 from paceline.model.errors import refusal
+from paceline.model.json import Json
 from paceline.model.rights import Right
 
 KIND_ORDER = ("primitive", "group", "clone", "master", "bundle")
@@ -118,6 +119,12 @@ def group_list(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     section = find_section(read_cib(ports), "resources")
     groups = [] if section is None else list(section.iter("group"))
+    if wants_json(request):
+        records: list[Json] = [
+            {"id": group.get("id"), "member_ids": [one.get("id") for one in inner_resources(group)]}
+            for group in groups
+        ]
+        return as_json({"groups": records})
     return Outcome(text="\n".join(_group_line(group) for group in groups))
 
 
@@ -158,7 +165,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="[<resource id>] [--full] [--groups]",
-        options=("full", "groups", "hide-inactive"),
+        options=("full", "groups", "hide-inactive", JSON),
         help="Show how resources are configured (the word of pcs 0.9).",
         aliases=(Alias(words="stonith show"),),
         is_hidden=True,
@@ -168,6 +175,7 @@ COMMANDS = (
         handler=group_list,
         needs=Needs.CIB,
         right=Right.READ,
+        options=(JSON,),
         help="List groups and their members.",
         aliases=(Alias(words="status groups"),),
     ),

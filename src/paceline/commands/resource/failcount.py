@@ -14,6 +14,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import status_of
 from paceline.model.durations import parse_duration_ms
 from paceline.model.node_name import is_same_name
@@ -70,6 +71,8 @@ def show(request: Request, ports: Ports) -> Outcome:
     """Show counts: `resource failcount show [RESOURCE] [node=N] [operation=OP [interval=I]]`."""
     wanted = _read(request)
     counts = [one for one in _counts(ports) if one.failures and wanted.takes(one)]
+    if wants_json(request):
+        return as_json({"fail_counts": [one._asdict() for one in sorted(counts)]})
     if not counts:
         return Outcome(text=f"No failcounts{wanted}")
     lines = []
@@ -150,7 +153,7 @@ COMMANDS = tuple(
         needs=Needs.CIB,
         right=Right.READ,
         arguments=f"[<{area} id>] [node=<node>] [operation=<operation> [interval=<interval>]]",
-        options=("full",),
+        options=("full", JSON),
         help="Show the fail counts of resources; with --full by operation.",
         aliases=(Alias(words=f"{area} failcount", takes_arguments=False),),
     )

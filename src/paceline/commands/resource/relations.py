@@ -5,11 +5,13 @@ from dataclasses import dataclass, field
 
 from paceline.cib.constraints import ORDER, has_sets, iterate_constraints, sets_of
 from paceline.cib.resources import agent_of, find_resource, inner_resources, parent_resource
-from paceline.cib.tree import Element, attributes_of
+from paceline.cib.tree import Element, attributes_of, find_by_id
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.named_resources import report_fence_device, unknown_text
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.errors import refusal
+from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
 
 ELSEWHERE = " [displayed elsewhere]"
@@ -39,6 +41,8 @@ def relations(request: Request, ports: Ports) -> Outcome:
     report_fence_device(request, element)
     request.findings.stop_if_errors()
     builder = _Builder(root, shows_ids=request.has("full"))
+    if wants_json(request):
+        return as_json(_record(root, builder.build(wanted)))
     return Outcome(text="\n".join(_lines(builder.build(wanted))))
 
 
@@ -173,6 +177,17 @@ def _on_one_line(attributes: dict[str, str], names: tuple[str, ...]) -> list[str
     return [" ".join(pairs)] if pairs else []
 
 
+def _record(root: Element, node: _Node) -> JsonRecord:
+    """Return the tree for programs; a `kind` is resource, inner, outer or order."""
+    kind, name = node.key
+    record: dict[str, Json] = {"kind": kind, "id": name.rpartition(" ")[2]}
+    if kind == "order" and (order := find_by_id(root, name)) is not None:
+        record["options"] = attributes_of(order)
+        record["sets"] = [{"resources": ids, "options": own} for ids, own in sets_of(order)]
+    children = [_record(root, child) for child in node.children]
+    return {**record, "is_repeated": node.is_repeated, "children": children}
+
+
 def _lines(node: _Node) -> list[str]:
     """Return the node's lines, its children's under it with branches drawn."""
     if node.is_repeated:
@@ -196,7 +211,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="<resource id>",
-        options=("full",),
+        options=("full", JSON),
         help="Show which orders and containers tie a resource to others.",
     ),
 )

@@ -9,12 +9,15 @@ from paceline.cib.resources import RESOURCE_TAGS, find_resource, is_stonith, out
 from paceline.cib.tree import Element, find_section, parse_cib, remove, unique_id
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_until_idle
 from paceline.foresight.events import Events
+from paceline.foresight.records import action_records
 from paceline.foresight.report import Asked, simulation_text
 from paceline.foresight.simulation import Decision, simulate
 from paceline.foresight.summary import Change
+from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
 from paceline.scheduler.work import Role
@@ -40,6 +43,8 @@ def show(request: Request, ports: Ports) -> Outcome:
     snapshot = ports.cib.read()
     now = cluster_of(snapshot, ports.now_ms())
     free = with_configuration(now, _free_root(snapshot, ()))
+    if wants_json(request):
+        return as_json({"actions": action_records(free)})
     current = simulate(now, Events(), is_decided=False, is_carried_out=False)
     decided = simulate(free, Events(), is_decided=True, is_carried_out=False)
     status, summary = (simulation_text(one, Asked()) for one in (current, decided))
@@ -49,6 +54,12 @@ def show(request: Request, ports: Ports) -> Outcome:
 def try_out(request: Request, ports: Ports) -> Outcome:
     """Show which marks `run` would set and take away."""
     wishes = _wishes(request, ports)
+    if wants_json(request):
+        moves: list[Json] = [
+            {"resource": wish.resource, "node": wish.node, "is_promoted": wish.is_promoted}
+            for wish in wishes
+        ]
+        return as_json({"moves": moves})
     lines = _announcements(wishes)
     lines += [f"Removing constraint {wish.mark}" for wish in wishes]
     return Outcome(text="\n".join(lines))
@@ -179,6 +190,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.CIB_LIVE,
         right=Right.READ,
+        options=(JSON,),
         help="Show resources, and where they would move if they did not stick to their nodes.",
     ),
     Command(
@@ -187,6 +199,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments=_RESOURCES,
+        options=(JSON,),
         help="Show what 'resource relocate run' would do.",
     ),
     Command(

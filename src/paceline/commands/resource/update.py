@@ -36,6 +36,7 @@ from paceline.commands.request.notices import (
     note_unchecked_meta,
     note_utilization_without_effect,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.resource.agent_lookup import load_metadata, missing_metadata
 from paceline.commands.resource.agent_validation import validate_by_agent
@@ -302,6 +303,10 @@ def utilization(request: Request, ports: Ports) -> Outcome:
             for one in iterate_resources(root)
             if not is_one or one.get("id") == request.arguments[0]
         ]
+        if wants_json(request):
+            return as_json(
+                {"utilization": {name: pairs for name, pairs in owners if pairs or is_one}}
+            )
         return Outcome(text="\n".join((title, *_pair_lines(owners, shows_empty=is_one))))
     resource_id, *words = request.arguments
     changes = parse_pairs(words)
@@ -368,6 +373,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="[<resource id> [<name>=[<value>]...]]",
+        options=(JSON,),
         help="Show or set what resources need of a node.",
     ),
 )

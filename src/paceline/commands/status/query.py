@@ -9,6 +9,7 @@ from paceline.cib.resources import find_resource, inner_resources, is_promotable
 from paceline.cib.tree import Element, parse_cib
 from paceline.cib.wording import bad_value, quoted, quoted_sorted
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_until_idle
 from paceline.display.status.view import primitives
@@ -72,13 +73,19 @@ def query(request: Request, ports: Ports) -> Outcome:
             raise UsageError
 
 
-def _yes_or_no(request: Request, answer: bool) -> Outcome:
-    text = "" if request.has("quiet") else str(answer)
-    return Outcome(text=text, status=0 if answer else EXIT_NO)
+def _yes_or_no(request: Request, answer: bool, container: str | None = None) -> Outcome:
+    status = 0 if answer else EXIT_NO
+    if request.has("quiet"):
+        return Outcome(status=status)
+    if wants_json(request):
+        return as_json({"answer": answer, "container": container}, status=status)
+    return Outcome(text=f"{answer}\n{container}" if container else str(answer), status=status)
 
 
-def _said(words: Sequence[str]) -> Outcome:
-    return Outcome(text="\n".join(words))
+def _said(request: Request, answer: Sequence[str] | int, between: str = "\n") -> Outcome:
+    if wants_json(request):
+        return as_json({"answer": answer})
+    return Outcome(text=str(answer) if isinstance(answer, int) else between.join(answer))
 
 
 def _check_kind(asked: _Asked, *allowed: str) -> None:
@@ -129,7 +136,7 @@ def _get_type(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
         words.append("unique")
     if is_promotable_clone(asked.element):
         words.append("promotable")
-    return _said([" ".join(words)])
+    return _said(request, words, " ")
 
 
 def _states() -> dict[str, Callable[[ResourceState], bool]]:
@@ -246,10 +253,7 @@ def _is_in(
         _check_kind(asked, *kinds)
         found = _container(asked, tags)
         is_it = found is not None and (not rest or found.get("id") == rest[0])
-        outcome = _yes_or_no(request, is_it)
-        if found is None or request.has("quiet"):
-            return outcome
-        return Outcome(text=f"{outcome.text}\n{found.get('id')}", status=outcome.status)
+        return _yes_or_no(request, is_it, None if found is None else found.get("id"))
 
     return answer
 
@@ -257,12 +261,12 @@ def _is_in(
 def _get_members(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
     _no_more(rest)
     _check_kind(asked, "bundle", "clone", "group")
-    return _said([one.get("id", "") for one in inner_resources(asked.element)])
+    return _said(request, [one.get("id", "") for one in inner_resources(asked.element)])
 
 
 def _get_nodes(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
     _no_more(rest)
-    return _said(sorted({str(on.node) for one in asked.states for on in one.active}))
+    return _said(request, sorted({str(on.node) for one in asked.states for on in one.active}))
 
 
 def _get_index(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
@@ -271,7 +275,7 @@ def _get_index(request: Request, asked: _Asked, rest: Sequence[str]) -> Outcome:
     if group is None:
         raise refusal("not-in-group", f"Resource '{asked.name}' is not in a group")
     names = [one.get("id") for one in inner_resources(group)]
-    return _said([str(names.index(asked.name))])
+    return _said(request, names.index(asked.name))
 
 
 _QUESTIONS: dict[str, Callable[[Request, _Asked, Sequence[str]], Outcome]] = {
@@ -314,7 +318,7 @@ COMMANDS = (
         right=Right.READ,
         arguments="<resource id> exists|is-stonith|is-type|get-type|is-state|is-in-group|"
         "is-in-clone|is-in-bundle|get-members|get-nodes|get-index-in-group [...]",
-        options=("quiet",),
+        options=("quiet", JSON),
         help="Answer a question about a resource; status 2 means no.",
         details="is-type takes primitive, group, clone or bundle, and unique or promotable; "
         "is-state a state, on-node <node>, members and instances all, any or none.",

@@ -17,16 +17,26 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
+from paceline.display.status.records import (
+    cluster_record,
+    node_record,
+    nodes_of,
+    resource_states,
+    status_record,
+)
 from paceline.display.status.sections import nodes as node_section
 from paceline.display.status.sections import notices, summary
 from paceline.display.status.text import Shown, lines_of, status_text
 from paceline.display.status.view import StatusView, is_true, only_named, primitives
 from paceline.display.status.xml import status_xml
+from paceline.display.tool_output import quorum_record, read_members
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.errors import UnreachableError, refusal
+from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.model.state import NodeState, ResourceState
 from paceline.ports.cib_store import CibSnapshot
@@ -111,7 +121,7 @@ def no_arguments(request: Request) -> None:
 def status(request: Request, ports: Ports) -> Outcome:
     """Show everything."""
     if request.has("internals"):
-        return _internals(ports)
+        return _internals(request, ports)
     no_arguments(request)
     if request.has("full") and request.has("hide-inactive"):
         raise UsageError("Only one of '--full', '--hide-inactive' can be used")
@@ -119,6 +129,19 @@ def status(request: Request, ports: Ports) -> Outcome:
     services = _begin_services(ports) if ports.cib.is_live else None
     view = _view(request, ports, snapshot)
     is_full = request.has("full")
+    found = _warnings(
+        view, is_full=is_full, is_live=ports.cib.is_live, is_classic=request.is_classic
+    )
+    asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
+    if asks_engine and _is_waiting_for_all(ports):
+        found.insert(0, UNSEEN)
+    if wants_json(request):
+        record = status_record(view, has_inactive=not request.has("hide-inactive"))
+        states = {
+            each.service.value: {"active": each.active, "enabled": each.enabled}
+            for each in (services() if services else ())
+        }
+        return as_json({**record, "warnings": found, "services": states})
     if request.is_classic:
         layout = Layout(
             is_classic=True, is_detailed=is_full, has_inactive=not request.has("hide-inactive")
@@ -139,12 +162,6 @@ def status(request: Request, ports: Ports) -> Outcome:
         if is_full:
             body += "\n\n" + "\n".join(["Tickets:", *_ticket_lines(view)])
     head = f"Cluster name: {view.cluster_name}"
-    found = _warnings(
-        view, is_full=is_full, is_live=ports.cib.is_live, is_classic=request.is_classic
-    )
-    asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
-    if asks_engine and _is_waiting_for_all(ports):
-        found.insert(0, UNSEEN)
     blocks = [f"{head}\n\nWARNINGS:\n" + "\n".join(found) + "\n"] if found else [head]
     blocks.append(body)
     text = "\n".join(blocks)
@@ -205,7 +222,7 @@ def _daemon_lines(found: Sequence[ServiceState]) -> list[str]:
     ]
 
 
-def _internals(ports: Ports) -> Outcome:
+def _internals(request: Request, ports: Ports) -> Outcome:
     try:
         answer = ports.daemon.ask({"do": "internals"})
     except UnreachableError as error:
@@ -213,6 +230,8 @@ def _internals(ports: Ports) -> Outcome:
     figures = answer.get("internals")
     if not isinstance(figures, dict):
         raise UnreachableError(str(answer.get("message") or NOT_RUNNING))
+    if wants_json(request):
+        return as_json({"internals": figures})
     return Outcome(text="\n".join(f"{name}: {value}" for name, value in figures.items()))
 
 
@@ -221,10 +240,14 @@ def _chosen(
 ) -> Outcome:
     """Show the top resources that `wants` says yes to, without any heading."""
     kept = tuple(each for each in view.resources if wants(each))
+    has_inactive = not request.has("hide-inactive")
+    if wants_json(request):
+        if any(word.startswith("node=") for word in request.arguments):
+            kept = tuple(each for each in kept if any(map(view.node, nodes_of(each))))
+        return as_json({"resources": resource_states(kept, has_inactive=has_inactive)})
     if not kept:
         return Outcome(text=nothing)
     chosen = msgspec.structs.replace(view, resources=kept)
-    has_inactive = not request.has("hide-inactive")
     if request.is_classic:
         layout = Layout(is_classic=True, has_inactive=has_inactive)
         return Outcome(text=classic_resources(chosen, layout) or "No active resources")
@@ -245,7 +268,7 @@ def status_stonith(request: Request, ports: Ports) -> Outcome:
     """Show the fence devices and the levels."""
     view = read_view(request, ports)
     found = _listing(request, ports, _is_device, "NO stonith devices configured")
-    if not view.levels or request.arguments:
+    if not view.levels or request.arguments or wants_json(request):
         return found
     lines = [found.text, "", "Fencing Levels:"]
     last = ""
@@ -295,27 +318,36 @@ def status_nodes(request: Request, ports: Ports) -> Outcome:
         raise UsageError("Specified option '-f' is not supported in this command")
     view = read_view(request, ports)
     lines: list[str] = []
+    record: dict[str, Json] = {}
     if which in ("corosync", "both"):
-        lines += _engine_nodes(ports)
+        online, offline = _engine_nodes(ports)
+        lines += ["Corosync Nodes:", _words(" Online:", online), _words(" Offline:", offline)]
+        record["corosync"] = {"online": online, "offline": offline}
     if which == "config":
-        names = " ".join(node.name for node in view.nodes if node.kind == "member")
+        names = [str(node.name) for node in view.nodes if node.kind == "member"]
         known = names
         if not ports.cib.is_live:
-            known = " ".join(node.name for node in read_nodes(read_conf(ports)))
-        return Outcome(text=f"Corosync Nodes:\n {known}\nPacemaker Nodes:\n {names}")
+            known = [node.name for node in read_nodes(read_conf(ports))]
+        if wants_json(request):
+            return as_json({"corosync": known, "pacemaker": names})
+        return Outcome(
+            text=f"Corosync Nodes:\n {' '.join(known)}\nPacemaker Nodes:\n {' '.join(names)}"
+        )
     if which != "corosync":
         lines += _node_lists("Pacemaker Nodes:", [n for n in view.nodes if n.kind == "member"])
         remote = [node for node in view.nodes if node.kind != "member"]
         lines += _node_lists("Pacemaker Remote Nodes:", remote)
-    return Outcome(text="\n".join(lines))
+        record["nodes"] = [node_record(node) for node in view.nodes]
+    return as_json(record) if wants_json(request) else Outcome(text="\n".join(lines))
 
 
-def _engine_nodes(ports: Ports) -> list[str]:
+def _engine_nodes(ports: Ports) -> tuple[Sequence[str], Sequence[str]]:
+    """Return who is a member for Corosync, and who is not."""
     known = ports.cib.read().status
     nodes = () if known is None else known.nodes
     online = [node.name for node in nodes if node.is_member]
     offline = [node.name for node in nodes if not node.is_member]
-    return ["Corosync Nodes:", _words(" Online:", online), _words(" Offline:", offline)]
+    return online, offline
 
 
 def _node_lists(title: str, nodes: list[NodeState]) -> list[str]:
@@ -344,6 +376,8 @@ def status_cluster(request: Request, ports: Ports) -> Outcome:
     """Show the summary and the nodes."""
     no_arguments(request)
     view = read_view(request, ports)
+    if wants_json(request):
+        return as_json(cluster_record(view))
     if request.is_classic:
         lines = classic_status(msgspec.structs.replace(view, resources=(), failures=()))
         head = lines.partition("\n\nNo resources")[0].replace("\n\n", "\n").splitlines()
@@ -369,13 +403,17 @@ def status_document(request: Request, ports: Ports) -> Outcome:
 def status_corosync(request: Request, ports: Ports) -> Outcome:
     """Show Corosync's members, as Corosync says it now."""
     no_arguments(request)
-    return Outcome(text=ports.open_engine_tools().members_text().rstrip("\n"))
+    text = ports.open_engine_tools().members_text()
+    if wants_json(request):
+        return as_json({"members": [each._asdict() for each in read_members(text)]})
+    return Outcome(text=text.rstrip("\n"))
 
 
 def status_quorum(request: Request, ports: Ports) -> Outcome:
     """Show Corosync's quorum, as Corosync says it now."""
     no_arguments(request)
-    return Outcome(text=ports.open_engine_tools().quorum_text().rstrip("\n"))
+    text = ports.open_engine_tools().quorum_text()
+    return as_json(quorum_record(text)) if wants_json(request) else Outcome(text=text.rstrip("\n"))
 
 
 COMMANDS = (
@@ -384,7 +422,7 @@ COMMANDS = (
         handler=status,
         needs=Needs.CIB_AND_COROSYNC_CONF,
         right=Right.READ,
-        options=("full", "hide-inactive", "internals", "request-timeout"),
+        options=("full", "hide-inactive", "internals", "request-timeout", JSON),
         help="View all information about the cluster and resources.",
         details="--full shows more; --hide-inactive hides what does not run; --internals shows "
         "the daemon's own figures. With --classic the layout is that of CentOS 7.",
@@ -396,7 +434,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="[<resource id | tag id>] [node=<node>]",
-        options=("hide-inactive",),
+        options=("hide-inactive", JSON),
         help="Show status of all currently configured resources.",
         aliases=(Alias(words="resource status"), Alias(words="resource", takes_arguments=False)),
     ),
@@ -406,7 +444,7 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="[<resource id | tag id>] [node=<node>]",
-        options=("hide-inactive",),
+        options=("hide-inactive", JSON),
         help="Show status of all currently configured fence devices.",
         aliases=(Alias(words="stonith", takes_arguments=False),),
     ),
@@ -416,6 +454,7 @@ COMMANDS = (
         needs=Needs.CIB_AND_COROSYNC_CONF,
         right=Right.READ,
         arguments="[corosync | both | config]",
+        options=(JSON,),
         help="View current status of nodes.",
     ),
     Command(
@@ -423,7 +462,7 @@ COMMANDS = (
         handler=status_cluster,
         needs=Needs.CIB,
         right=Right.READ,
-        options=("request-timeout",),
+        options=("request-timeout", JSON),
         help="View current cluster status.",
         aliases=(Alias(words="cluster status"),),
     ),
@@ -439,6 +478,7 @@ COMMANDS = (
         handler=status_corosync,
         needs=Needs.CLUSTER,
         right=Right.READ,
+        options=(JSON,),
         help="View current membership information as seen by corosync.",
     ),
     Command(
@@ -446,6 +486,7 @@ COMMANDS = (
         handler=status_quorum,
         needs=Needs.CLUSTER,
         right=Right.READ,
+        options=(JSON,),
         help="View current quorum status.",
         aliases=(Alias(words="quorum status"),),
     ),

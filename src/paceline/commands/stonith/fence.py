@@ -11,8 +11,10 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.status.status import read_view
 from paceline.display.reasons.fencing import record_line
+from paceline.display.status.records import fencing_record
 from paceline.model.errors import refusal
 from paceline.model.json import JsonRecord
 from paceline.model.node_name import is_same_name
@@ -61,6 +63,8 @@ def history(request: Request, ports: Ports) -> Outcome:
         for record in read_view(request, ports).fencing
         if not request.arguments or is_same_name(record.target, request.arguments[0])
     ]
+    if wants_json(request):
+        return as_json({"fencing": [fencing_record(record) for record in records]})
     return Outcome(text="\n".join(record_line(record) for record in records))
 
 
@@ -121,6 +125,7 @@ COMMANDS = (
         needs=Needs.CIB_LIVE,
         right=Right.READ,
         arguments="[<node>]",
+        options=(JSON,),
         help="Show what was fenced, by whom, and how it ended.",
         aliases=(Alias(words="stonith history"),),
     ),

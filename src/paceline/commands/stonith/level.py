@@ -275,7 +275,7 @@ def config(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     match output_format(request):
         case "json":
-            return Outcome(text=json.dumps(_record(read_cib(ports))))
+            return Outcome(text=json.dumps(level_record(read_cib(ports))))
         case "cmd":
             return Outcome(text=";\n".join(level_commands(read_cib(ports))))
         case _:
@@ -283,7 +283,7 @@ def config(request: Request, ports: Ports) -> Outcome:
     return Outcome(text="\n".join(level_lines(read_cib(ports))))
 
 
-def _record(root: Element) -> dict[str, Json]:
+def level_record(root: Element) -> dict[str, Json]:
     """Return the levels by kind of target."""
     kinds = {
         "target_node": (NODE,),

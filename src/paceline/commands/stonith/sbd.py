@@ -14,6 +14,7 @@ from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.stonith.sbd_settings import (
     NOT_NEGATIVE,
     OPTIONS,
@@ -25,7 +26,9 @@ from paceline.commands.stonith.sbd_settings import (
     read_words,
     render,
 )
+from paceline.display.tool_output import read_fields, slot_records
 from paceline.model.errors import UnreachableError, refusal
+from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     ControlServices,
@@ -188,6 +191,8 @@ def show(request: Request, ports: Ports) -> Outcome:
             found[name] = parse("".join(file.content.decode() for file in answer.files))
     if not found:
         raise refusal("config-unread", "No node has told its SBD configuration")
+    if wants_json(request):
+        return as_json({"nodes": found})
     common = next(iter(found.values()))
     lines = [f"{name}={value}" for name, value in sorted(common.items()) if name not in OWN]
     lines += ["", "Watchdogs:"]
@@ -208,6 +213,8 @@ def status(request: Request, ports: Ports) -> Outcome:
     names = cluster_names(ports)
     asked: list[tuple[str, NodeRequest]] = [(name, ReadSbd()) for name in names]
     lines = ["SBD STATUS", "<node name>: <installed> | <enabled> | <running>"]
+    nodes: dict[str, Json] = dict.fromkeys(names)
+    devices: dict[str, dict[str, Json]] = {}
     limit_ms = answer_limit_ms(request, STATE_MS_MAX)
     for name, answer in ports.open_peers().ask(asked, SbdRead, wait_ms_max=limit_ms):
         if isinstance(answer, PeerProblem):
@@ -216,6 +223,9 @@ def status(request: Request, ports: Ports) -> Outcome:
             lines.append(f"{name}: N/A | N/A | N/A")
         else:
             flags = (answer.is_installed, answer.is_enabled, answer.is_running)
+            nodes[name] = dict(
+                zip(("is_installed", "is_enabled", "is_running"), flags, strict=True)
+            )
             lines.append(f"{name}: " + " | ".join("YES" if flag else " NO" for flag in flags))
     node = ports.open_node()
     content = node.files.read(FileName.SBD_CONFIG) or b""
@@ -223,12 +233,17 @@ def status(request: Request, ports: Ports) -> Outcome:
         try:
             text = node.sbd.messages(device).rstrip("\n")
             lines += ["", f"Messages list on device '{device}':", text]
+            devices[device] = {"slots": slot_records(text)}
             if request.has("full"):
-                lines += ["", f"SBD header on device '{device}':", node.sbd.header(device).rstrip()]
+                header = node.sbd.header(device).rstrip()
+                devices[device]["header"] = read_fields(header)
+                lines += ["", f"SBD header on device '{device}':", header]
         except UnreachableError as error:
             request.findings.warn(
                 "device-unread", f"Unable to get the state of device '{device}': {error}"
             )
+    if wants_json(request):
+        return as_json({"nodes": nodes, "devices": devices})
     return Outcome(text="\n".join(lines))
 
 
@@ -296,6 +311,8 @@ def list_watchdogs(request: Request, ports: Ports) -> Outcome:
         found = ports.open_node().sbd.watchdogs()
     except UnreachableError as error:
         raise refusal("watchdogs-unread", f"Unable to list available watchdogs: {error}") from error
+    if wants_json(request):
+        return as_json({"watchdogs": found})
     if not found:
         return Outcome(text="No available watchdog")
     return Outcome(text="\n".join(("Available watchdog(s):", *(f"  {path}" for path in found))))
@@ -374,7 +391,7 @@ COMMANDS = (
         handler=status,
         needs=Needs.CLUSTER,
         right=Right.READ,
-        options=("full", *_LIVE),
+        options=("full", *_LIVE, JSON),
         help="Show sbd on all nodes, and the messages on this node's devices.",
     ),
     Command(
@@ -382,7 +399,7 @@ COMMANDS = (
         handler=show,
         needs=Needs.CLUSTER,
         right=Right.READ,
-        options=_LIVE,
+        options=(*_LIVE, JSON),
         help="Show sbd's settings, watchdogs and devices of all nodes.",
     ),
     Command(
@@ -390,6 +407,7 @@ COMMANDS = (
         handler=list_watchdogs,
         needs=Needs.NOTHING,
         right=Right.READ,
+        options=(JSON,),
         help="Show the watchdogs of this node.",
         details="They are opened for it: one that cannot be closed again resets the machine.",
     ),

@@ -5,6 +5,7 @@ the same (a template, parameters under a rule, a fence device in a clone) the pa
 """
 
 import copy
+import json
 import shlex
 from collections.abc import Iterator, Sequence
 
@@ -33,12 +34,17 @@ ORDER = (
 """The sections, each after those that its commands need."""
 
 
-def describe(root: Element, session: Session, ports: Ports, *, is_yaml: bool) -> str:
-    """Return the description of a configuration: commands, or YAML."""
+def describe(root: Element, session: Session, ports: Ports, *, form: str) -> str:
+    """Return the description of a configuration: its `form` is cmd, yaml or json."""
     root = _described_part(root)
-    trial = _Trial(root, session, ports, is_yaml=is_yaml)
+    trial = _Trial(root, session, ports, is_yaml=form != "cmd")
     text = "".join(f"{command}\n" for command in _all_commands(root, trial))
-    return write_yaml(describe_commands(read_commands(text))) if is_yaml else text
+    if form == "cmd":
+        return text
+    described = describe_commands(read_commands(text))
+    if form == "json":
+        return json.dumps(described, indent=2, ensure_ascii=False) + "\n"
+    return write_yaml(described)
 
 
 def _all_commands(root: Element, trial: "_Trial") -> list[str]:
