@@ -6,3 +6,17 @@ from datetime import datetime
 def date_text(time_ms: int) -> str:
     """Return a moment as `Mon Jun  1 12:00:00 2026`, in the local zone."""
     return datetime.fromtimestamp(time_ms // 1000).ctime()
+
+
+def length_text(length_ms: int) -> str:
+    """Return a length of time to two or three figures: `40 ms`, `2.3 s`, `5 min 3 s`, `41 days`."""
+    seconds = length_ms // 1000
+    if seconds < 1:
+        return f"{max(0, length_ms)} ms"
+    if seconds < 120:
+        return f"{length_ms / 1000:.1f} s"
+    if seconds < 2 * 3600:
+        return f"{seconds // 60} min {seconds % 60} s"
+    if seconds < 48 * 3600:
+        return f"{seconds // 3600} h {seconds % 3600 // 60} min"
+    return f"{seconds // (24 * 3600)} days"

@@ -6,8 +6,11 @@ case, changed or not, is told apart from what the change brings.
 
 from paceline.display.reasons.explanation import is_hindered, short_reason
 from paceline.foresight.duration import estimate, estimate_line
+from paceline.foresight.outage import expect_outages, outage_lines
 from paceline.foresight.report import summary_lines
+from paceline.foresight.serving import serving_in
 from paceline.foresight.summary import changes
+from paceline.model.past import Timings
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.explain import explanations
 from paceline.scheduler.plan import make_plan
@@ -22,7 +25,7 @@ REASONS_MAX = 10
 """For so many resources it is said why; `paceline why` has all."""
 
 
-def foresee(before: Snapshot, after: Snapshot) -> list[str]:
+def foresee(before: Snapshot, after: Snapshot, timings: Timings | None = None) -> list[str]:
     """Return the lines that say what would be done if one state became another, and why."""
     if not any(node.is_online for node in before.status.nodes):
         return [NO_STATUS]
@@ -31,9 +34,15 @@ def foresee(before: Snapshot, after: Snapshot) -> list[str]:
     brought = [each for each in then if each not in now]
     anyway = [each for each in then if each in now]
     lines = [THEN, *(f"  * {line}" for line in summary_lines(brought))] if brought else [NOTHING]
+    moved = {_base(each.resource) for each in brought}
     if brought:
-        lines.append(estimate_line(estimate(make_plan(works[1]), after.status)))
-    lines += _reasons(works[0], works[1], {_base(each.resource) for each in brought})
+        plan, timings = make_plan(works[1]), timings or Timings()
+        lines.append(estimate_line(estimate(plan, after.status, timings)))
+        lost = serving_in(before.status).keys() - serving_in(after.status).keys()
+        concerned = moved | {_base(each.resource) for each in lost}
+        outages = expect_outages(plan, after.status, timings, away=lost)
+        lines += outage_lines([each for each in outages if _base(each.resource) in concerned])
+    lines += _reasons(works[0], works[1], moved)
     if anyway:
         lines += [ANYWAY, *(f"  * {line}" for line in summary_lines(anyway))]
     return lines

@@ -1,0 +1,122 @@
+"""For how long services would be away during a plan, by what its actions took before."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from paceline.display.dates import length_text
+from paceline.foresight.duration import Times, task_of, times_of
+from paceline.foresight.serving import Service, serving_in
+from paceline.model.identifiers import ActionId
+from paceline.model.past import Timings
+from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.status import ClusterStatus
+
+LINES_MAX = 10
+
+
+class ExpectedOutage(NamedTuple):
+    """`away_ms` is None where the plan does not bring it back.
+
+    It counts from the plan's beginning for what is away already. `unknown` counts the operations on
+    the way that were never measured, and count as taking no time.
+    """
+
+    resource: str
+    is_promotion: bool
+    away_ms: int | None
+    unknown: int = 0
+
+
+class _Turn(NamedTuple):
+    """A node begins or ends to offer a service. At one time, ends come first."""
+
+    at_ms: int
+    is_offered: bool
+    node: str
+    unknown: int
+
+
+def expect_outages(
+    plan: Plan, status: ClusterStatus, timings: Timings, *, away: Collection[Service] | None = None
+) -> tuple[ExpectedOutage, ...]:
+    """Return the outages of a plan, the longest first.
+
+    `away` is what has served until now and does not any more. Without it, that is all that the plan
+    stops where it does not serve: it failed, or its node is lost.
+    """
+    serving = serving_in(status)
+    if away is None:
+        rows = (row for node in status.nodes for row in node.history)
+        known = {row.resource for row in rows if row.agent_class != "stonith"}
+        away = {
+            Service(action.resource, is_promotion=action.task == "demote")
+            for action in plan.actions
+            if action.task in ("stop", "demote") and action.resource in known
+        } - serving.keys()
+    return outages_by(plan, times_of(plan, status, timings), serving, away)
+
+
+def outages_by(
+    plan: Plan,
+    times: Mapping[ActionId, Times],
+    serving: Mapping[Service, Collection[str]],
+    away: Collection[Service],
+) -> tuple[ExpectedOutage, ...]:
+    """Return the same as `expect_outages`, for who knows on which nodes each service is."""
+    turns: dict[Service, list[_Turn]] = {service: [] for service in away}
+    for action in plan.actions:
+        for service, turn in _turns_of(action, times[action.id]):
+            turns.setdefault(service, []).append(turn)
+    found = [
+        outage
+        for service in sorted(turns)
+        if service in serving or service in away
+        if (outage := _find_outage(service, serving.get(service, ()), sorted(turns[service])))
+    ]
+    return tuple(sorted(found, key=lambda each: (each.away_ms is not None, -(each.away_ms or 0))))
+
+
+def _turns_of(action: PlannedAction, times: Times) -> Iterator[tuple[Service, _Turn]]:
+    task = task_of(action)
+    service = Service(action.resource, is_promotion=task in ("promote", "demote"))
+    if task in ("stop", "demote"):
+        yield service, _Turn(times.begins_ms, False, action.node, times.unknown_before)
+    elif task in ("start", "promote") and action.kind is ActionKind.RESOURCE:
+        yield service, _Turn(times.ends_ms, True, action.node, times.unknown)
+    elif task == "migrate_from":  # It arrives alive, before it is stopped where it was.
+        yield service, _Turn(times.begins_ms - 1, True, action.node, times.unknown)
+
+
+def _find_outage(
+    service: Service, at_first: Collection[str], turns: Sequence[_Turn]
+) -> ExpectedOutage | None:
+    nodes = set(at_first)
+    since_ms = unknown_before = 0
+    for turn in turns:
+        if turn.is_offered and not nodes:
+            unknown = max(0, turn.unknown - unknown_before)
+            return ExpectedOutage(*service, turn.at_ms - since_ms, unknown)
+        if turn.is_offered:
+            nodes.add(turn.node)
+        elif turn.node in nodes:
+            nodes.remove(turn.node)
+            since_ms, unknown_before = turn.at_ms, turn.unknown
+    return None if nodes else ExpectedOutage(*service, None)
+
+
+def outage_lines(outages: Sequence[ExpectedOutage]) -> list[str]:
+    """Return the outages as people read them."""
+    if not outages:
+        return ["Expected outage: none."]
+    more = [f"  and {len(outages) - LINES_MAX} more"] if len(outages) > LINES_MAX else []
+    return ["Expected outage:", *map(_outage_line, outages[:LINES_MAX]), *more]
+
+
+def _outage_line(outage: ExpectedOutage) -> str:
+    head = f"  {outage.resource}{' (promoted)' * outage.is_promotion}:"
+    if outage.away_ms is None:
+        return f"{head} stays away"
+    if not outage.unknown:
+        return f"{head} about {length_text(outage.away_ms)}"
+    least = f"more than {length_text(outage.away_ms)}" if outage.away_ms else "not known"
+    return f"{head} {least}; never measured here: {outage.unknown} of the steps it waits for"

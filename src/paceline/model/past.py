@@ -1,0 +1,135 @@
+"""What happened in a cluster, as a node keeps it: events, episodes, moments, measured times.
+
+Times are milliseconds since 1970, by the clock of the node that keeps them. Numbers are that node's
+own, too: they grow, and none is used twice. These records are stored: fields may be added only.
+"""
+
+from msgspec import Struct
+
+from paceline.model.status import ClusterStatus
+
+NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", "probe"
+"""Tasks of steps, beside the operations of agents."""
+SIGN_MS = 60_000
+"""After so long without a change a daemon writes down that nothing has changed."""
+SILENCE_MS_MAX = SIGN_MS + 15_000
+"""Who wrote nothing for longer was not there."""
+
+
+class PastEvent(Struct, frozen=True, kw_only=True):
+    """One thing that happened. `docs/history.md` lists the kinds.
+
+    `cause` is empty where it came from outside, `episode` 0 where it belongs to none. `changes`
+    names what was changed in the configuration, never with the value of a parameter.
+    """
+
+    number: int = 0
+    time_ms: int
+    kind: str
+    text: str
+    cause: str = ""
+    episode: int = 0
+    node: str = ""
+    resource: str = ""
+    user: str = ""
+    changes: tuple[str, ...] = ()
+
+
+class Step(Struct, frozen=True, kw_only=True):
+    """Something that took time in an episode; `ended_ms` is 0 while it is under way.
+
+    `waited_for` is the number of the step that ended last of those it needed, 0 for none. `problem`
+    is empty where it went well. Of a decision, `moment` names its input and `actions` counts what
+    came of it.
+    """
+
+    number: int
+    task: str
+    began_ms: int
+    ended_ms: int = 0
+    resource: str = ""
+    node: str = ""
+    why: str = ""
+    problem: str = ""
+    waited_for: int = 0
+    moment: int = 0
+    actions: int = 0
+
+
+class Outage(Struct, frozen=True, kw_only=True):
+    """A time in which a resource ran nowhere or, with `is_promotion`, was promoted nowhere.
+
+    `ended_ms` is 0 where it was not back when its episode ended; the episode that brings it back
+    has the whole outage. `node` is where it came back. `expected_ms` is the length that was
+    expected when it was decided, None where too little was measured.
+    """
+
+    resource: str
+    began_ms: int
+    ended_ms: int = 0
+    is_promotion: bool = False
+    node: str = ""
+    expected_ms: int | None = None
+
+    @property
+    def service(self) -> str:
+        """What was away, as it is shown."""
+        return f"{self.resource} (promoted)" if self.is_promotion else self.resource
+
+
+class Episode(Struct, frozen=True, kw_only=True):
+    """All from a cause until the cluster was at rest again; `ended_ms` is 0 until then.
+
+    `kind` is that of its first cause. `phases` has for each task how long at least one step of it
+    was under way, in ms. `deeds` says in a few words what was done. `is_cut`: this node did not see
+    its end. Without `had_quorum` this node cannot know what the others did.
+    """
+
+    number: int
+    key: str = ""
+    """The place in the cluster's log at which it began: the same on all nodes that saw it."""
+    kind: str
+    began_ms: int
+    ended_ms: int = 0
+    causes: tuple[PastEvent, ...] = ()
+    deeds: tuple[str, ...] = ()
+    outages: tuple[Outage, ...] = ()
+    phases: tuple[tuple[str, int], ...] = ()
+    steps: tuple[Step, ...] = ()
+    had_quorum: bool = True
+    is_cut: bool = False
+
+    @property
+    def decisions(self) -> tuple[Step, ...]:
+        """Those of its steps that are decisions."""
+        return tuple(step for step in self.steps if step.task == DECIDE)
+
+
+class Moment(Struct, frozen=True, kw_only=True):
+    """All that a node knew at one time: `configuration` is the `<cib>` without status."""
+
+    configuration: bytes
+    status: ClusterStatus
+
+
+class Span(Struct, frozen=True, kw_only=True):
+    """A time of which a node has every moment."""
+
+    began_ms: int
+    ended_ms: int
+
+
+class Timings(Struct, frozen=True, kw_only=True):
+    """What the last runs of each task took, in ms: by resource and by agent, then by task.
+
+    An agent is named as `ocf:heartbeat:apache`. Fencing stands under the name of its target.
+    """
+
+    of_resources: dict[str, dict[str, list[int]]] = {}
+    of_agents: dict[str, dict[str, list[int]]] = {}
+
+    def find_ms(self, task: str, *, resource: str = "", agent: str = "") -> int | None:
+        """Return the median of the resource's runs, else of its agent's; None without any."""
+        runs = self.of_resources.get(resource.partition(":")[0], {}).get(task)
+        runs = runs or self.of_agents.get(agent, {}).get(task)
+        return sorted(runs)[len(runs) // 2] if runs else None
