@@ -20,6 +20,7 @@ The phases, in the order in which they run (`reading` calls those that only read
     probes         what is not known is asked for (discovery says what that is)
     anti_colocation        what leaves a node goes before what may not meet it
     cleanup        fail counts that count no more are cleared
+    remote_doubts          what may run unknown behind a connection starts nowhere else
     remote_ordering        what happens on a remote or guest node is tied to its connection
     fencing        unclean nodes are fenced, and what that means for all others
     unfencing      nodes are let in by their devices before anything there needs it

@@ -10,6 +10,7 @@ import itertools
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.discovery import is_known_sibling
 from paceline.scheduler.primitives import order_shutdown
+from paceline.scheduler.remote import is_in_use
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -31,6 +32,8 @@ def _can_stop_container(work: Work, node: Node) -> bool:
     container = connection.container if connection is not None else None
     if container is None:
         return False
+    if is_in_use(node) and not container.is_managed:
+        return all(host.is_unclean and can_fence(work, host) for host in container.running_on)
     return all(host.is_online or can_fence(work, host) for host in container.running_on)
 
 
@@ -124,6 +127,14 @@ def _fence_guest(work: Work, node: Node) -> None:
         # A fencing of its host, where that was looked at before, stands for the container's stop.
         fence = work.fences.get(stop.node.name) if stop.node is not None else None
         tie(fence or stop, point, Tie.ORDER)
+    if is_in_use(node):
+        # From this point on the cluster takes the guest for empty: nothing may be left to doubt.
+        for action in container.actions:
+            if action.task == "stop":
+                action.require("its guest node is fenced")
+            if action.task in ("stop", "monitor") and not action.interval_ms:
+                fence = work.fences.get(action.node.name) if action.node is not None else None
+                tie(fence or action, point, Tie.ORDER | Tie.BLOCKS)
     for rsc in work.primitives():
         for action in rsc.actions:
             if action.node is node and action.task in ("stop", "demote"):

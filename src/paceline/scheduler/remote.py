@@ -11,7 +11,7 @@ from paceline.model.status import Reach
 from paceline.scheduler.discovery import is_known_empty
 from paceline.scheduler.failures import reconnect_interval_ms
 from paceline.scheduler.nodes import counts_as_unclean_unseen, read_wishes, wants_shutdown
-from paceline.scheduler.work import Node, Resource, Role, Work
+from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
 
 def is_connected(node: Node) -> bool:
@@ -68,6 +68,8 @@ def settle_remote_node(work: Work, node: Node) -> None:
         node.remote_needs_reset = True
     if _is_down(node):
         node.is_online = False
+    elif is_guest_to_dial(node):
+        node.is_online = True
     read_wishes(node)
 
 
@@ -79,6 +81,38 @@ def _is_down(node: Node) -> bool:
 def is_lost(node: Node) -> bool:
     """Say whether a remote or guest node may run more than its history says."""
     return node.status is not None and node.status.reach is Reach.LOST
+
+
+def is_in_use(node: Node) -> bool:
+    """Say whether a running cluster had hold of the node, and has not seen it empty since."""
+    return node.status is not None and node.status.reach in (Reach.HELD, Reach.IDLE, Reach.LOST)
+
+
+def is_guest_to_dial(node: Node) -> bool:
+    """Say whether a guest lacks nothing but its connection: that is no reason to recover it."""
+    connection = node.remote_resource
+    if connection is None or connection.container is None or not is_in_use(node):
+        return False
+    hosts = connection.container.running_on
+    if connection.running_on or connection.on_fail > OnFail.IGNORE or connection.container.failed:
+        return False
+    return bool(hosts) and all(host.is_online and not host.is_unclean for host in hosts)
+
+
+def suspect_lost_guests(work: Work) -> None:
+    """A guest without a connection that gets none while it runs ends with its container."""
+    for node in work.nodes:
+        connection = node.remote_resource
+        if connection is None or connection.container is None:
+            continue
+        container = connection.container
+        if is_guest_to_dial(node):
+            runs_on = container.assigned in container.running_on or container.allow_migrate
+            is_dialled = runs_on and connection.assigned is not None
+            if container.is_managed and connection.is_managed and not is_dialled:
+                want_fencing(node, "nobody can connect to it")
+        elif is_lost(node) and (connection.failed or not connection.running_on):
+            node.remote_needs_reset = True
 
 
 def want_fencing(node: Node, reason: str) -> None:

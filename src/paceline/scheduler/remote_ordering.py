@@ -8,7 +8,7 @@ container comes back, and counts as stopped when the container failed.
 """
 
 from paceline.scheduler.actions import tie
-from paceline.scheduler.remote import ConnectionState, connection_state, is_lost
+from paceline.scheduler.remote import ConnectionState, connection_state, is_guest_to_dial
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
 
@@ -28,8 +28,6 @@ def order_remote_actions(work: Work) -> None:
                 for start in rsc.actions_of("start"):
                     tie(action, start, Tie.ORDER)
                 continue
-            if action.task == "promote":
-                _wait_for_lost_siblings(rsc, action)
             if node is None or node.remote_resource is None or node.remote_resource is rsc:
                 continue
             if action.task == "start":
@@ -39,14 +37,6 @@ def order_remote_actions(work: Work) -> None:
                     _order_inside_guest(node, action)
             else:
                 _order_on_remote(node, action, states[node.name])
-
-
-def _wait_for_lost_siblings(rsc: Resource, promote: Action) -> None:
-    """An instance on a lost node may have been promoted: the new connection will tell."""
-    for sibling in rsc.clone.primitives() if rsc.clone is not None else ():
-        for node in sibling.running_on:
-            if is_lost(node) and not node.is_unclean and node.remote_resource is not None:
-                _after_start(node.remote_resource, promote)
 
 
 def _stay_until_connected(rsc: Resource, node: Node) -> None:
@@ -83,7 +73,9 @@ def _order_inside_guest(node: Node, action: Action) -> None:
             _after_start(container, action, Tie.FIRST_REQUIRES_THEN)
             _after_start(connection, action)
         case "stop" | "demote":
-            if not container.failed:
+            if is_guest_to_dial(node):
+                _after_start(connection, action)
+            elif not container.failed:
                 _before_stop(action, connection)
         case _:
             _after_start(connection, action, Tie.FIRST_REQUIRES_THEN if action.interval_ms else 0)

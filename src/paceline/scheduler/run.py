@@ -31,8 +31,10 @@ from paceline.scheduler.reading import read_state
 from paceline.scheduler.recurring import check_history, make_recurring, reload_agents
 from paceline.scheduler.remote import (
     keep_fillers_inside,
+    suspect_lost_guests,
     suspect_lost_remotes,
 )
+from paceline.scheduler.remote_doubts import find_doubts, order_after_doubts
 from paceline.scheduler.remote_ordering import order_remote_actions
 from paceline.scheduler.resources import (
     sort_resources,
@@ -63,11 +65,13 @@ def decide(work: Work, reader: HistoryReader) -> None:
     _hold_without_device(work)
     apply_health(work)
     apply_exclusive_discovery(work)
+    doubts = find_doubts(work)
     read_colocations(work)
     sort_resources(work)
     sort_by_wishes(work)
     place_all(work)
     suspect_lost_remotes(work)
+    suspect_lost_guests(work)
     for rsc in work.primitives():
         make_primitive_actions(work, rsc)
         mark_migratable(work, rsc)
@@ -83,6 +87,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
     order_anti_colocations(work)
     make_cleanup_actions(work, reader)
     order_remote_actions(work)
+    order_after_doubts(work, doubts)
     make_fence_actions(work)
     make_unfence_actions(work)
     order_probes_of_firsts(work)

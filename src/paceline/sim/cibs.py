@@ -33,6 +33,7 @@ class CibOptions:
     watchdog_timeout_s: int = 0
     """After which time watchdogs have fenced a lost node; 0: there is a fence device."""
     remotes: tuple[str, ...] = ()
+    guests: tuple[str, ...] = ()
 
 
 def draw_shapes(chance: Chance) -> tuple[str, ...]:
@@ -108,7 +109,16 @@ def first_cib(
         _add_shape(resources, constraints, shape)
     for name in options.remotes:
         _add_connection(resources, name)
+    for number, name in enumerate(options.guests):
+        _add_dummy(resources, machine_of(name))
+        _set_meta(root, machine_of(name), "remote-node", name)
+        _set_meta(root, machine_of(name), "allow-migrate", "true" if number % 2 else "false")
     return _counted(root)
+
+
+def machine_of(guest: str) -> str:
+    """Return the resource that a guest node is."""
+    return f"vm-{guest}"
 
 
 def _add_connection(resources: etree._Element, name: str) -> None:
@@ -121,7 +131,7 @@ def _add_connection(resources: etree._Element, name: str) -> None:
 
 
 def move_connection(cib: bytes, remote: str, member: str) -> bytes:
-    """Return the configuration in which a remote node's connection prefers a member."""
+    """Return the configuration in which a connection, or a guest's machine, prefers a member."""
     root = etree.fromstring(cib)
     constraints = _child(_child(root, "configuration"), "constraints")
     _remove_locations(constraints, remote)

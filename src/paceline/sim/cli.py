@@ -66,6 +66,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--seeds", default="1..10", metavar="A..B", help="which seeds to run (one: A)")
     add("--nodes", type=int, default=0, help="how many nodes, 2 to 5 (else by the seed)")
     add("--remotes", type=int, default=0, help=f"remote nodes, with {','.join(REMOTE_KINDS)}")
+    add("--guests", type=int, default=0, help="guest nodes, with the same faults")
     add("--count", type=int, default=RunOptions().count, help="how many faults a seed")
     add("--faults", default="", metavar="LIST", help=f"only these kinds: classic,{','.join(KINDS)}")
     add("--plant", default="", metavar="NAME", help=f"take a rule out: {', '.join(PLANTS)}")
@@ -104,12 +105,15 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         raise ValueError(f"{chosen.nodes} nodes: the simulator makes 2 to 5")
     plant = PLANTS.get(chosen.plant)
     remotes = chosen.remotes or (plant.remotes if plant else 0)
-    if remotes < 0 or (not remotes and any(kind in REMOTE_KINDS for kind in kinds)):
-        raise ValueError("faults of remote nodes need --remotes 1 or more")
+    if min(remotes, chosen.guests) < 0:
+        raise ValueError("--remotes and --guests count nodes: 0 or more")
+    if not remotes + chosen.guests and any(kind in REMOTE_KINDS for kind in kinds):
+        raise ValueError("faults of remote nodes need --remotes or --guests")
     if remotes and chosen.watchdogs:
         raise ValueError("remote nodes need a fence device: leave out --watchdogs")
     return RunOptions(
         remotes=remotes,
+        guests=chosen.guests,
         nodes=chosen.nodes,
         count=chosen.count,
         kinds=kinds or (plant.kinds if plant else ()),

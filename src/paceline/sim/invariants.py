@@ -29,9 +29,10 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.model.plan import ActionKind, Plan
 from paceline.model.status import WATCHDOG, ClusterStatus
-from paceline.replica.effects import ComputePlan, Effect, Execute, ExecuteFence, Note, Send
+from paceline.replica.effects import ComputePlan, Effect, Execute, ExecuteFence, Note, Say, Send
 from paceline.replica.events import Event, FenceFinished, GroupChanged, PlanComputed
 from paceline.replica.log.entries import Entry, EntryError, FenceReported, decode_entry
+from paceline.replica.remote.messages import Run
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.sim.agents import LATE_REASON
 from paceline.sim.cibs import (
@@ -229,6 +230,9 @@ class Judge:
         for effect in effects:
             if isinstance(effect, Execute):
                 self._saw_execute(machine, effect)
+            elif isinstance(effect, Say) and isinstance(effect.message, Run):
+                if not effect.message.only_if_begun:
+                    self._saw_execute(machine, effect.message)
             elif isinstance(effect, ExecuteFence):
                 self._saw_fence(machine, effect)
             elif isinstance(effect, ComputePlan):
@@ -274,7 +278,7 @@ class Judge:
         if not is_there:
             self.accuse("S4", machine.name, f"{change.marker} is acknowledged and not there")
 
-    def _saw_execute(self, machine: Machine, effect: Execute) -> None:
+    def _saw_execute(self, machine: Machine, effect: Execute | Run) -> None:
         action = effect.operation.action
         daemon = machine.daemon
         agent = action.agent
@@ -540,7 +544,7 @@ class Judge:
         ]
         for name in wanted_clones(configuration):
             count = len(services.nodes_of(name))
-            places = len(machines) + len(machines[0].remotes)
+            places = len(machines) + sum(each.is_on for each in machines[0].remotes.values())
             if count != places:
                 wrong.append(f"{name} runs on {count} of {places} nodes")
             if name == PROMOTABLE and len(services.promoted_nodes(name)) != 1:

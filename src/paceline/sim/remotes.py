@@ -17,6 +17,7 @@ from paceline.replica.remote.messages import Cancel, Deed, Hold, Run, Taken, ToM
 from paceline.replica.remote.outpost import Outpost
 from paceline.sim.agents import AgentHost, Trouble
 from paceline.sim.chance import Chance
+from paceline.sim.cibs import machine_of
 from paceline.sim.clock import MS, Act, Clock
 from paceline.sim.disk import After
 from paceline.sim.faults import Fault
@@ -44,6 +45,8 @@ class RemoteMachine:
     ) -> None:
         """Stand there without power."""
         self.name = name
+        self.resource: str = name
+        """What says where it is held."""
         self.is_on = False
         self.boots = 0
         self.hold: Hold | None = None
@@ -198,6 +201,37 @@ class RemoteMachine:
             self._tell(f"held by {kept.member}")
         else:
             self._deeds[kept.action.resource] = kept
+
+
+class GuestMachine(RemoteMachine):
+    """A guest node's machine: it has power while its resource runs somewhere."""
+
+    def __init__(
+        self, name: NodeName, clock: Clock, chance: Chance, services: Services, trace: Trace
+    ) -> None:
+        """Stand there until its resource is started."""
+        super().__init__(name, clock, chance, services, trace)
+        self.resource = machine_of(name)
+        services.watchers[self.resource] = self._follow
+
+    def _follow(self, what: str) -> None:
+        if what == "start":
+            super().power_on()
+        elif what == "lied about":
+            self._services.lie_about(self.name)
+        elif what != "moved away" and not self._services.nodes_of(self.resource):
+            # Whoever stops or fences its host knows that it has ended: no device says so.
+            for resource, _, _ in self._services.running():
+                self._services.stop(resource, self.name, what="guest ended")
+            super().power_off(f"{self.resource}: {what}")
+
+    def power_on(self) -> None:
+        """Do nothing: only its agent starts it."""
+
+    def power_off(self, why: str) -> None:
+        """End its resource."""
+        for host in self._services.nodes_of(self.resource):
+            self._services.stop(self.resource, host, what=why)
 
 
 def _as_stop(deed: Deed) -> Deed:

@@ -40,6 +40,8 @@ class Services:
         self.on_promote: Callable[[NodeName, str, dict[NodeName, Copy]], None] | None = None
         self.on_end: Callable[[NodeName, str, str, bool], None] | None = None
         """Is told of ends, but of copies that an agent has called stopped already."""
+        self.watchers: dict[str, Callable[[str], None]] = {}
+        """By resource: is told what became of a copy, as the witness writes it, or "lied about"."""
 
     def start(self, resource: str, node: NodeName, life: str) -> None:
         """Processes appear; one that runs already is let be."""
@@ -98,15 +100,16 @@ class Services:
 
     def lie_about(self, node: NodeName) -> None:
         """A fence device said that the node is off: what runs there runs on unseen."""
-        for copies in self._running.values():
-            if node in copies:
-                copies[node].is_lied_about = True
+        for resource in self._running:
+            self.lie(resource, node)
 
     def lie(self, resource: str, node: NodeName) -> None:
         """An agent said that this copy does not run: no product can know better now."""
         copy = self._running.get(resource, {}).get(node)
         if copy is not None:
             copy.is_lied_about = True
+            if resource in self.watchers:
+                self.watchers[resource]("lied about")
 
     def lose_power(self, node: NodeName) -> None:
         """Everything on a node is gone."""
@@ -131,3 +134,5 @@ class Services:
 
     def _witness(self, node: NodeName, life: str, what: str, resource: str) -> None:
         self.witnessed.append(Witnessed(self._clock.now_us, node, life, what, resource))
+        if resource in self.watchers:
+            self.watchers[resource](what)

@@ -37,7 +37,7 @@ from paceline.sim.faults import REMOTE_KINDS, Fault, draw_faults
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
 from paceline.sim.machine import SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.planner import Planner
-from paceline.sim.remotes import RemoteMachine
+from paceline.sim.remotes import GuestMachine, RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.upgrader import Upgrader
@@ -79,6 +79,8 @@ class RunOptions:
     """How many nodes; 0 lets the seed decide (2 to 5)."""
     remotes: int = 0
     """How many remote nodes there are besides."""
+    guests: int = 0
+    """How many guest nodes; every second one migrates alive."""
     count: int = 20
     """How many faults."""
     shapes: tuple[str, ...] | None = None
@@ -145,6 +147,7 @@ class World:
             ),
             shapes=shapes,
             remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
+            guests=tuple(f"guest{n}" for n in range(1, options.guests + 1)),
             watchdog_timeout_s=WATCHDOG_TIMEOUT_S if options.has_watchdogs else 0,
         )
         self.faults = (
@@ -155,7 +158,7 @@ class World:
                 from_ms=FAULTS_FROM_MS,
                 spacing_ms=SPACING_MS,
                 kinds=options.kinds,
-                remotes=options.remotes,
+                remotes=options.remotes + options.guests,
             )
             if faults is None
             else faults
@@ -186,7 +189,8 @@ class World:
         has_spare = any(fault.kind == "add-node" for fault in self.faults)
         self._spare_id = NodeId(count + 1) if has_spare else None
         self.remotes = {
-            NodeName(n): self._make_remote(NodeName(n)) for n in self._cib_options.remotes
+            NodeName(n): self._make_remote(NodeName(n))
+            for n in (*self._cib_options.remotes, *self._cib_options.guests)
         }
         self.names = (*self.names, *self.remotes)
         node_list = self._node_list(ids)
@@ -255,7 +259,8 @@ class World:
 
     def _make_remote(self, name: NodeName) -> RemoteMachine:
         chance = Chance(self.seed, name)
-        remote = RemoteMachine(name, self.clock, chance, self.services, self.trace)
+        kind = GuestMachine if name in self._cib_options.guests else RemoteMachine
+        remote = kind(name, self.clock, chance, self.services, self.trace)
         remote.agents.wiring = self._wiring
         remote.agents.reaches = self._is_on
         remote.agents.wall_ms = lambda: WALL_BASE_MS + self.clock.now_ms
@@ -266,7 +271,7 @@ class World:
     def _set_remote_score(self, remote: RemoteMachine, resource: str) -> None:
         """The first remote node is the best place to promote; its agent says so by its holder."""
         daemon = self._by_name[remote.hold.member].daemon if remote.hold is not None else None
-        if resource == PROMOTABLE and remote.name == "remote1" and daemon is not None:
+        if resource == PROMOTABLE and remote.name in ("remote1", "guest1") and daemon is not None:
             values = ((f"master-{resource}", str(10 * SCORE_STEP)),)
             request = SetAttributes(node=remote.name, values=values)
             daemon.submit(RequestId(f"score-{self.clock.now_us}"), request, lambda answer: None)
@@ -473,13 +478,13 @@ class World:
         self.clock.after_us(self._chance.between(500, busy_us), strike)
 
     def _do_to_remote(self, fault: Fault) -> None:
-        remote = self.remotes[NodeName(f"remote{fault.nodes[0]}")]
+        remote = list(self.remotes.values())[fault.nodes[0] - 1]
         member = self._chance.pick(self.machines)
         if fault.kind != "remote-move":
             remote.suffer(fault, [machine.name for machine in self.machines])
         elif member.daemon is not None:
             replica = member.daemon.replica
-            moved = move_connection(replica.configuration, remote.name, member.name)
+            moved = move_connection(replica.configuration, remote.resource, member.name)
             self.judge.saw_question(moved)
             request = Configure(
                 based_on=replica.version, configuration=moved, origin=ChangeOrigin()

@@ -26,7 +26,7 @@ class KeptDeeds:
             return None, []
 
     def keep(self, kept: Hold | Deed) -> None:
-        """Replace what was kept. Raises OSError; the older one, no longer true, is gone then."""
+        """Replace what was kept. Raises OSError; nothing counts for the next life then."""
         path, aside = self._folder / "hold", self._folder / "new"
         if isinstance(kept, Deed):
             path = path.with_name(
@@ -37,4 +37,5 @@ class KeptDeeds:
             aside.rename(path)
         except OSError:
             path.unlink(missing_ok=True)
+            (self._folder / "hold").unlink(missing_ok=True)
             raise

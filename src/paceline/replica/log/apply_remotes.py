@@ -114,7 +114,7 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
         return ()
     if change.step is HoldStep.LOST:
         return _lose(state, node)
-    is_empty = all(map(_is_stopped, _rows_by_resource(state, node).values()))
+    is_empty = all(map(is_stopped, _rows_by_resource(state, node).values()))
     if change.step is HoldStep.CLOSED and is_empty:
         return put_down(state, node)
     return _move(state, node, Reach.IDLE)
@@ -133,7 +133,7 @@ def _take_deeds(state: State, change: HoldChange) -> None:
     for resource, deed in deeds.items():
         rows = known.get(resource, [])
         is_heard = any(row.call_id == deed.rows[-1].call_id for row in rows)
-        if not is_heard and (rows or not _is_stopped(deed.rows)):
+        if not is_heard and (rows or not is_stopped(deed.rows)):
             put_result(state, change.hold.member, deed)
 
 
@@ -183,7 +183,7 @@ def _lose(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
     _keep_unheard(state, node)
     table = state.history_of(node)
     for rows in _rows_by_resource(state, node).values():
-        for row in rows if _is_stopped(rows) else ():
+        for row in rows if is_stopped(rows) else ():
             table.drop((row.resource, row.entry_id))
     state.want_plan(f"the connection to {node} is lost")
     return _move(state, node, Reach.LOST)
@@ -218,7 +218,7 @@ def _rows_by_resource(state: State, node: NodeName) -> dict[str, list[HistoryEnt
     return found
 
 
-def _is_stopped(rows: Iterable[HistoryEntry]) -> bool:
+def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
     """Say whether the last that is known of a resource is that it does not run."""
     last = max(rows, key=lambda row: (row.outcome is OperationOutcome.PENDING, row.call_id))
     if last.task in MONITORS:

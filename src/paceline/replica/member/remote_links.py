@@ -12,6 +12,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import assert_never
 
+from msgspec.structs import replace
+
 from paceline.cib.read_attributes import number_or
 from paceline.model.identifiers import NodeName, OperationId
 from paceline.model.operation import Operation, OperationResult
@@ -212,7 +214,9 @@ class RemoteLinks:
         else:
             self._outlet.note("notice", "remote-line-back", f"{link.hold.node} answers again")
         for run in link.runs.values():
-            self._say(link, run)
+            # A start that never arrived is planned anew: the quorum that it had may be gone.
+            is_start = run.operation.action.task in START_LIKE
+            self._say(link, replace(run, only_if_begun=is_start))
         self._release_if_quiet(link)
 
     def _denied(self, link: Link, denied: Denied) -> None:
@@ -232,7 +236,10 @@ class RemoteLinks:
         else:
             del link.runs[name]
             self._release_if_quiet(link)
-        self._on_result(as_ordered(run.operation, result), None)
+        if result.was_begun or run.operation.action.task not in START_LIKE:
+            self._on_result(as_ordered(run.operation, result), None)
+        else:
+            self._drop(run.operation)
 
     def closed(self, event: LineClosed) -> None:
         """A line ended, or never came about: the next tick dials again."""

@@ -52,6 +52,14 @@ class Run(Struct, frozen=True, gc=False, kw_only=True, tag=True):
 
     operation: Operation
     at_once: int = 0
+    only_if_begun: bool = False
+    """Asks for its end, and begins nothing."""
+    secrets: tuple[tuple[str, str], ...] = ()
+    """The values of its `lrm://` parameters, put in as it leaves the member."""
+
+    def __repr__(self) -> str:
+        """Return it without its secrets."""
+        return f"Run({self.operation.operation_id})"
 
 
 class Cancel(Struct, frozen=True, gc=False, kw_only=True, tag=True):

@@ -145,6 +145,9 @@ class Outpost:
             self._say(Ended(result=self._results[name]))
         elif operation.action.interval_ms:
             self._hands.execute(run)
+        elif name not in self._running and run.only_if_begun:
+            result = plain_result(operation, OperationOutcome.CANCELLED, 1, wall_ms=wall_ms)
+            self._say(Ended(result=replace(result, was_begun=False)))
         elif name not in self._running:
             self._running[name] = operation
             if operation.action.task != "monitor":

@@ -1,0 +1,94 @@
+"""Remote and guest nodes of a running cluster, which knows how far they can be reached."""
+
+from msgspec.structs import replace
+
+from paceline.cib.read import snapshot_of_file
+from paceline.model.status import Reach
+from paceline.scheduler import schedule
+
+DUMMY = 'class="ocf" provider="heartbeat" type="Dummy"'
+CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'
+REMOTE = f'<primitive id="far" {CONNECTION}/>'
+NO_PARAMETERS = "f2317cad3d54cec5d7d7aa7d0bf35cf8"
+RESULTS = {"runs": ("start", 0, 0), "stopped": ("stop", 0, 0), "failed": ("monitor", 30_000, 1)}
+
+
+def guest(**meta: str) -> str:
+    pairs = "".join(
+        f'<nvpair id="{name}" name="{name.replace("_", "-")}" value="{value}"/>'
+        for name, value in {"remote_node": "far", **meta}.items()
+    )
+    return (
+        f'<primitive id="vm" {DUMMY}><meta_attributes id="m">{pairs}</meta_attributes></primitive>'
+    )
+
+
+def history(**resources: str) -> str:
+    rows = ""
+    for name, word in resources.items():
+        task, interval, rc = RESULTS[word]
+        rows += f"""<lrm_resource id="{name}" {CONNECTION if name == "far" else DUMMY}>
+            <lrm_rsc_op id="{name}_last_0" operation="{task}" interval="{interval}" call-id="1"
+            rc-code="{rc}" op-status="0" op-digest="{NO_PARAMETERS}"
+            transition-key="1:1:0:k"/></lrm_resource>"""
+    return f"<lrm><lrm_resources>{rows}</lrm_resources></lrm>"
+
+
+def waits(
+    node: str, reach: Reach, *, near: str, far: str = "", wish: str = ""
+) -> dict[str, set[str]]:
+    """Return each action of the plan with all that comes before it; `app` likes the member."""
+    document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/>
+        <nodes><node id="1" uname="near"/></nodes><resources>{node}<primitive id="app" {DUMMY}/>
+        <primitive id="power" class="stonith" type="fence_ipmilan"/></resources><constraints>
+        <rsc_location id="near" rsc="app" node="near" score="5"/>
+        <rsc_location id="wish" rsc="app" node="far" {wish or 'score="0"'}/>
+        </constraints></configuration><status><node_state id="1" uname="near" in_ccm="true"
+        crmd="online" join="member" expected="member">{near}</node_state>
+        <node_state id="far" uname="far" remote_node="true">{far}</node_state></status></cib>"""
+    snapshot = snapshot_of_file(document.encode(), 0)
+    status = snapshot.status
+    nodes = tuple(replace(n, reach=reach) if n.name == "far" else n for n in status.nodes)
+    plan = schedule(replace(snapshot, status=replace(status, nodes=nodes)))
+    words = {a.id: f"{a.task} {a.resource or a.node}" for a in plan.actions if not a.interval_ms}
+    found: dict[str, set[str]] = {word: set() for word in words.values()}
+    for action in [each for each in plan.actions if each.id in words] * len(words):
+        for first in action.after:
+            found[words[action.id]] |= {words[first], *found[words[first]]}
+    return found
+
+
+def test_a_start_waits_for_a_lost_node_where_nobody_probes() -> None:
+    near = history(far="stopped", app="stopped")
+    allowed, banned = (f'score="{n}" resource-discovery="never"' for n in ("1", "-INFINITY"))
+    assert "start far" in waits(REMOTE, Reach.LOST, near=near, wish=allowed)["start app"]
+    assert "start far" not in waits(REMOTE, Reach.LOST, near=near, wish=banned)["start app"]
+    assert "start far" not in waits(REMOTE, Reach.DOWN, near=near, wish=allowed)["start app"]
+
+
+def test_a_guest_that_lacks_only_its_connection_is_dialled_and_not_recovered() -> None:
+    near = history(vm="runs", far="stopped", app="stopped")
+    plan = waits(guest(), Reach.LOST, near=near, far=history(app="runs"))
+    assert "stop vm" not in plan
+    assert plan["stop app"] == {"start far"}
+
+
+def test_a_guest_is_not_taken_for_empty_before_its_machine_was_looked_for() -> None:
+    plan = waits(guest(), Reach.LOST, near=history(app="stopped"), far=history(app="runs"))
+    assert "monitor vm" in plan["guest-fenced far"] & plan["start app"]
+
+
+def test_a_guest_is_not_taken_for_empty_when_its_machine_may_not_be_stopped() -> None:
+    near = history(vm="runs", far="failed", app="stopped")
+    plan = waits(guest(is_managed="false"), Reach.LOST, near=near, far=history(app="runs"))
+    assert not {"guest-fenced far", "start app"} & set(plan)
+
+
+def test_nothing_starts_that_a_lost_guest_may_run_while_it_cannot_be_fenced() -> None:
+    near = history(vm="runs", far="failed", app="stopped")
+    assert "start app" not in waits(guest(is_managed="false"), Reach.LOST, near=near)
+
+
+def test_what_is_unknown_in_a_guest_that_goes_starts_when_that_is_gone() -> None:
+    near = history(vm="runs", far="runs", app="stopped")
+    assert "stop vm" in waits(guest(target_role="Stopped"), Reach.HELD, near=near)["start app"]
