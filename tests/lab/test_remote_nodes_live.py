@@ -20,6 +20,7 @@ case $1 in
 meta-data) echo '<resource-agent name="Told"><version>1.0</version></resource-agent>';;
 start) while [ -e /run/slow ]; do sleep 0.1; done
     echo 0 > $state
+    echo "$OCF_RESKEY_word" > $state.word
     [ -z "$OCF_RESKEY_CRM_meta_clone" ] || crm_master -l reboot -v $(crm_node -n | tr -d a-z)0;;
 promote) echo 8 > $state;;
 demote) echo 0 > $state;;
@@ -106,6 +107,8 @@ def test_its_tools_reach_its_own_work_and_no_further(lab: Lab) -> None:
     run(far, f"attrd_updater -n seen -U 1 && crm_attribute -N {FAR} -l forever -n rack -v 7")
     assert _do(lab, f"crm_attribute -N {FAR} -l reboot -n seen -G -q").strip() == "1"
     assert _do(lab, f"crm_attribute -N {FAR} -l forever -n rack -G -q").strip() == "7"
+    run(far, "attrd_updater -N worker1 -n P-seen -U 1 && crm_attribute -s s -n P_REPL_INFO -v me")
+    assert _do(lab, "crm_attribute -n P_REPL_INFO -G -q").strip() == "me"
     assert "plug" in _do(lab, "cibadmin -Q -o resources")
     assert "plug" not in run(far, "cibadmin -Q -o resources")
     for line in (
@@ -115,6 +118,20 @@ def test_its_tools_reach_its_own_work_and_no_further(lab: Lab) -> None:
     ):
         done = far.shell(line)
         assert (done.is_ok, "a remote node may" in done.err) == (False, True), done.err
+
+
+def test_an_agent_there_gets_its_secret_and_its_time_out_is_diagnosed(lab: Lab) -> None:
+    far = lab.node(FAR)
+    _do(lab, "pcs resource create S ocf:lab:Told op start timeout=3s --disabled --force")
+    _do(lab, "pcs constraint location S avoids worker1 worker2 && cibsecret set S word hush")
+    run(far, "touch /run/slow")
+    _do(lab, "pcs resource enable S")
+    _wait_for(lab, "worker1", "pcs resource failcount show S", "INFINITY")
+    assert f"diagnosis on {FAR}" in _do(lab, "paceline why S")
+    assert "Told" in run(far, "cat /var/log/paceline/diagnosis/*; rm /run/slow")
+    _do(lab, "pcs resource update S op start timeout=60s --force && pcs resource cleanup S")
+    _wait_for(lab, FAR, "cat /run/told.S.word", "hush")
+    _do(lab, "pcs resource delete S")
 
 
 def test_services_are_untouched_when_the_connection_moves(lab: Lab) -> None:

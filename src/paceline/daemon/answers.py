@@ -12,13 +12,14 @@ from msgspec.structs import replace
 
 from paceline.adapters.remote.frames import Question
 from paceline.cib import hold
-from paceline.cib.remote_share import readable_share, with_own_change
+from paceline.cib.remote_share import OwnWork, find_own_work, readable_share, with_own_change
 from paceline.daemon.driver import Driver
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.permissions import (
     NOT_OWN_WORK,
     RIGHTS,
     Readable,
+    active_on,
     find_refusal,
     find_remote_refusal,
     find_restricted,
@@ -189,13 +190,21 @@ class Answerer:
         except (InvalidRequestError, UnicodeError) as problem:
             return encode_line(refusal("bad-request", str(problem)))
 
+    async def _work_of(self, node: NodeName) -> OwnWork:
+        await self._driver.wait_for_whole()
+        replica = self._driver.replica
+        active = active_on(replica.status(), node)
+        return await asyncio.to_thread(find_own_work, replica.configuration, node, active)
+
     async def find_refusal(self, ask: Ask, peer: Peer) -> Json | None:
         """Return the answer to who may not ask this, None to who may.
 
         Of the state everybody gets what he may read.
         """
         if peer.remote:
-            problem = find_remote_refusal(peer.remote, ask)
+            problem = find_remote_refusal(OwnWork(peer.remote), ask)
+            if problem and isinstance(ask, AskSetAttributes):
+                problem = find_remote_refusal(await self._work_of(peer.remote), ask)
             return refusal("not-permitted", problem) if problem else None
         if not peer.is_trusted and RIGHTS[type(ask)] is Right.EVERYTHING:
             return refusal("not-permitted", "only root and hacluster may do this")
@@ -280,12 +289,13 @@ class Answerer:
         if isinstance(ask, AskForgetNode) and ask.is_trial:
             return {"ok": True}
         if isinstance(ask, AskConfigure) and peer.remote:
+            work = await self._work_of(peer.remote)
             await self._driver.wait_for_whole()
             replica = self._driver.replica
             if ask.based_on != replica.version:
                 return refusal("version-moved", "the configuration was changed meanwhile")
             whole = await asyncio.to_thread(
-                with_own_change, replica.configuration, ask.configuration.encode(), peer.remote
+                with_own_change, replica.configuration, ask.configuration.encode(), work
             )
             if whole is None:
                 return refusal("not-permitted", NOT_OWN_WORK)

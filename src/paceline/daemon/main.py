@@ -31,6 +31,7 @@ from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.remote.dialer import Dialer
+from paceline.adapters.remote.secrets import with_secrets
 from paceline.adapters.ring_watch import RingWatch
 from paceline.adapters.scheduler_process import SchedulerProcess
 from paceline.adapters.stopped_cib import StoppedCib
@@ -342,7 +343,8 @@ class Daemon:
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         await server.open()
         dialer = Dialer(inlet, _read_remote_key, answerer.answer_remote)
-        driver.on_line = dialer.carry_out
+        secrets = node_paths(os.environ).secrets
+        driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
         inlet.open(driver)
         gc.collect()
         gc.freeze()

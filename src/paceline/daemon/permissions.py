@@ -11,6 +11,7 @@ from paceline.adapters.accounts import groups_of
 from paceline.cib import door
 from paceline.cib.acl import Access, View, find_denied, with_status_place
 from paceline.cib.door import UNRESTRICTED, Caller, parse_if_restricted, permissions_for
+from paceline.cib.remote_share import OwnWork
 from paceline.cib.tree import Element, parse_cib
 from paceline.daemon.requests import (
     Ask,
@@ -31,8 +32,10 @@ from paceline.daemon.requests import (
     AskWatch,
 )
 from paceline.model.errors import InvalidRequestError
-from paceline.model.node_name import find_name
+from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
+from paceline.model.status import ClusterStatus
+from paceline.replica.log.apply_remotes import is_stopped
 
 RIGHTS: Mapping[type[Ask], Right] = {
     AskState: Right.READ,
@@ -52,7 +55,7 @@ RIGHTS: Mapping[type[Ask], Right] = {
     AskShutdown: Right.EVERYTHING,
 }
 """What a request needs."""
-NOT_OWN_WORK = "a remote node may change its own attributes and failures only: do this on a member"
+NOT_OWN_WORK = "a remote node may change what belongs to its own work only: do this on a member"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -100,7 +103,7 @@ def find_refusal(user: str, running: bytes, ask: Ask) -> str:
     return ""
 
 
-def find_remote_refusal(node: str, ask: Ask) -> str:
+def find_remote_refusal(work: OwnWork, ask: Ask) -> str:
     """Return why a remote node may not ask this, "" where it may: its right ends at its own work.
 
     What it reads and changes of the configuration is its share (`cib.remote_share`).
@@ -109,20 +112,27 @@ def find_remote_refusal(node: str, ask: Ask) -> str:
     match ask:
         case AskState() | AskConfigure(force=False):
             return ""
-        case AskSetAttributes() if not any(map(_is_the_clusters, ask.values)):
-            named = (ask.node or node,)
+        case AskSetAttributes():
+            if all(work.has_attribute(ask.node or work.node, name) for name in ask.values):
+                return ""
         case AskClearHistory():
             named = ask.nodes
         case AskDeclareFailed():
             named = (ask.node,)
         case _:
             pass
-    return "" if named and all(find_name(each, (node,)) for each in named) else NOT_OWN_WORK
+    return "" if named and all(is_same_name(each, work.node) for each in named) else NOT_OWN_WORK
 
 
-def _is_the_clusters(attribute: str) -> bool:
-    """Say whether only the cluster sets it: what a node is called, and whether it is let in."""
-    return attribute.startswith("#") and not attribute.startswith("#health")
+def active_on(status: ClusterStatus, node: str) -> frozenset[str]:
+    """Return the resources that run on a node, or are being started or stopped there."""
+    return frozenset(
+        row.resource.partition(":")[0]
+        for each in status.nodes
+        if each.name == node
+        for row in each.history
+        if not is_stopped([row])
+    )
 
 
 def _may_in_status(root: Element, caller: Caller, wanted: Access) -> bool:

@@ -11,6 +11,7 @@ import os
 import signal
 import ssl
 from collections.abc import Mapping
+from dataclasses import replace
 from itertools import count
 
 from paceline.adapters.clock import SystemClock
@@ -26,6 +27,7 @@ from paceline.adapters.remote.frames import (
     write_frame,
 )
 from paceline.adapters.remote.kept_deeds import KeptDeeds
+from paceline.adapters.remote.secrets import keep_secrets
 from paceline.adapters.remote.tls import node_context
 from paceline.daemon.decisions import began_note, notes_of
 from paceline.daemon.notes import NoteLog
@@ -81,6 +83,8 @@ class RemoteService:
             clock=clock,
             is_journal="JOURNAL_STREAM" in os.environ,
         )
+        self._secrets = settings.runtime_dir / "secrets"
+        folders = replace(folders, secrets=self._secrets)
         self._executor = AgentExecutor(
             self._finished, folders=folders, clock=clock, incarnation=incarnation
         )
@@ -172,6 +176,10 @@ class RemoteService:
 
     def execute(self, run: Run) -> None:
         """Begin an operation."""
+        try:
+            keep_secrets(self._secrets, run)
+        except OSError as problem:
+            self._notes.say("error", "secret-not-kept", str(problem))
         self._executor.execute(run.operation, at_once=run.at_once)
         self._notes.write(began_note(run.operation))
 

@@ -1,0 +1,72 @@
+"""What a remote node may read and change of the configuration."""
+
+import pytest
+
+from paceline.cib.remote_share import find_own_work, readable_share, with_own_change
+
+RUNNING = b"""<cib><configuration><crm_config/><nodes><node id="1" uname="near"/></nodes><resources>
+<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>
+<primitive id="power" class="stonith" type="fence_ipmilan"><instance_attributes id="p">
+<nvpair id="p-1" name="password" value="hush"/></instance_attributes></primitive>
+<clone id="dbs"><primitive id="db" class="ocf" provider="heartbeat" type="redis"/></clone>
+<clone id="queues"><primitive id="queue" class="ocf" provider="heartbeat" type="redis"/></clone>
+</resources><constraints/></configuration></cib>"""
+WORK = find_own_work(RUNNING, "far", {"db", "power"})
+NEAR = '<node id="1" uname="near"/>'
+
+
+def _set(tag: str, name: str) -> str:
+    return f'<{tag} id="s"><nvpair id="s-1" name="{name}" value="new"/></{tag}>'
+
+
+def _of_member(name: str) -> tuple[str, str]:
+    return NEAR, f'<node id="1" uname="near">{_set("instance_attributes", name)}</node>'
+
+
+def _of_remote(node: str, name: str) -> tuple[str, str]:
+    pairs = _set("instance_attributes", name)
+    return NEAR, f'{NEAR}<node id="{node}" type="remote" uname="{node}">{pairs}</node>'
+
+
+def _of_cluster(name: str) -> tuple[str, str]:
+    return "<crm_config/>", f"<crm_config>{_set('cluster_property_set', name)}</crm_config>"
+
+
+def _changed(old: str, new: str) -> bytes | None:
+    share = readable_share(RUNNING).decode()
+    assert old in share
+    assert "hush" not in share
+    return with_own_change(RUNNING, share.replace(old, new).encode(), WORK)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        _of_remote("far", "rack"),
+        _of_member("master-db"),
+        _of_member("db-data-status"),
+        _of_cluster("db_REPL_INFO"),
+    ],
+)
+def test_its_own_work_is_changed_and_what_it_never_saw_stays(change: tuple[str, str]) -> None:
+    changed = _changed(*change) or b""
+    assert b'value="new"' in changed
+    assert b"hush" in changed
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        _of_remote("far", "#kind"),
+        _of_remote("nobody", "master-db"),
+        _of_member("standby"),
+        _of_member("master-queue"),
+        _of_member("master-power"),
+        _of_cluster("stonith-enabled"),
+        _of_cluster("queue_REPL_INFO"),
+        (NEAR, ""),
+        ("fence_ipmilan", "fence_dummy"),
+    ],
+)
+def test_all_else_is_refused(change: tuple[str, str]) -> None:
+    assert _changed(*change) is None
