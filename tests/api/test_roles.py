@@ -27,6 +27,7 @@ from paceline.adapters.daemon_client import DaemonClient
 from paceline.adapters.node_link import client_context
 from paceline.adapters.node_paths import node_paths
 from paceline.api.node_actions import perform
+from paceline.api.onlooker import run_in_service
 from paceline.cli.tools import run_once
 from paceline.daemon.notes import NoteLog
 from paceline.ports.node import LoginAnswer, LoginVerdict, Node
@@ -294,3 +295,12 @@ def _post(service: Service, name: str, body: str, token: str) -> tuple[int, dict
     link.request("POST", f"/v1/{name}", body, headers={"Authorization": f"Bearer {token}"})
     with link.getresponse() as answer:
         return answer.status, json.loads(answer.read())
+
+
+def test_only_root_has_a_command_run_for_another_user(cluster: Cluster) -> None:
+    def may_for(user: str) -> bool:
+        environment = {"PACELINE_RUNTIME_DIR": str(cluster.folder)}
+        return run_in_service(environment, user, ("acl", "config")).is_ok
+
+    assert [may_for(user) for user in ("root", "nobody", "no such user")] == [True, False, False]
+    assert not _as_user(USERS["member"], True, lambda: may_for("root"))

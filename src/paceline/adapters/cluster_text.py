@@ -23,11 +23,17 @@ class StatusProgram:
 
     def status(self, *, is_full: bool, hides_inactive: bool, is_json: bool = False) -> str:
         """Return the text of `pcs status`."""
-        program = str(Path(sys.executable).with_name("pcs"))
         options = (*(["--full"] * is_full), *(["--hide-inactive"] * hides_inactive))
-        words = (program, "status", *options, *(["--json"] * is_json))
-        done = run_bounded(words, self._environment, STATUS_MS_MAX)
+        return self._run("status", *options, *(["--json"] * is_json))
+
+    def overview(self) -> str:
+        """Return the JSON of `pcs overview`."""
+        return self._run("overview", "--output-format=json")
+
+    def _run(self, *words: str) -> str:
+        program = str(Path(sys.executable).with_name("pcs"))
+        done = run_bounded((program, *words), self._environment, STATUS_MS_MAX)
         if done.rc != 0:
             said = " ".join((done.err or done.out).decode(errors="replace").split())
-            raise UnreachableError(said or f"pcs status failed with exit status {done.rc}")
+            raise UnreachableError(said or f"pcs {words[0]} failed with exit status {done.rc}")
         return done.out.decode(errors="replace")

@@ -8,6 +8,7 @@ import struct
 from dataclasses import dataclass
 
 from paceline.adapters.accounts import CLUSTER_GROUP
+from paceline.adapters.as_user import ids_of
 
 _CREDENTIALS = struct.Struct("3i")
 
@@ -37,6 +38,14 @@ def read_credentials(link: socket.socket) -> tuple[int, int, int]:
     raw = link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
     process, user, group = _CREDENTIALS.unpack(raw)
     return process, user, group
+
+
+def find_asker(user: str) -> Asker | None:
+    """Return the user of this name, as if he were at the other end; None where there is none."""
+    ids = ids_of(user)
+    if ids is None:
+        return None
+    return Asker(uid=ids.uid, gid=ids.gid, name=pwd.getpwuid(ids.uid).pw_name, groups=ids.groups)
 
 
 def read_asker(link: socket.socket) -> Asker:

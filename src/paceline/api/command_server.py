@@ -29,7 +29,7 @@ from msgspec import Struct
 
 from paceline.adapters.accounts import CLUSTER_GROUP
 from paceline.adapters.as_user import UserIds
-from paceline.api.asker import read_asker, read_credentials
+from paceline.api.asker import find_asker, read_asker, read_credentials
 from paceline.api.command_places import CommandPlaces
 from paceline.api.tool_runs import run_served_tool
 from paceline.api.user_ports import make_user_ports
@@ -73,9 +73,10 @@ of haclient run his own programs as root."""
 
 
 class CommandRequest(Struct, frozen=True, kw_only=True):
-    """The words of one command."""
+    """The words of one command. Only root may name a `user`: it is then run as if he had asked."""
 
     words: tuple[str, ...]
+    user: str = ""
     program: str = "pcs"
     cwd: str = "/"
     environment: dict[str, str] = {}
@@ -260,6 +261,12 @@ def _run_one(
         asked = msgspec.json.decode(line, type=CommandRequest)
     except msgspec.DecodeError:
         return _refuse(terminal, "the request is not understood")
+    if asked.user:
+        named = find_asker(asked.user) if asker.uid == 0 else None
+        if named is None:
+            return _refuse(terminal, f"nothing can be run for user '{asked.user}'")
+        asker = named
+        os.nice(NICENESS_OF_OTHERS)
     if not asker.is_allowed:
         return _refuse(
             terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"

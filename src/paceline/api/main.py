@@ -23,6 +23,7 @@ from paceline.adapters.node_paths import node_paths
 from paceline.api.command_server import serve_commands
 from paceline.api.node_actions import perform
 from paceline.api.node_calls import NodeCalls
+from paceline.api.page.site import make_page
 from paceline.api.pcsd.contract import RoutePorts
 from paceline.api.pcsd.routes import PcsdRoutes
 from paceline.api.pcsd.tasks import PcsdTasks
@@ -116,6 +117,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     """Serve the nodes until told to stop, or until the command line's process ends."""
     node = make_node(environment)
     server = _make_server(node, tls, environment)
+    server.serve_site(make_page(node, environment))
     ended = asyncio.Event()
     status = 0
     loop = asyncio.get_running_loop()

@@ -145,25 +145,30 @@ def _check_address(address: str) -> None:
 
 
 def _authenticate(request: Authenticate, node: Node, source: str) -> Authenticated:
-    answer = node.login.check(request.user, request.password, source=source)
+    # A token opens everything that a node service does.
+    check_login(node, request.user, request.password, Right.EVERYTHING, source=source)
+    return Authenticated(token=node.tokens.issue(request.holder, request.key))
+
+
+def check_login(node: Node, user: str, password: str, right: Right, *, source: str) -> None:
+    """Raise InvalidRequestError unless it is the password of a cluster user who has the right."""
+    answer = node.login.check(user, password, source=source)
     match answer.verdict:
         case LoginVerdict.ACCEPTED:
-            # A token opens everything that a node service does.
-            refused = node.rights.find_refusal(Right.EVERYTHING, request.user)
+            refused = node.rights.find_refusal(right, user)
             if refused:
                 raise refusal("not-permitted", refused)
-            return Authenticated(token=node.tokens.issue(request.holder, request.key))
         case LoginVerdict.WRONG:
             raise refusal("wrong-password", "Username and/or password is incorrect")
         case LoginVerdict.NOT_A_CLUSTER_USER:
             raise refusal(
                 "not-a-cluster-user",
-                f"user '{request.user}' is not in the group '{answer.detail}' there",
+                f"user '{user}' is not in the group '{answer.detail}' there",
             )
         case LoginVerdict.ACCOUNT_REFUSED:
             raise refusal(
                 "account-refused",
-                f"the password is right, but the account of '{request.user}' is not usable: "
+                f"the password is right, but the account of '{user}' is not usable: "
                 f"{answer.detail}",
             )
         case LoginVerdict.BUSY:
@@ -279,6 +284,8 @@ def _handle_device_keys(request: HandleDeviceKeys, tools: QuorumDeviceTools) -> 
 
 def _read_status(request: ReadStatus, node: Node) -> StatusRead:
     try:
+        if request.is_overview:
+            return StatusRead(text=node.cluster_text.overview())
         text = node.cluster_text.status(
             is_full=request.is_full, hides_inactive=request.hides_inactive, is_json=request.is_json
         )

@@ -13,6 +13,7 @@ from paceline.cli.short_life import escape_unprintable, leave, load_libraries
 
 PROGRAM_NAMES = ("pcs", "paceline")
 ENTRY_POINTS = {
+    "top": ("paceline.cli.top", "main"),
     "lab": ("paceline.lab.main", "main"),
     "demo": ("paceline.lab.demo.main", "main"),
     "install": ("paceline.cli.installing", "install"),

@@ -31,7 +31,16 @@ def watch_if_wanted(words: Sequence[str], look: Callable[[], int]) -> int | None
     except ToolError as problem:
         sys.stderr.write(f"crm_mon: {problem}\n")
         return problem.status
-    return _watch(look, pause_ms, clears=sys.stdout.isatty() and not output_path(given))
+    is_on_terminal = sys.stdout.isatty() and not output_path(given)
+    if is_on_terminal and not given.has("disable-ncurses"):
+        from paceline.adapters.screen import has_screen, open_screen
+        from paceline.cli.monitor import Monitor
+
+        if has_screen():
+            with open_screen() as screen:
+                Monitor(screen, given, pause_ms).run()
+            return 0
+    return _watch(look, pause_ms, clears=is_on_terminal)
 
 
 def _watch(look: Callable[[], int], pause_ms: int, *, clears: bool) -> int:

@@ -3,16 +3,18 @@
 import argparse
 import json
 import sys
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
 
 from paceline.lab import cluster, terminal
 from paceline.lab.campaign import main as campaign
-from paceline.lab.demo import on_machines
+from paceline.lab.demo import on_machines, scene
 from paceline.lab.lab import Lab, LabError, Member, all_labs
 from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
+from paceline.lab.page import PageDoors
 from paceline.lab.parser import WordsParser
 from paceline.lab.upgrade import main as upgrade
 
@@ -102,7 +104,7 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "list" | "ledger":
             one.add_argument("--output-format", choices=("text", "json"))
             one.add_argument("--json", action="store_const", const="json", dest="output_format")
-        case "down":
+        case "down" | "page":
             pass
         case _:
             one.add_argument("node")
@@ -217,6 +219,21 @@ def _probe(words: Words) -> int:
     return terminal.run_plain(_lab(words).client, command, environment)
 
 
+def _page(words: Words) -> int:
+    lab = _lab(words)
+    if not lab.is_up:
+        raise LabError(f"lab '{words.name}' is not up")
+    with PageDoors(lab) as doors:
+        for node, url in doors.urls.items():
+            print(f"{node}: {url}")
+        print(f"User hacluster, password {cluster.PASSWORD} (in the demo: {scene.PASSWORD}).")
+        print("The browser will warn: it does not know the lab's certificates.")
+        print("Open until Ctrl-C.", flush=True)
+        while lab.is_up:
+            time.sleep(1)
+    return 0
+
+
 def _ledger(words: Words) -> int:
     if words.output_format == "json":
         print(json.dumps({"ledger": [asdict(entry) for entry in _lab(words).ledger()]}))
@@ -249,6 +266,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "list": (_list, "show all labs, their nodes and what is wrong with them"),
     "shell": (_shell, "a shell in a node (or in the client)"),
     "exec": (_exec, "run a command in a node: exec NODE -- COMMAND"),
+    "page": (_page, "open the nodes' pages to a browser on this machine"),
     "crash": (_to_node(Lab.crash), "take a node's power away: all in it is killed at once"),
     "boot": (_to_node(Lab.boot), "give a node its power back"),
     "cut": (_cut, "drop a node's packets, or those between two; its links stay up"),

@@ -366,11 +366,12 @@ class SbdRead(Struct, frozen=True, kw_only=True):
 
 
 class ReadStatus(Struct, frozen=True, kw_only=True):
-    """What does `pcs status` say there?"""
+    """What does `pcs status` say there? With `is_overview`: `pcs overview`, as JSON."""
 
     is_full: bool = False
     hides_inactive: bool = False
     is_json: bool = False
+    is_overview: bool = False
 
 
 class StatusRead(Struct, frozen=True, kw_only=True):

@@ -170,6 +170,7 @@ MODULES: Mapping[str, str] = {
     "dr": "dr",
     "tag": "tag",
     "cib": "description",
+    "overview": "overview",
     "doctor": "doctor.doctor",
     "tune": "tune.tune",
     "why": "why",
@@ -202,6 +203,7 @@ AREAS: Mapping[str, str] = {
     "storage": "Set up a file system that all nodes write to.",
     "cib": "Manage the configuration as such.",
     "tune": "Notice a lost node as soon as these machines and this network allow.",
+    "overview": "Say whether all is well, and if not: what, why, what to type.",
     "doctor": "Check every precondition, and print the fix for what does not hold.",
     "why": "Say why a resource is where it is, or why it does not run.",
     "completion": "Print a shell's completion script.",
@@ -209,6 +211,7 @@ AREAS: Mapping[str, str] = {
 """The first words of commands, as help shows them, and what they are for."""
 
 PROGRAMS: Mapping[str, str] = {
+    "top": "Watch the cluster live in the terminal, ask why, and act.",
     "simulate": "Show what the cluster would do, by itself or after events, and why.",
     "demo": "Make a cluster step by step on two real nodes, and break it.",
     "lab": "Real clusters on this machine, to break on purpose.",

@@ -129,7 +129,7 @@ def status(request: Request, ports: Ports) -> Outcome:
     services = _begin_services(ports) if ports.cib.is_live else None
     view = _view(request, ports, snapshot)
     is_full = request.has("full")
-    found = _warnings(
+    found = warnings_of(
         view, is_full=is_full, is_live=ports.cib.is_live, is_classic=request.is_classic
     )
     asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
@@ -178,7 +178,8 @@ def _ticket_lines(view: StatusView) -> list[str]:
     ]
 
 
-def _warnings(view: StatusView, *, is_full: bool, is_live: bool, is_classic: bool) -> list[str]:
+def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: bool) -> list[str]:
+    """Return what stands above a status."""
     found = []
     if view.is_engine_blocked:
         found.append(ENGINE_BLOCKED)

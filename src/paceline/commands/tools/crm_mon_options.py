@@ -15,6 +15,8 @@ CRM_MON = Usage(
         "How often": (
             Option("one-shot", "1", "", "show it once and end"),
             Option("interval", "i", "SECONDS", "look again after this time (5 seconds)"),
+            Option("disable-ncurses", "N", "",
+                   "only that; else a terminal is redrawn at each change and takes keys (try ?)"),
             Option("daemonize", "d", "", "go on in the background; needs a file to write"),
             Option("pid-file", "p", "FILE", "the process id of what goes on in the background"),
         ),
@@ -51,7 +53,7 @@ CRM_MON = Usage(
         NO_EFFECT: (
             Option("external-agent", "E", "PROGRAM", "alerts do this: pcs alert create"),
             Option("external-recipient", "e", "WORD"), Option("watch-fencing", "W"),
-            Option("disable-ncurses", "N"), Option("text-fancy"), Option("show-description"),
+            Option("text-fancy"), Option("show-description"),
             Option("quiet", "Q"), Option("pending", "j"),
         ),
     },

@@ -10,10 +10,12 @@ from paceline.lab.lab import Lab, LabError
 from paceline.lab.parser import WordsParser
 
 LAB_NAME = "demo"
+WATCH = "To watch in a browser, in another terminal:  .venv/bin/paceline lab page --name {name}"
 NEXT_STEPS = """
 The lab stays up. Look around in it, and break it:
 
-    .venv/bin/paceline lab shell worker1 --name {name}    (then type: pcs status)
+    .venv/bin/paceline lab page --name {name}             in a browser: what happened, and why
+    .venv/bin/paceline lab shell worker1 --name {name}    (then type: pcs status, paceline top)
     .venv/bin/paceline lab probe http://{address}/ --name {name}
     .venv/bin/paceline lab crash worker1 --name {name}    a power cut; `lab boot` ends it
     .venv/bin/paceline lab cut worker1 worker2 --name {name}
@@ -37,6 +39,7 @@ def main(words: Sequence[str]) -> int:
             lab.down()
         print("Making a lab: worker1, worker2 and a client ...", flush=True)
         lab.up()
+        print(WATCH.format(name=given.name), flush=True)
         status = play(make_scene(lab))
     except LabError as error:
         print(f"Error: {error}", file=sys.stderr)

@@ -1,0 +1,66 @@
+// Doing something: first what the cluster would do, and only then the button that does it.
+
+import { ask, session } from "./node.js";
+import { byId, command, make, prose, show, sign } from "./parts.js";
+
+const ANSWER_MS_MAX = 30000;
+const UNKNOWN = "No answer came: it may have taken effect. Look before you try again.";
+
+let turn = 0; // An answer counts only while nothing else was asked since.
+let isDeciding = false;
+
+/** Return the button for an `Offer`; none for who only looks. */
+export function offerButton(offer, name) {
+  const attributes = { click: () => open(offer, name), "aria-haspopup": "dialog" };
+  return session()?.may_act && make(offer.is_harsh ? "button.harsh" : "button", attributes, `${offer.label}…`);
+}
+
+/** The cluster has changed, so what was foreseen may hold no longer. */
+export function renewAction() {
+  if (byId("action").open && isDeciding) foresee();
+}
+
+function open(offer, name) {
+  const choices = byId("choices");
+  choices.replaceChildren(...offer.choices.map((each) => make("option", { value: each.command }, each.label)));
+  Object.assign(choices, { hidden: offer.choices.length < 2, disabled: false, onchange: foresee });
+  const className = offer.is_harsh ? "primary harsh" : "primary";
+  Object.assign(byId("confirm"), { textContent: offer.label, className, hidden: false, onclick: act });
+  byId("action-title").textContent = `${offer.label}: ${name}`;
+  byId("cancel").textContent = "Cancel";
+  byId("action").showModal();
+  isDeciding = true;
+  foresee();
+}
+
+function tell(level, heading, lines = []) {
+  show("foreseen", [heading, lines], () => [make(`p.standing.${level}`, sign(level), heading), prose(lines)]);
+}
+
+async function foresee() {
+  const mine = ++turn;
+  const line = byId("choices").value;
+  byId("confirm").disabled = true;
+  show("action-command", line, command);
+  tell("busy", "Asking what would happen …");
+  const told = await ask("foresee", { command: line }, ANSWER_MS_MAX);
+  if (mine !== turn) return;
+  if (told.is_ok) tell("off", "Nothing is done yet", told.lines);
+  else tell("broken", "This cannot be done", told.lines);
+  byId("confirm").disabled = !told.is_ok;
+}
+
+async function act() {
+  const mine = ++turn;
+  isDeciding = false;
+  byId("confirm").hidden = byId("choices").disabled = true;
+  byId("cancel").textContent = "Close";
+  byId("cancel").focus();
+  tell("busy", "Under way", ["It goes on if you close this."]);
+  const told = await ask("act", { command: byId("choices").value });
+  if (mine !== turn) return;
+  if (told.is_ok) tell("well", "Done", told.lines);
+  else if (told.status === 0) tell("warning", "Unknown", [UNKNOWN]);
+  else tell("broken", "It failed", told.lines);
+  if (!told.is_ok && !byId("action").open) byId("action").showModal();
+}

@@ -1,0 +1,132 @@
+// Signing in, and keeping the picture true: the node confirms it every second, or it is called old.
+
+import { renewAction } from "./action.js";
+import { openDetail, renewDetail } from "./detail.js";
+import { ask, keepSession, pageOf, pause, session } from "./node.js";
+import { showOthers, showOverview } from "./overview.js";
+import { byId, clock, make, setNodeTime, show } from "./parts.js";
+
+const SILENCE_MS_MAX = 3000;
+const ANSWER_MS_MAX = 15000;
+const CHECK_MS = 250;
+const RETRY_MS = 1000;
+const OTHERS_MS = 10000;
+const NO_OTHERS_MS = 60000;
+const SIGNED_OUT = 401;
+const TUNNELS = ["localhost", "127.0.0.1", "[::1]"];
+
+let overview = null;
+let neighbours = [];
+let confirmedMs = Date.now();
+let problem = "";
+
+/** Ask for the picture again and again; the node answers at a change, or after a second. */
+async function follow() {
+  for (let seen = ""; ; ) {
+    const askedMs = Date.now();
+    const answer = await ask("look", { seen }, ANSWER_MS_MAX);
+    if (answer.status === SIGNED_OUT) return leave(answer.lines[0]);
+    if (Date.now() - askedMs > 2 * ANSWER_MS_MAX) continue; // The device slept: the answer is old.
+    const told = answer.id ? answer.told : answer;
+    problem = told && !told.is_ok ? told.lines.join(" ") || "The node refuses." : "";
+    seen = problem ? "" : answer.id;
+    if (!problem) {
+      confirmedMs = Date.now();
+      setNodeTime(answer.now_ms);
+      if (told) take(told.record);
+    }
+    showFreshness();
+    if (problem) await pause(RETRY_MS);
+  }
+}
+
+function take(newer) {
+  overview = newer;
+  showOverview(overview);
+  showOthers(overview, neighbours);
+  renewDetail();
+  renewAction();
+}
+
+async function followOthers() {
+  for (;;) {
+    const told = await ask("others", {}, ANSWER_MS_MAX);
+    const hadSome = neighbours.length > 0;
+    neighbours = told.record?.clusters ?? [];
+    showOthers(overview, neighbours);
+    await pause(hadSome || neighbours.length > 0 ? OTHERS_MS : NO_OTHERS_MS);
+  }
+}
+
+function showFreshness() {
+  const isSilent = Date.now() - confirmedMs > SILENCE_MS_MAX;
+  const why = problem || (isSilent && "The node does not answer.");
+  const node = overview?.node || location.hostname;
+  const title = why ? "No connection" : overview?.headline ?? "Connecting";
+  document.title = `${title} · ${overview?.cluster || node}`;
+  document.body.classList.toggle("old", Boolean(why));
+  byId("picture").inert = Boolean(why);
+  byId("link").className = `badge ${why ? "broken" : overview ? "well" : "busy"}`;
+  show("link", why ? "not live" : overview ? `live from ${node}` : "connecting", (text) => text);
+  show("lost", why, () => make("div",
+    make("strong", `No news from ${node} since ${clock(confirmedMs)}`),
+    make("p", why, overview && " What you see below is old.", " Trying again …"),
+    otherNodes()));
+}
+
+/** Return links to the other members; through a tunnel their names lead nowhere. */
+function otherNodes() {
+  if (!overview || TUNNELS.includes(location.hostname)) return null;
+  const others = overview.columns.filter((each) => each.kind === "member" && each.name !== overview.node);
+  return make("p", others.map(({ name }) => make("a", { href: pageOf(name) }, `Look from ${name}`)));
+}
+
+/** Begin anew, so that nothing of the cluster stays in the page. */
+function leave(why) {
+  keepSession(null);
+  sessionStorage.setItem("left", why);
+  location.reload();
+}
+
+function enter() {
+  byId("door").hidden = true;
+  byId("inside").hidden = false;
+  byId("user").textContent = session().user;
+  confirmedMs = Date.now();
+  setInterval(showFreshness, CHECK_MS);
+  document.addEventListener("visibilitychange", showFreshness);
+  follow();
+  followOthers();
+}
+
+async function signIn(event) {
+  event.preventDefault();
+  const fields = event.target.elements;
+  const who = { user: fields.user.value, may_act: !fields.wall.checked };
+  fields.enter.disabled = true;
+  byId("refusal").textContent = "";
+  const answer = await ask("sign-in", { ...who, password: fields.password.value });
+  fields.enter.disabled = false;
+  fields.password.value = "";
+  if (!answer.token) return showDoor(answer.lines.join(" "));
+  keepSession({ ...who, token: answer.token });
+  enter();
+}
+
+function showDoor(why) {
+  byId("door").hidden = false;
+  byId("refusal").textContent = why;
+  byId("sign-in").elements.password.focus();
+}
+
+byId("sign-in").addEventListener("submit", signIn);
+byId("sign-out").addEventListener("click", () => ask("sign-out", {}, SILENCE_MS_MAX).then(() => leave("")));
+byId("detail").addEventListener("click", ({ target }) => target === byId("detail") && target.close());
+byId("inside").addEventListener("click", ({ target }) => {
+  const chosen = target.closest("[data-kind]")?.dataset;
+  if (chosen) openDetail({ kind: chosen.kind, name: chosen.name });
+});
+
+if (session()) enter();
+else showDoor(sessionStorage.getItem("left") ?? "");
+sessionStorage.removeItem("left");

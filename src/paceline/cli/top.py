@@ -1,0 +1,255 @@
+"""`paceline top`: what the page shows, in a terminal.
+
+overview --w, h, ?--> a sheet to read --escape--> overview
+overview --m, s, a--> choices --number--> what would happen --y--> what came of it
+"""
+
+import os
+import shlex
+import sys
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+import msgspec
+
+from paceline.adapters.daemon_client import DaemonClient
+from paceline.adapters.screen import Screen, has_screen, open_screen
+from paceline.api.onlooker import Onlooker, Picture, Said, run_in_service
+from paceline.display.overview import text
+from paceline.display.overview.pane import Pane
+from paceline.display.overview.records import (
+    END_STANDBY,
+    MOVE,
+    STANDBY,
+    Choice,
+    Detail,
+    Kind,
+    Level,
+    Overview,
+    Subject,
+)
+from paceline.display.overview.text import Line, Shown, Span
+
+KEYS = """\
+arrows, j, k, tab   choose a node, a resource or an event; space: next page
+w, enter            why: reasons, operations, settings; what if a node died
+h                   history: what happened
+m                   move the chosen resource
+s                   put the chosen node in standby, or end that
+a                   all actions: stop, start, maintenance, clean up, fence
+n                   resources by node, or in one list
+r                   resources that do not run
+f                   fail counts
+t                   times: since when each runs
+?                   these keys
+q, escape           back; q on the overview ends
+
+Every action first shows what the cluster would do, and its pcs command.
+Signs: + well, ~ under way, ! to look at, X a problem, - off on purpose."""
+USAGE = f"""Usage: paceline top
+
+Watch the cluster live: is all well, and if not, why. NO_COLOR=1 turns colours off.
+
+{KEYS}"""
+SILENCE_S_MAX = 3.0
+_SWITCHES = {"n": "is_by_node", "r": "has_inactive", "f": "has_fail_counts", "t": "has_times"}
+_ACTIONS = {
+    "m": ((MOVE,), "Choose a resource that runs, and has another node to go to."),
+    "s": ((STANDBY, END_STANDBY), "Choose a node first, with the arrow keys."),
+    "a": ((), "Nothing can be done to this."),
+}
+"""By key: the offers that are meant (none: all), and what is said where there is none."""
+_CHOICE_KEYS = "123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+
+@dataclass(slots=True, kw_only=True)
+class _Sheet:
+    """What fills the screen: `lines` for a width, its own `keys`, what to do at a change."""
+
+    lines: Callable[[int], Sequence[Line]]
+    hint: str = "q back"
+    keys: dict[str, Callable[[], None]] = field(default_factory=dict)
+    renew: Callable[[], None] = lambda: None
+    subject: Subject = Subject(Kind.CLUSTER)  # noqa: RUF009  # frozen
+    pane: Pane = field(default_factory=Pane)
+    turn: int = 0
+
+
+def _plain(*lines: str) -> Callable[[int], list[Line]]:
+    return lambda width: [part for line in lines for part in text.wrapped(line, width)]
+
+
+class Top:
+    """The overview, and the sheets that lie on it."""
+
+    def __init__(self, screen: Screen, onlooker: Onlooker, first: Picture) -> None:
+        """Begin with a picture that is good."""
+        self._screen, self._onlooker = screen, onlooker
+        self._overview, self._seen = _overview_of(first), first.id
+        self._shown = Shown()
+        self._confirmed_s, self._problem, self._acts = time.time(), "", 0
+        hint = "arrows choose  w why  h history  m move  s standby  a act  ? keys  q quit"
+        self._sheets = [_Sheet(lines=self._overview_lines, hint=hint)]
+        self._take(first)
+
+    def run(self) -> None:
+        """Draw and take keys until the last sheet is left."""
+        while self._sheets:
+            sheet, (height, width) = self._sheets[-1], self._screen.size
+            head = self._head(width)
+            body = sheet.pane.frame(sheet.lines(width), height - len(head) - 1)
+            self._screen.draw([*head, *body, (Span(sheet.hint.ljust(width), is_marked=True),)])
+            self._press(self._screen.wait(), sheet)
+
+    def _overview_lines(self, width: int) -> list[Line]:
+        return text.overview_lines(self._overview, self._shown, width)
+
+    def _history_lines(self, width: int) -> list[Line]:
+        lines = list(text.happening_lines(self._overview.happenings, width))
+        return lines or text.wrapped("Nothing is on record.", width)
+
+    def _head(self, width: int) -> list[Line]:
+        gap: list[Line] = [()] if len(self._sheets) > 1 else []
+        if not self._problem and time.time() - self._confirmed_s < SILENCE_S_MAX:
+            return [text.headline_of(self._overview), *gap]
+        since = text.moment_text(int(self._confirmed_s * 1000))
+        old = Span(f"X NOT LIVE: no news since {since}. All below is old.", Level.BROKEN)
+        return [(old._replace(is_marked=True),), *text.wrapped(self._problem, width)]
+
+    def _take(self, picture: Picture) -> None:
+        self._problem = "" if picture.said.is_ok else " ".join(picture.said.lines)
+        if picture.said.is_ok:
+            self._confirmed_s = time.time()
+            if picture.id != self._seen:
+                self._overview = _overview_of(picture)
+                self._sheets[-1].renew()
+        self._seen = picture.id
+        self._screen.begin(partial(self._onlooker.look, picture.id), self._take)
+
+    def _press(self, key: str, sheet: _Sheet) -> None:
+        subject = sheet.pane.chosen or sheet.subject
+        if key in sheet.keys:
+            sheet.keys[key]()
+        elif key == "q" or (key == "escape" and len(self._sheets) > 1):
+            self._back()
+        elif key in _SWITCHES:
+            name = _SWITCHES[key]
+            self._shown = replace(self._shown, **{name: not getattr(self._shown, name)})
+        elif key == "?":
+            self._sheets[1:] = [_Sheet(lines=_plain(*KEYS.splitlines()))]
+        elif key == "h":
+            hint = "arrows choose  enter its steps  q back"
+            self._sheets[1:] = [_Sheet(lines=self._history_lines, hint=hint)]
+        elif key in ("w", "enter") and (sheet.pane.chosen or len(self._sheets) == 1):
+            self._why(subject)
+        elif key in _ACTIONS:
+            self._choose(subject, *_ACTIONS[key])
+        else:
+            sheet.pane.press(key)
+
+    def _back(self) -> None:
+        if len(self._sheets) == 1 and self._acts:
+            why = "A command is still under way. A move that is ended now leaves its constraint."
+            self._sheets.append(_Sheet(lines=_plain(why), hint="q back  Ctrl-C end all the same"))
+        else:
+            self._sheets.pop()
+
+    def _ask(self, sheet: _Sheet, work: Callable[[], Said], then: Callable[[Said], None]) -> None:
+        """Fill a sheet by a command, unless a later one has been asked for it meanwhile."""
+        sheet.turn = turn = sheet.turn + 1
+
+        def take(said: Said) -> None:
+            if turn == sheet.turn and said.is_ok:
+                then(said)
+            elif turn == sheet.turn:
+                sheet.lines, sheet.hint, sheet.keys = _plain(*said.lines), "q back", {}
+
+        self._screen.begin(work, take)
+
+    def _why(self, subject: Subject) -> None:
+        def show(said: Said) -> None:
+            sheet.lines = partial(text.detail_lines, _detail_of(said))
+
+        sheet = _Sheet(lines=_plain("Asking ..."), hint="arrows scroll  a act  q back")
+        sheet.subject = subject
+        sheet.renew = partial(self._ask, sheet, partial(self._onlooker.detail, subject), show)
+        self._sheets.append(sheet)
+        sheet.renew()
+
+    def _choose(self, subject: Subject, labels: Sequence[str], otherwise: str) -> None:
+        def show(said: Said) -> None:
+            detail = _detail_of(said)
+            choices = [
+                Choice(f"{offer.label} {choice.label}", choice.command)
+                for offer in detail.offers
+                if offer.label in labels or not labels
+                for choice in offer.choices
+            ]
+            keyed = dict(zip(_CHOICE_KEYS, choices, strict=False))
+            menu = [f"  {key}  {each.label}" for key, each in keyed.items()]
+            sheet.lines = _plain(f"{detail.title}:", *menu) if menu else _plain(otherwise)
+            sheet.keys = {k: partial(self._foresee, sheet, c.command) for k, c in keyed.items()}
+            if menu:
+                sheet.hint = "1, 2, ... see what would happen  q back"
+
+        sheet = _Sheet(lines=_plain("Asking ..."), subject=subject)
+        self._sheets[1:] = [sheet]
+        self._ask(sheet, partial(self._onlooker.detail, subject), show)
+
+    def _foresee(self, sheet: _Sheet, command: str) -> None:
+        def show(said: Said) -> None:
+            sheet.lines, sheet.hint = _plain(f"# {command}", "", *said.lines), "y do it  n do not"
+            sheet.keys = {"y": partial(self._act, command), "n": self._back}
+
+        sheet.lines, sheet.hint, sheet.keys = _plain(f"# {command}", "", "Asking ..."), "q back", {}
+        sheet.renew = partial(self._foresee, sheet, command)
+        self._ask(sheet, partial(self._onlooker.foresee, shlex.split(command)[1:]), show)
+
+    def _act(self, command: str) -> None:
+        def show(said: Said) -> None:
+            self._acts -= 1
+            end = "Done." if said.is_ok else "It failed."
+            sheet.lines = _plain(f"# {command}", "", *said.lines, end)
+            if not said.is_ok:
+                self._sheets[1:] = [sheet]
+
+        sheet = _Sheet(lines=_plain(f"# {command}", "", "Under way. It goes on if you go back."))
+        self._sheets[1:] = [sheet]
+        self._acts += 1
+        self._screen.begin(partial(self._onlooker.run, shlex.split(command)[1:]), show)
+
+
+def _overview_of(picture: Picture) -> Overview:
+    return msgspec.json.decode("".join(picture.said.out), type=Overview)
+
+
+def _detail_of(said: Said) -> Detail:
+    return msgspec.json.decode("".join(said.out), type=Detail)
+
+
+def main(words: Sequence[str]) -> int:
+    """Watch until the user ends it; return the exit status."""
+    if "-h" in words or "--help" in words:
+        print(USAGE)
+        return 0
+    if words:
+        return _fail(f"Error: top takes no '{words[0]}'", "  see:  paceline top --help")
+    if not has_screen():
+        return _fail(
+            "Error: top needs a terminal that TERM names and that can place its cursor",
+            "  the same once, as text:  paceline overview",
+        )
+    onlooker = Onlooker(partial(run_in_service, os.environ, ""), DaemonClient())
+    first = onlooker.look("")
+    if not first.said.is_ok:
+        return _fail(*first.said.lines)
+    with open_screen() as screen:
+        Top(screen, onlooker, first).run()
+    return 0
+
+
+def _fail(*lines: str) -> int:
+    print(*lines, sep="\n", file=sys.stderr)
+    return 1

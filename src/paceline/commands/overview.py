@@ -1,0 +1,175 @@
+"""`overview`: is all well, and if not, why. The page and `paceline top` show what this says."""
+
+from collections.abc import Iterator, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from paceline.cib.tree import parse_cib
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.peers.trouble import report_problem
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, wants_json
+from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.status.status import warnings_of
+from paceline.display.overview import text
+from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
+from paceline.display.overview.records import Detail, Kind, Neighbour, Overview
+from paceline.display.overview.situation import Situation, situation_of
+from paceline.display.overview.summary import overview_of, overview_without_cluster
+from paceline.foresight.dry_run import foresee
+from paceline.foresight.events import Events, apply_events
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.node_name import find_name
+from paceline.model.plain_text import as_plain_json, as_plain_text
+from paceline.model.rights import Right
+from paceline.model.state import NodeState
+from paceline.ports.cib_store import CibSnapshot
+from paceline.ports.node_calls import ReadStatus, StatusRead
+from paceline.ports.peers import PeerProblem
+
+WIDTH = 100
+OTHERS_MS_MAX = 5_000
+"""How long another cluster may take to answer."""
+
+
+def overview(request: Request, ports: Ports) -> Outcome:
+    """Show the first look, or the closer look at one thing."""
+    if request.arguments:
+        detail = _detail(request.arguments, ports)
+        return _show(request, detail, text.detail_lines(detail, WIDTH))
+    try:
+        found = _overview(_situation(ports.cib.read(), ports), ports)
+    except UnreachableError:
+        if not ports.cib.is_live:
+            raise
+        found = _not_running(ports)
+    return _show(request, found, _lines(found))
+
+
+def _show(request: Request, record: object, lines: Sequence[text.Line]) -> Outcome:
+    if wants_json(request):
+        return Outcome(text=as_plain_json(msgspec.json.encode(record)).decode())
+    return Outcome(text=as_plain_text(text.as_text(lines)))
+
+
+def _lines(found: Overview) -> list[text.Line]:
+    return [text.headline_of(found), *text.overview_lines(found, text.Shown(), WIDTH)]
+
+
+def _situation(read: CibSnapshot, ports: Ports) -> Situation:
+    if ports.cib.is_live and read.status is None:
+        raise refusal("not-permitted", "you have no permission to read the status (/cib/status)")
+    return situation_of(cluster_of(read, ports.now_ms()))
+
+
+def _overview(now: Situation, ports: Ports) -> Overview:
+    view = replace(now.view, moved=())  # those are told one by one
+    warnings = warnings_of(view, is_full=False, is_live=ports.cib.is_live, is_classic=False)
+    return overview_of(now, warnings)
+
+
+def _members(ports: Ports) -> tuple[str, ...]:
+    try:
+        return cluster_names(ports)
+    except InvalidRequestError:
+        return ()
+
+
+def _not_running(ports: Ports) -> Overview:
+    node = ports.open_node().look.name()
+    if not ports.files.exists(ports.corosync_conf_path):
+        what = f"{node} is in no cluster."
+        return overview_without_cluster(node, what, command="pcs cluster setup --help")
+    others = [name for name in _members(ports) if not find_name(name, [node])]
+    why = f"It may go on elsewhere: look from {' or '.join(others)}." if others else ""
+    what = f"The cluster does not run on {node}."
+    return overview_without_cluster(node, what, why, "pcs cluster start")
+
+
+def _detail(words: Sequence[str], ports: Ports) -> Detail:
+    kind, name = words[0], words[-1]
+    if kind not in tuple(Kind) or len(words) != (1 if kind == Kind.CLUSTER else 2):
+        raise UsageError()
+    read = ports.cib.read()
+    now, found = _situation(read, ports), None
+    if kind == Kind.CLUSTER:
+        found = cluster_detail(now, _overview(now, ports))
+    elif kind == Kind.RESOURCE:
+        found = find_resource_detail(now, parse_cib(read.document), name)
+    elif (node := now.view.node(name)) is not None:
+        found = node_detail(now, _overview(now, ports), node, _if_lost(now, node, ports))
+    if found is None:
+        raise refusal(f"no-such-{kind}", f"there is no {kind} '{name}'")
+    return found
+
+
+def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
+    """Return what the cluster would do if a member died."""
+    if not node.is_online or node.kind != "member":
+        return []
+    lost = Events(nodes_failed=(node.name,))
+    return foresee(now.snapshot, apply_events(now.snapshot, lost)[0])
+
+
+def others(request: Request, ports: Ports) -> Outcome:
+    """Show the clusters of the hosts that this one knows, but for its own."""
+    if request.arguments:
+        raise UsageError()
+    found = list(_neighbours(ports))
+    lines = [line for each in found for line in ((), *_lines(each.overview))][1:]
+    none = text.wrapped("This host knows no other cluster. Add one:  pcs host auth NODE", WIDTH)
+    return _show(request, {"clusters": found}, lines or none)
+
+
+def _neighbours(ports: Ports) -> Iterator[Neighbour]:
+    """Yield each cluster once, as the host tells it that sees it best."""
+    peers, own = ports.open_peers(), _members(ports)
+    hosts = {
+        each.name: each
+        for each in peers.known_hosts()
+        if not find_name(each.name, own) and not peers.is_local(each.name)
+    }
+    asked = [(name, ReadStatus(is_overview=True)) for name in sorted(hosts)]
+    answers = peers.ask(asked, StatusRead, wait_ms_max=OTHERS_MS_MAX) if asked else ()
+    told = [(hosts[name], _read_answer(name, answer)) for name, answer in answers]
+    nodes: list[str] = []
+    clusters = set()
+    for host, found in sorted(told, key=lambda each: (not each[1].columns, -each[1].level.rank)):
+        names = tuple(each.name for each in found.columns)
+        if not ((found.cluster, names) in clusters if names else find_name(host.name, nodes)):
+            nodes += names
+            clusters.add((found.cluster, names))
+            yield Neighbour(address=host.address or host.name, port=host.port, overview=found)
+
+
+def _read_answer(host: str, answer: StatusRead | PeerProblem) -> Overview:
+    if isinstance(answer, PeerProblem):
+        return overview_without_cluster(host, f"{report_problem(host, answer).message}.")
+    try:
+        return msgspec.json.decode(answer.text, type=Overview)
+    except msgspec.DecodeError:
+        return overview_without_cluster(host, f"The release on {host} gives no such overview.")
+
+
+COMMANDS = (
+    Command(
+        words="overview",
+        handler=overview,
+        needs=Needs.CIB,
+        right=Right.READ,
+        arguments="[cluster | node <node> | resource <resource id> | episode <number>]",
+        options=(JSON,),
+        help="Say whether all is well; if not: what, why, since when, and what to type.",
+        details="Of one thing: its reasons, last operations and settings; of a node also what would"
+        " happen if it died. 'paceline top' and the page at https://NODE:2224/ show it live.",
+    ),
+    Command(
+        words="overview others",
+        handler=others,
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        options=(JSON,),
+        help="Say the same of the other clusters whose hosts this one knows ('host auth').",
+    ),
+)

@@ -1,0 +1,168 @@
+"""What the page and the terminal are given. Times are milliseconds since 1970, 0 where unknown."""
+
+from collections.abc import Iterable
+from enum import StrEnum
+
+from msgspec import Struct
+
+MOVE, STOP, START, CLEAN_UP, FENCE = "Move", "Stop", "Start", "Clean up", "Fence"
+STANDBY, END_STANDBY = "Standby", "End standby"
+MAINTENANCE, END_MAINTENANCE = "Maintenance", "End maintenance"
+"""Labels of offers."""
+
+
+class Level(StrEnum):
+    """How something is, the worst first. `busy`: the cluster is at it; `off`: as it is wanted."""
+
+    BROKEN = "broken"
+    BUSY = "busy"
+    WARNING = "warning"
+    WELL = "well"
+    OFF = "off"
+
+    @property
+    def rank(self) -> int:
+        """Its place in the order, 0 for the worst."""
+        return tuple(Level).index(self)
+
+
+def worst(levels: Iterable[Level]) -> Level:
+    """Return the worst of some levels; of none, well."""
+    return min(levels, key=lambda level: level.rank, default=Level.WELL)
+
+
+class Kind(StrEnum):
+    """What can be looked at closer. An episode is one line of `paceline history`."""
+
+    CLUSTER = "cluster"
+    NODE = "node"
+    RESOURCE = "resource"
+    EPISODE = "episode"
+
+
+class Subject(Struct, frozen=True):
+    """One thing that can be looked at closer."""
+
+    kind: Kind
+    name: str = ""
+
+
+class Choice(Struct, frozen=True):
+    """One way to do something, and the command line that does it."""
+
+    label: str
+    command: str
+
+
+class Offer(Struct, frozen=True, kw_only=True):
+    """Something that can be done; `is_harsh`: it takes a service or a machine away."""
+
+    label: str
+    choices: tuple[Choice, ...]
+    is_harsh: bool = False
+
+
+class Concern(Struct, frozen=True, kw_only=True):
+    """Something that is not as it should be. `offer` does `command`, where that is offered."""
+
+    subject: Subject
+    level: Level
+    what: str
+    why: str = ""
+    since_ms: int = 0
+    command: str = ""
+    offer: Offer | None = None
+
+
+class Item(Struct, frozen=True, kw_only=True):
+    """A resource on a node, or on none. `parent` is its group, clone or bundle."""
+
+    name: str
+    state: str
+    level: Level
+    agent: str
+    parent: str = ""
+    fail_count: int = 0
+    since_ms: int = 0
+
+
+class Column(Struct, frozen=True, kw_only=True):
+    """A node and what runs there. `until_ms` is when its standby or maintenance ends by itself."""
+
+    name: str
+    kind: str
+    state: str
+    level: Level
+    is_coordinator: bool
+    until_ms: int
+    items: tuple[Item, ...]
+
+
+class Happening(Struct, frozen=True, kw_only=True):
+    """An episode of the past: its cause, and what came of it."""
+
+    number: int
+    time_ms: int
+    level: Level
+    what: str
+    outcome: str = ""
+
+
+class Overview(Struct, frozen=True, kw_only=True):
+    """The first look, as `node` sees it. Concerns come worst first, happenings newest first."""
+
+    cluster: str
+    node: str
+    level: Level
+    headline: str
+    facts: tuple[str, ...] = ()
+    concerns: tuple[Concern, ...] = ()
+    columns: tuple[Column, ...] = ()
+    inactive: tuple[Item, ...] = ()
+    happenings: tuple[Happening, ...] = ()
+
+
+class Row(Struct, frozen=True, kw_only=True):
+    """Something that was done; `said` are an agent's own words, or what it waited for."""
+
+    time_ms: int
+    level: Level
+    what: str
+    took_ms: int = 0
+    said: str = ""
+
+
+class Form(StrEnum):
+    """How a section is laid out: sentences, lines whose blanks count, rows, rows drawn to scale."""
+
+    PROSE = "prose"
+    LISTING = "listing"
+    ROWS = "rows"
+    SCALE = "scale"
+
+
+class Section(Struct, frozen=True, kw_only=True):
+    """A part of a closer look."""
+
+    title: str
+    form: Form = Form.PROSE
+    lines: tuple[str, ...] = ()
+    rows: tuple[Row, ...] = ()
+
+
+class Detail(Struct, frozen=True, kw_only=True):
+    """The closer look at one thing."""
+
+    title: str
+    state: str
+    level: Level
+    sections: tuple[Section, ...]
+    offers: tuple[Offer, ...] = ()
+
+
+class Neighbour(Struct, frozen=True, kw_only=True):
+    """Another cluster, and where the host listens that told of it."""
+
+    address: str
+    port: int
+    overview: Overview

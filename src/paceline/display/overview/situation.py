@@ -1,0 +1,147 @@
+"""The cluster with the scheduler's reasons, worked out once; how each node and resource is."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from paceline.display.overview.records import Level
+from paceline.display.status.view import StatusView, places, primitives, view_of
+from paceline.model.configuration import DateExpression
+from paceline.model.explanation import Explanation, NodeExplanation
+from paceline.model.snapshot import Snapshot
+from paceline.model.state import ActiveOn, NodeState, ResourceState
+from paceline.scheduler.explain import explanations
+from paceline.scheduler.node_causes import node_explanations
+from paceline.scheduler.run import run
+
+CHANGING_TASKS = frozenset({"start", "stop", "promote", "demote", "migrate_to", "migrate_from"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Part:
+    """A primitive or an instance, the outermost resource around it, and its reasons."""
+
+    state: ResourceState
+    top: ResourceState
+    reasons: Explanation
+
+    @property
+    def name(self) -> str:
+        """Its name in the configuration: an instance's has no number."""
+        return base_name(self.state.id)
+
+    @property
+    def area(self) -> str:
+        """The first word of the commands for it."""
+        return "stonith" if self.state.agent_class == "stonith" else "resource"
+
+    @property
+    def next_tasks(self) -> frozenset[str]:
+        """What the cluster is about to do that changes its role or place."""
+        return CHANGING_TASKS & {step.task for step in self.reasons.steps if step.is_possible}
+
+    def has_cause(self, *codes: str) -> bool:
+        """Say whether one of these is among its causes."""
+        return any(cause.code in codes for cause in self.reasons.causes)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Situation:
+    """All that an overview is made of. `changed_ms`: when a resource last changed on a node."""
+
+    snapshot: Snapshot
+    view: StatusView
+    parts: tuple[Part, ...]
+    node_reasons: Mapping[str, NodeExplanation]
+    changed_ms: Mapping[tuple[str, str], int]
+
+
+def situation_of(snapshot: Snapshot) -> Situation:
+    """Return the situation; it costs one decision of the scheduler."""
+    view = view_of(snapshot, updated_ms=snapshot.status.now_ms)
+    work = run(snapshot, with_reasons=True)
+    reasons = {each.resource: each for each in explanations(work)}
+    return Situation(
+        snapshot=snapshot,
+        view=view,
+        parts=tuple(
+            Part(state=each, top=top, reasons=reasons[each.id])
+            for top in view.resources
+            for each in _shown_primitives(top)
+            if each.id in reasons
+        ),
+        # Of several reasons of one node the first is the gravest.
+        node_reasons={each.node: each for each in reversed(node_explanations(work))},
+        changed_ms={
+            (base_name(entry.resource), node): entry.last_rc_change_ms
+            for node, history in view.history
+            for entry in sorted(history, key=lambda each: each.last_rc_change_ms)
+            if entry.task in CHANGING_TASKS
+        },
+    )
+
+
+def _shown_primitives(top: ResourceState) -> Iterator[ResourceState]:
+    """Yield all but the spare instances of a clone that runs, and what is gone."""
+    every = tuple(primitives((top,)))
+    running = {base_name(each.id) for each in every if places(each)}
+    for each in every:
+        is_spare = base_name(each.id) in running and not each.is_unique
+        if places(each) or not (each.is_removed or is_spare):
+            yield each
+
+
+def base_name(resource: str) -> str:
+    """Return the name of an instance without its number."""
+    return resource.partition(":")[0]
+
+
+def judge_node(node: NodeState, view: StatusView) -> tuple[str, Level]:
+    """Return how a node is, in words that follow "is"."""
+    states = (
+        (node.is_unclean, "unclean", Level.BROKEN),
+        (node.is_pending, "joining", Level.BUSY),
+        (not node.is_online, "offline", Level.WARNING),
+        (node.name in view.silent, "silent", Level.WARNING),
+        (node.is_shutting_down, "shutting down", Level.BUSY),
+        (node.in_maintenance, "in maintenance", Level.WARNING),
+        (node.is_standby or node.is_standby_by_failure, "in standby", Level.WARNING),
+    )
+    return next(((word, level) for is_so, word, level in states if is_so), ("online", Level.WELL))
+
+
+def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
+    """Return how a resource is on a node where it is active; with None, one that is nowhere."""
+    state = part.state
+    if on is None:
+        if "start" in part.next_tasks:
+            return "about to start", Level.BUSY
+        if state.is_disabled or part.has_cause("target-role", "stop-all-resources"):
+            return "disabled", Level.OFF
+        # At the second site of two it is usual to have no ticket.
+        return "stopped", Level.WARNING if part.has_cause("ticket") else Level.BROKEN
+    role = on.role.lower()
+    states = (
+        (not on.is_node_online, "unknown", Level.BROKEN),
+        (state.is_blocked, "blocked", Level.BROKEN),
+        (state.is_failed, "failed", Level.BROKEN),
+        (state.pending_task not in ("", "Monitoring"), state.pending_task.lower(), Level.BUSY),
+        (part.has_cause("several"), f"{role}, also elsewhere", Level.BROKEN),
+        (not state.is_managed, f"{role}, left alone", Level.WARNING),
+        (bool(part.next_tasks), role, Level.BUSY),
+    )
+    return next(((word, level) for is_so, word, level in states if is_so), (role, Level.WELL))
+
+
+def pause_end_ms(snapshot: Snapshot, node: NodeState) -> int:
+    """Return when a node's maintenance, or else its standby, ends by itself; 0 for never."""
+    attribute = "maintenance" if node.in_maintenance else "standby"
+    ends = (
+        condition.end_ms
+        for configured in snapshot.configuration.nodes
+        if configured.name == node.name and (node.in_maintenance or node.is_standby)
+        for each in configured.attributes
+        if each.rule is not None and attribute in dict(each.pairs)
+        for condition in each.rule.expressions
+        if isinstance(condition, DateExpression) and condition.end_ms
+    )
+    return min((end_ms for end_ms in ends if end_ms > snapshot.status.now_ms), default=0)

@@ -1,0 +1,173 @@
+"""The page's side of the server, over real TLS: who is served, and how much."""
+
+import json
+import logging
+import threading
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from dataclasses import replace
+from http.client import HTTPSConnection
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.api.node_on_loopback import PASSWORD, LoopbackNode
+
+from paceline.adapters.node_link import client_context
+from paceline.adapters.pam_login import FAILURES_MAX, PamLogin
+from paceline.api.onlooker import Onlooker, Said
+from paceline.api.page import sessions
+from paceline.api.page.site import AT_ONCE_MAX, PageSite
+from paceline.model.json import JsonRecord
+
+STOP = {"command": "pcs resource disable Web"}
+
+
+class Served(LoopbackNode):
+    """A node with the page. It notes commands instead of running them, and is its own daemon."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__("n1", folder)
+        self.ran: list[str] = []
+        self.mark = "1"
+        self.has_begun, self.may_end = threading.Semaphore(0), threading.Event()
+        login = PamLogin(
+            ask=lambda user, password, service: (0 if password == PASSWORD else 7, ""),
+            is_cluster_user=lambda user: user != "stranger",
+        )
+        self.server.serve_site(PageSite(replace(self.node, login=login), self._onlooker))
+
+    def _onlooker(self, user: str) -> Onlooker:
+        def run(words: Sequence[str]) -> Said:
+            self.ran.append(f"{user}: {' '.join(words)}")
+            if "Slow" in words:
+                self.has_begun.release()
+                self.may_end.wait(30)
+            return Said(is_ok=True, out=(json.dumps([user, self.mark]),))
+
+        return Onlooker(run, self)
+
+    def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
+        return {"mark": self.mark}
+
+    def link(self) -> closing[HTTPSConnection]:
+        return closing(
+            HTTPSConnection("127.0.0.1", self.port, context=client_context(), timeout=30)
+        )
+
+    def post(self, name: str, token: str, body: object, **headers: str) -> tuple[int, Any]:
+        usual = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        with self.link() as link:
+            link.request("POST", f"/page/{name}", json.dumps(body), usual | headers)
+            answer = link.getresponse()
+            assert answer.getheader("Set-Cookie") is None
+            return answer.status, json.load(answer)
+
+    def sign_in(self, user: str = "admin", password: str = PASSWORD, **more: bool) -> str:
+        _, answer = self.post("sign-in", "", {"user": user, "password": password, **more})
+        return answer.get("token", "")
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Iterator[Served]:
+    made = Served(tmp_path)
+    made.start()
+    yield made
+    made.stop()
+
+
+def test_files_come_with_a_strict_policy_and_no_others_come(node: Served) -> None:
+    with node.link() as link:
+        link.request("GET", "/")
+        answer = link.getresponse()
+        policy = answer.getheader("Content-Security-Policy")
+        assert b"<title>Paceline" in answer.read()
+        assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy
+        assert "unsafe" not in policy
+        for path in ("/page/../site.py", "/page/%2e%2e/site.py", "/page/act"):
+            link.request("GET", path)
+            with link.getresponse() as answer:
+                assert (answer.status, b"import" in answer.read()) == (404, False)
+
+
+def test_nothing_is_run_without_a_session(node: Served) -> None:
+    ended = node.sign_in()
+    assert node.post("sign-out", ended, {})[0] == 200
+    for token in ("", ended, node.tokens.issue("a host")):
+        for name in ("look", "detail", "others", "foresee", "act"):
+            assert node.post(name, token, STOP)[0] == 401
+    assert not node.ran
+
+
+def test_sign_in_has_the_limits_of_host_auth(
+    node: Served, caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level(logging.INFO)
+    token = node.sign_in()
+    assert not node.sign_in("stranger")
+    assert not any(node.sign_in(password="guess") for _ in range(FAILURES_MAX))
+    assert not node.sign_in()
+    assert "127.0.0.1: page: sign-in of 'stranger'" in caplog.text
+    assert PASSWORD not in caplog.text and token not in caplog.text
+
+
+def test_foreign_page_does_nothing(node: Served) -> None:
+    token = node.sign_in()
+    for header in ({"Origin": "https://127.0.0.1"}, {"Content-Type": "text/plain"}):
+        assert node.post("act", token, STOP, **header)[0] == 403
+    assert not node.ran
+
+
+def test_only_offered_commands_are_run_and_in_the_users_name(node: Served) -> None:
+    token = node.sign_in()
+    for command in ("pcs cluster destroy", "pcs resource disable Web -f x", "pcs", "pcs node '"):
+        assert node.post("act", token, {"command": command})[0] == 403
+    assert node.post("act", token, [])[0] == 400
+    assert node.post("act", token, {"command": "x" * 9000})[0] == 413
+    assert node.post("act", node.sign_in(may_act=False), STOP)[0] == 403
+    node.post("foresee", token, STOP)
+    node.post("act", token, STOP)
+    assert node.ran == ["admin: resource disable Web --dry-run", "admin: resource disable Web"]
+
+
+def test_picture_is_the_users_own_and_sent_only_when_it_is_new(node: Served) -> None:
+    admin, reader = node.sign_in(), node.sign_in("reader")
+    seen = {"seen": node.post("look", admin, {})[1]["id"]}
+    assert node.post("look", admin, seen)[1]["told"] is None
+    assert node.post("look", reader, {})[1]["told"]["record"] == ["reader", "1"]
+    node.mark = "2"
+    assert node.post("look", admin, seen)[1]["told"]["record"] == ["admin", "2"]
+
+
+def test_user_with_many_requests_keeps_nobody_else_out(node: Served) -> None:
+    token, count = node.sign_in(), AT_ONCE_MAX["act"][0]
+    with ThreadPoolExecutor(count) as threads:
+        for _ in range(count):
+            threads.submit(node.post, "act", token, {"command": "pcs resource move Slow"})
+            assert node.has_begun.acquire(timeout=30)
+        assert node.post("act", token, STOP)[0] == 429
+        assert node.post("look", token, {})[0] == 200
+        assert node.post("act", node.sign_in("other"), STOP)[0] == 200
+        node.may_end.set()
+    assert node.post("act", token, STOP)[0] == 200
+
+
+def test_sessions_end_when_idle_and_when_old() -> None:
+    now_s = 0
+    book = sessions.Sessions(lambda: now_s)
+    idle, used, wall = (book.begin("admin", may_act=may) for may in (True, True, False))
+    while now_s <= sessions.WALL_AGE_S_MAX:
+        now_s += sessions.IDLE_S_MAX * 2 // 3
+        assert now_s < sessions.IDLE_S_MAX or not book.find(idle)
+        assert bool(book.find(used)) == (now_s < sessions.AGE_S_MAX)
+        assert bool(book.find(wall)) == (now_s < sessions.WALL_AGE_S_MAX)
+
+
+def test_many_sessions_displace_only_their_users_own() -> None:
+    book = sessions.Sessions(lambda: 0)
+    other = book.begin("other", may_act=True)
+    own = [book.begin("admin", may_act=True) for _ in range(sessions.SESSIONS_MAX)]
+    assert sum(book.find(each) is not None for each in own) == sessions.SESSIONS_OF_USER_MAX
+    assert not all(book.begin(f"user{n}", may_act=True) for n in range(sessions.SESSIONS_MAX))
+    assert book.find(other)

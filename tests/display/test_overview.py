@@ -1,0 +1,135 @@
+"""Is all well? What the page and the terminal are told, of clusters in files."""
+
+import shlex
+from pathlib import Path
+
+import msgspec
+import pytest
+from tests.commands.command_line import NOW_MS, CommandLine
+from tests.commands.status_cib import CIB
+
+from paceline.api.page.commands import find_offered_words
+from paceline.cib.tree import parse_cib
+from paceline.commands.request.snapshots import cluster_of
+from paceline.display.overview import text
+from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
+from paceline.display.overview.pane import Pane
+from paceline.display.overview.records import Detail, Kind, Level, Overview, Subject
+from paceline.display.overview.situation import situation_of
+from paceline.display.overview.summary import overview_of
+from paceline.ports.cib_store import CibSnapshot
+
+NO_PARAMETERS = 'op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"'
+CASES = sorted((Path(__file__).parents[1] / "scheduler" / "cases").glob("*/cib.xml"))
+
+
+def shop(*commands: str) -> CommandLine:
+    pcs = CommandLine(CIB.decode().replace("<lrm_rsc_op", f"<lrm_rsc_op {NO_PARAMETERS}"))
+    for each in commands:
+        pcs.ok(each)
+    return pcs
+
+
+def first_look(pcs: CommandLine) -> Overview:
+    return msgspec.json.decode(pcs.ok("overview --json"), type=Overview)
+
+
+def closer_look(pcs: CommandLine, words: str) -> Detail:
+    return msgspec.json.decode(pcs.ok(f"overview {words} --json"), type=Detail)
+
+
+def test_failure_is_told_with_its_time_the_agents_words_and_what_to_type() -> None:
+    found = first_look(shop())
+    offline, failed = found.concerns
+    assert found.headline == "2 things to look at"
+    assert (offline.what, offline.command) == ("web2 is offline.", "pcs cluster start web2")
+    assert (failed.since_ms, failed.command) == (1780315200000, "pcs resource cleanup Web")
+    assert failed.why.endswith("(not running): no pid file.")
+
+
+def test_neither_what_is_disabled_nor_a_spare_instance_is_missed() -> None:
+    found = first_look(shop())
+    assert [(each.name, each.level) for each in found.inactive] == [("Old", Level.OFF)]
+    assert [each.name for each in found.columns[0].items] == ["Address", "Disk", "Web", "Ping"]
+
+
+def test_what_should_run_and_does_not_comes_first_in_the_words_of_why() -> None:
+    pcs = shop("resource enable Old", "constraint location Old avoids web1")
+    first = first_look(pcs).concerns[0]
+    assert (first.level, first.what) == (Level.BROKEN, pcs.ok("why Old").splitlines()[0])
+    assert "location-Old-web1" in first.why
+
+
+def test_what_is_about_to_start_is_no_problem() -> None:
+    assert first_look(shop("resource enable Old")).level is Level.BUSY
+
+
+def test_clone_that_is_promoted_nowhere_is_a_problem() -> None:
+    pcs = shop("resource meta Ping-clone promotable=true --force")
+    assert first_look(pcs).concerns[0].what == "Ping-clone is promoted nowhere."
+
+
+def test_maintenance_is_told_once_with_its_end_and_then_no_more() -> None:
+    pcs = shop("node maintenance web1 lifetime=1h")
+    found = first_look(pcs)
+    assert found.columns[0].until_ms == NOW_MS + 3_600_000
+    assert [each.subject.name for each in found.concerns] == ["web1", "web2", "Web"]
+    pcs.now_ms += 3_601_000
+    assert first_look(pcs).columns[0].state == "online"
+
+
+def test_member_of_a_disabled_group_is_started_with_its_group() -> None:
+    offers = closer_look(shop("resource disable Shop"), "resource Web").offers
+    assert offers[0].choices[0].command == "pcs resource enable Shop"
+
+
+def test_secrets_are_masked() -> None:
+    pcs = shop("resource meta Web 'password=a b'", "node attribute web1 api_key=hush")
+    assert "password=********\n" in pcs.ok("overview resource Shop")
+    assert "api_key=********\n" in pcs.ok("overview node web1")
+
+
+def test_text_of_others_steers_no_terminal() -> None:
+    pcs = CommandLine(CIB.decode().replace("no pid file", "&#x9b;2J").replace("shop", "&#13;x"))
+    for words in ("overview", "overview --json", "overview resource Web", "overview cluster"):
+        assert pcs.ok(words).replace("\n", "").isprintable()
+
+
+@pytest.mark.parametrize("words", ["resource X", "node X", "node", "cluster X", "X", "episode X"])
+def test_what_is_not_there_is_refused(words: str) -> None:
+    assert shop()(f"overview {words}")[:2] == (1, "")
+
+
+@pytest.mark.parametrize("step", [25, pytest.param(1, marks=pytest.mark.long)])
+def test_schedulers_cases_are_shown_and_all_offers_are_taken_by_the_page(step: int) -> None:
+    for path in CASES[::step]:
+        now = situation_of(cluster_of(CibSnapshot(document=path.read_bytes(), version=""), NOW_MS))
+        found, root = overview_of(now), parse_cib(path.read_bytes())
+        if any(node.is_unclean for node in now.view.nodes) or not now.view.is_quorate:
+            assert found.level is Level.BROKEN, path
+        assert text.overview_lines(found, text.Shown(), 80)
+        items = (*found.inactive, *(item for each in found.columns for item in each.items))
+        names = {name for item in items for name in (item.name, item.parent) if name}
+        details = [cluster_detail(now, found)]
+        details += [node_detail(now, found, node, ()) for node in now.view.nodes]
+        details += [find_resource_detail(now, root, name) for name in names]
+        assert all(details), path
+        offers = [offer for each in details for offer in each.offers]
+        offers += [each.offer for each in found.concerns if each.offer]
+        for command in (choice.command for offer in offers for choice in offer.choices):
+            assert find_offered_words(command) == tuple(shlex.split(command)[1:])
+
+
+def test_choice_stays_with_its_thing_and_passes_to_no_other() -> None:
+    def lines(names: str) -> list[text.Line]:
+        return [(text.Span(name, subject=Subject(Kind.NODE, name)),) for name in names]
+
+    pane = Pane()
+    pane.frame(lines("abcd"), 3)
+    for _ in range(3):
+        pane.press("down")
+    assert text.as_text(pane.frame(lines("abcd"), 3)) == "b\nc\n-- lines 2 to 3 of 4 --"
+    pane.frame(lines("cabd"), 3)
+    assert pane.chosen == Subject(Kind.NODE, "c")
+    pane.frame(lines("abd"), 3)
+    assert pane.chosen is None

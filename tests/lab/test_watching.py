@@ -1,0 +1,312 @@
+"""A real cluster watched as people do: the page in a browser, `top` and `crm_mon` on a terminal.
+
+With PACELINE_PICTURES=FOLDER the page's pictures are kept; those of the README are among them.
+"""
+
+import os
+import re
+import statistics
+from collections.abc import Iterator
+from contextlib import closing
+
+import pytest
+from browser import Browser
+from lab_needs import need_lab
+from terminal_screen import DOWN, Terminal
+
+from paceline.lab import cluster
+from paceline.lab.lab import Lab
+from paceline.lab.page import PageDoors
+
+pytestmark = pytest.mark.lab
+
+SHOP = """set -e
+pcs stonith create power fence_lab
+pcs resource defaults update resource-stickiness=100
+pcs resource create Address ocf:heartbeat:IPaddr2 ip=192.168.222.30 cidr_netmask=24 --group Shop
+pcs resource create Web ocf:heartbeat:Dummy --group Shop
+pcs resource create Database ocf:lab:Stateful promotable
+pcs resource create Backup ocf:heartbeat:Dummy --disabled
+"""
+IN_ORDER = """set -e
+pcs resource move-with-constraint Shop worker2 --wait=60
+pcs resource clear Shop --wait=60
+"""
+HOSTILE = "<img src=x onerror=alert(1)>"
+WELL = "All is well"
+
+
+@pytest.fixture(scope="module")
+def made() -> Iterator[Lab]:
+    need_lab()
+    with Lab(f"watch-{os.getpid()}", nodes=2, token_ms=3000) as lab:
+        cluster.set_up(lab, lambda line: None)
+        run(lab, SHOP)
+        yield lab
+
+
+@pytest.fixture
+def shop(made: Lab) -> Lab:
+    """The cluster with its shop on worker2. It is watched from worker1."""
+    run(made, IN_ORDER)
+    return made
+
+
+@pytest.fixture(scope="module")
+def browser(made: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
+    with PageDoors(made, 0) as doors, closing(Browser(tmp_path_factory.mktemp("b"))) as opened:
+        opened.call("Page.navigate", url=doors.urls["worker1"])
+        yield opened
+
+
+@pytest.fixture
+def page(browser: Browser, shop: Lab) -> Iterator[Browser]:
+    browser.sign_in("hacluster", cluster.PASSWORD)
+    browser.sees("#verdict", WELL)
+    yield browser
+    browser.look_like(1200, 800)
+    browser.value("document.querySelectorAll('dialog').forEach((each) => each.close())")
+    browser.click("#sign-out")
+    assert "worker2" not in browser.sees("body", "Sign in")
+    assert not browser.faults
+
+
+def run(lab: Lab, script: str) -> str:
+    return lab.nodes[0].shell(script).check().out
+
+
+def column(node: str) -> str:
+    return f"#nodes [aria-label={node}]"
+
+
+def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
+    """Open a thing, choose an action, read what would follow, do it; return its command."""
+    page.click(f"#picture [data-name={thing}]")
+    page.click("#detail button", f"^{action}")
+    page.sees("#foreseen", f"Nothing is done yet.*{foreseen}")
+    page.picture(f"action-{action}")
+    command = page.sees("#action-command code")
+    page.wait(
+        "document.getElementById('confirm').click(), document.getElementById('confirm').hidden"
+    )
+    page.sees("#foreseen", "^Done")
+    page.click("#cancel")
+    page.click("#detail button", "Close")
+    return command
+
+
+def test_page_shows_what_runs_where_and_moves_it(shop: Lab, page: Browser) -> None:
+    page.sees(column("worker2"), "Shop.*Address.*started.*Web.*started")
+    page.sees("#inactive", "Backup.*disabled")
+    command = do(page, "Web", "Move", r"Move\s+Web.*worker2 -> worker1.*at most \d+")
+    assert command == "pcs resource move Shop worker1"
+    page.sees(column("worker1"), "Address.*started.*Web.*started")
+    assert "192.168.222.30" in run(shop, "ip address")
+    assert "by hacluster" in run(shop, "pcs status")
+
+
+def test_top_follows_the_cluster_and_acts_without_colour(shop: Lab) -> None:
+    with closing(Terminal(shop.nodes[0], "paceline top", "vt100")) as top:
+        top.sees(rf"\+ lab: {WELL}.*worker1 online +\+ worker2 online.*Backup disabled")
+        assert len(top.sent) < 2400, "two seconds at 9600 baud"
+        top.press("n")
+        top.sees("Web +started on worker2")
+        top.press(f"{DOWN}{DOWN}s")
+        top.sees("worker2:.*1  Standby until it is ended")
+        top.press("1")
+        top.sees(r"# pcs node standby worker2.*Move +Web.*y do it")
+        assert "standby" not in run(shop, "pcs node attribute")
+        confirm(top)
+        top.sees("worker2 is in standby.*# pcs node unstandby worker2.*Web +started on worker1")
+        run(shop, "pcs node unstandby worker2")
+        top.sees(WELL)
+        top.press("q")
+        top.sees("ended 0 icanon")
+
+
+def confirm(top: Terminal) -> None:
+    """Say yes, and go back. While a change makes it foresee anew, no yes is taken."""
+    while "Done." not in top.sees(r"y do it|Done\."):
+        top.press("y")
+    top.press("q")
+
+
+@pytest.mark.long
+def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
+    page.picture("well")
+    page.click(f"{column('worker2')} h3 button")
+    page.sees("#detail", r"IF WORKER2 DIED NOW.*Fence.*worker2.*Move\s+Web")
+    page.picture("if-it-died")
+    page.press("Escape")
+    shop.break_power("worker2")
+    shop.crash("worker2")
+    page.sees("#verdict", r"\d problems.*1 of 2 nodes online")
+    page.sees(".concern", "worker2 is unclean.*to be fenced.*NOT able to reboot")
+    page.sees(".concern", "^Web .*starts only when worker2 is confirmed off")
+    page.sees(column("worker2"), "unclean.*Web.*unknown")
+    assert "Web" not in page.sees(column("worker1"))
+    page.picture("lost")
+    page.look_like(390, 800, "dark")
+    assert page.value("document.documentElement.scrollWidth") == 390
+    page.picture("phone")
+    page.look_like(1200, 800, "dark")
+    shop.mend_power("worker2")
+    page.sees(column("worker1"), "Address.*started.*Web.*started.*Database.*\npromoted")
+    page.sees("#verdict", f"{WELL}.*2 of 2 nodes online")
+    page.picture("afterwards")
+
+
+@pytest.mark.long
+def test_page_does_every_action(shop: Lab, page: Browser) -> None:
+    assert do(page, "Backup", "Start", r"Start\s+Backup") == "pcs resource enable Backup"
+    page.sees("#nodes .item", "Backup.*started")
+    assert do(page, "Backup", "Stop", r"Stop\s+Backup") == "pcs resource disable Backup"
+    page.sees("#inactive", "Backup")
+    assert do(page, "worker2", "Maintenance", "") == "pcs node maintenance worker2 lifetime=1h"
+    page.sees(column("worker2"), r"in maintenance.*until .*\(in (59|60) min\).*left alone")
+    page.picture("maintenance")
+    do(page, "worker2", "End maintenance", "")
+    page.sees("#verdict", WELL)
+    do(page, "worker2", "Standby", r"Move\s+Web")
+    page.sees(column("worker2"), "in standby.*No resources")
+    do(page, "worker2", "End standby", r"Start\s+Database")
+    run(shop, "crm_resource --fail --resource Web --node worker1")
+    page.sees(".concern", "Web has failed on worker1.*since.*pcs resource cleanup Web")
+    do(page, "Web", "Clean up", "Would forget")
+    page.sees("#verdict", WELL)
+    boots = dict(shop.state.boots)["worker2"]
+    assert do(page, "worker2", "Fence", "Fence") == "pcs stonith fence worker2"
+    page.sees("#verdict", WELL)
+    assert dict(shop.state.boots)["worker2"] == boots + 1
+
+
+@pytest.mark.long
+def test_agents_words_are_shown_and_stay_text(shop: Lab, page: Browser) -> None:
+    run(shop, f"pcs resource create Odd ocf:heartbeat:IPaddr2 'ip={HOSTILE}' passwd=hush --force")
+    page.sees(".concern", "^Odd is stopped.*since.*pcs resource cleanup Odd")
+    page.picture("failed")
+    page.click(".concern button", "^Odd")
+    shown = page.sees("#detail", f"OPERATIONS.*Odd on worker.*SETTINGS.*{re.escape(HOSTILE)}")
+    page.picture("resource")
+    assert "hush" not in shown
+    assert page.value("document.querySelectorAll('#picture img, dialog img').length") == 0
+    run(shop, "pcs resource delete Odd")
+    page.sees("#detail", "there is no resource 'Odd'")
+
+
+@pytest.mark.long
+def test_page_works_by_keyboard_and_names_all_for_a_screen_reader(page: Browser) -> None:
+    for _ in range(40):
+        page.press("Tab")
+        if page.value("document.activeElement.dataset.name") == "Web":
+            break
+    nodes = page.call("Accessibility.getFullAXTree")["nodes"]
+    told = [(n["role"]["value"], n["name"]["value"]) for n in nodes if not n["ignored"]]
+    assert ("button", "Well Web Dummy started") in told
+    assert {"main", "status", "heading"} <= {role for role, _ in told}
+    assert all(name for role, name in told if role in ("button", "image", "link", "region"))
+    page.press("Enter")
+    page.sees("#detail", "Web is started on worker2, and that is where it belongs")
+    page.press("Escape")
+    page.wait("document.activeElement.dataset.name === 'Web'")
+
+
+@pytest.mark.long
+def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
+    run(shop, "useradd -G haclient reader && echo reader:words | chpasswd")
+    run(shop, "pcs acl role create r read xpath /cib; pcs acl user create reader r; pcs acl enable")
+    page.click("#sign-out")
+    page.sign_in("reader", "wrong")
+    page.sees("#refusal", "incorrect")
+    page.picture("sign-in")
+    page.sign_in("reader", "words")
+    page.click("#nodes [data-name=Web]")
+    page.click("#detail button", "^Stop")
+    page.sees("#foreseen", "Nothing is done yet")
+    page.wait(
+        "document.getElementById('confirm').click(), document.getElementById('confirm').hidden"
+    )
+    page.sees("#foreseen", "It failed.*'reader' has no permission")
+    assert "Stopped" not in run(shop, "pcs resource config Web")
+    run(shop, "gpasswd -d reader haclient && pcs acl disable")
+    page.sees("#lost", "neither root nor in the group")
+
+
+@pytest.mark.long
+def test_old_picture_is_called_old(shop: Lab, page: Browser) -> None:
+    shop.cut("worker1", "client")
+    page.sees("#lost", r"No news from worker1 since \d.*is old")
+    assert WELL not in page.sees("body") + page.value("document.title")
+    page.picture("old")
+    shop.heal()
+    page.sees("#verdict", WELL)
+    with closing(Terminal(shop.nodes[0], "paceline top", "linux")) as top:
+        top.sees(WELL)
+        run(shop, "systemctl stop paceline-api && attrd_updater -n any -U change")
+        top.sees("NOT LIVE.*systemctl start paceline-api", but_not=WELL)
+        run(shop, "systemctl start paceline-api")
+        top.sees(WELL)
+    page.sees("#refusal", "session has ended")
+    page.sign_in("hacluster", cluster.PASSWORD)
+    run(shop, "pcs cluster stop")
+    page.sees("#concerns", "does not run on worker1.*look from worker2.*pcs cluster start")
+    assert "Web" not in page.value("document.getElementById('nodes').innerText")
+    run(shop, "pcs cluster start")
+    page.sees("#verdict", WELL)
+
+
+@pytest.mark.long
+def test_changes_arrive_within_half_a_second(shop: Lab, page: Browser) -> None:
+    page.value("""new MutationObserver(() => window.drawn ??= Date.now())
+        .observe(document.getElementById("verdict"), {childList: true})""")
+    delays_ms = []
+    for verb, then in (("maintenance", "to look at"), ("unmaintenance", WELL)) * 5:
+        page.value("window.drawn = null")
+        done_ms = int(run(shop, f"pcs node {verb} worker2 && date +%s%3N"))
+        page.sees("#verdict", then)
+        delays_ms.append(page.value("window.drawn") - done_ms)
+    print(f"from the end of pcs to the page, in ms: {sorted(delays_ms)}")
+    assert statistics.median(delays_ms) < 500
+
+
+@pytest.mark.long
+def test_top_has_all_its_keys(shop: Lab) -> None:
+    with closing(Terminal(shop.nodes[0], "NO_COLOR=1 paceline top", "linux")) as top:
+        print(top.sees(WELL))
+        top.press("rftn")
+        top.sees(r"Web +started on worker2 since \w+ \d\d [\d:]+ fails=0", but_not="Not running")
+        top.press("?")
+        top.sees("move the chosen resource")
+        top.press("qm")
+        top.sees("Choose a resource")
+        top.press("qjjjjjw")
+        print(top.sees("Address: started on worker2.*where it belongs.*start Address on worker2"))
+        top.press("m")
+        top.sees("1  Move to worker1")
+        top.press("1")
+        confirm(top)
+        top.sees("Web +started on worker1")
+        top.resize(30, 6)
+        top.sees(r"lines \d+ to \d+ of")
+        assert not re.search(rb"\x1b\[[\d;]*3[1-6]m", top.sent)
+
+
+@pytest.mark.long
+def test_crm_mon_takes_keys_and_does_not_wait_for_its_interval(shop: Lab) -> None:
+    with closing(Terminal(shop.nodes[0], "crm_mon -D -i 10min", "linux")) as monitor:
+        monitor.sees("Active Resources.*Started worker2", but_not="Backup")
+        for key, shown in (
+            ("r", "Backup"), ("n", "Node worker2: online"), ("f", "Migration Summary"),
+            ("t", "Operations"),
+        ):  # fmt: skip
+            monitor.press(key)
+            monitor.sees(shown)
+            monitor.press(key)
+            monitor.sees("Node List", but_not=shown)
+        monitor.press("?")
+        monitor.sees(r"  r  also resources.*\* D  nothing above")
+        monitor.press("?")
+        run(shop, "pcs resource move Shop worker1")
+        monitor.sees(r"Web[^\n]*Started worker1")
+        monitor.press("q")
+        monitor.sees("ended 0 icanon")
