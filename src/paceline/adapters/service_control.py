@@ -11,6 +11,7 @@ from pathlib import Path
 
 from paceline.adapters.run_command import Completed, run_bounded
 from paceline.ports.node_calls import Service, ServiceAction, ServiceState
+from paceline.ports.waits import SILENT, Waits
 
 ASK_MS_MAX = 10_000
 START_MS_MAX = 120_000
@@ -56,8 +57,9 @@ _LIMITS_MS: dict[ServiceAction, int] = {
 class SystemctlServices:
     """Service control by calling `systemctl`."""
 
-    def __init__(self, environment: Mapping[str, str]) -> None:
+    def __init__(self, environment: Mapping[str, str], waits: Waits = SILENT) -> None:
         """Find the program. Only PATH and the lab's own variables are passed on to it."""
+        self._waits = waits
         path = environment.get("PATH") or SEARCH_PATH
         self._program = shutil.which("systemctl", path=path) or "systemctl"
         self._environment = {
@@ -72,7 +74,8 @@ class SystemctlServices:
             return f"'{instance}' cannot be a part of a service's name"
         limit = _LIMITS_MS.get(action, ASK_MS_MAX)
         unit = f"{service.value}@{instance}" if instance else service.value
-        done = self._run((*_WORDS[action], f"{unit}.service"), limit)
+        with self._waits.saying(f"`systemctl {action.value} {unit}` has not ended yet."):
+            done = self._run((*_WORDS[action], f"{unit}.service"), limit)
         if done.rc == 0 and (action, service) == (ServiceAction.ENABLE, Service.SBD):
             done = self._run(_REQUIRE_SBD, limit)
         if done.has_timed_out:

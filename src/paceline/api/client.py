@@ -28,6 +28,8 @@ from paceline.ports.node_calls import (
     CALLS,
     Authenticate,
     Authenticated,
+    ControlServices,
+    DestroyCluster,
     FileName,
     IssueTokens,
     KnownHost,
@@ -36,6 +38,7 @@ from paceline.ports.node_calls import (
     TokensIssued,
 )
 from paceline.ports.peers import CALL_MS_MAX, MEANWHILE_S, Greeting, PeerProblem, Place, Trouble
+from paceline.ports.waits import SILENT, Waits
 
 CALLS_AT_ONCE_MAX = 32
 CALL_NAMES = {request: name for name, request, _, _ in CALLS}
@@ -58,6 +61,7 @@ class NodePeers:
         files: NodeFiles,
         tokens: TokenBook,
         perform: Perform,
+        waits: Waits = SILENT,
     ) -> None:
         """Keep what is needed; nothing is opened yet.
 
@@ -65,7 +69,7 @@ class NodePeers:
         """
         self._local_name, self._host_name = local_name, host_name or local_name
         self._paths, self._files, self._tokens = paths, files, tokens
-        self._perform = perform
+        self._perform, self._waits = perform, waits
         self._pool = ThreadPoolExecutor(max_workers=CALLS_AT_ONCE_MAX)
 
     def local_name(self) -> str:
@@ -90,7 +94,10 @@ class NodePeers:
     def greet(self, places: Sequence[Place]) -> Iterator[tuple[Place, Greeting | PeerProblem]]:
         """Ask each for its name, all at once."""
         futures = [(place, self._pool.submit(_greet, place)) for place in places]
-        return ((place, future.result()) for place, future in futures)
+        return (
+            (place, self._wait_for(future, f"{place.name} has not answered on port {place.port}."))
+            for place, future in futures
+        )
 
     def authenticate(
         self, greetings: Sequence[Greeting], *, user: str, password: str, holder: str
@@ -98,7 +105,10 @@ class NodePeers:
         """Ask each greeted node for a token, all at once."""
         wanted = Authenticate(user=user, password=password, holder=holder, key=self._own_key())
         futures = [(found, self._pool.submit(_authenticate, found, wanted)) for found in greetings]
-        return ((found, future.result()) for found, future in futures)
+        return (
+            (found, self._wait_for(future, "The nodes check the password."))
+            for found, future in futures
+        )
 
     def trade_tokens(self, lent: Sequence[KnownHost]) -> dict[str, KnownHost | PeerProblem]:
         """Buy a token for this node at each host, with one that somebody else has there.
@@ -141,7 +151,7 @@ class NodePeers:
     ) -> Iterator[tuple[str, AnswerT | PeerProblem]]:
         """Send each named node its request, all at once; answers come in the order asked."""
         known, own_key = (*hosts, *self.known_hosts()), self._own_key()
-        futures: list[tuple[str, Future[AnswerT | PeerProblem]]] = []
+        futures: list[tuple[str, str, Future[AnswerT | PeerProblem]]] = []
         for name, request in requests:
             host = _find_host(name, known)
             is_own = host is not None and host.fingerprint == own_key
@@ -149,8 +159,17 @@ class NodePeers:
                 future = self._pool.submit(self._ask_here, request, answer)
             else:
                 future = self._pool.submit(self._ask_there, host, request, answer, wait_ms_max)
-            futures.append((name, future))
-        return ((name, _wait_for(future, meanwhile)) for name, future in futures)
+            futures.append((name, _awaited(name, request), future))
+        return ((name, self._wait_for(future, what, meanwhile)) for name, what, future in futures)
+
+    def _wait_for(
+        self, future: "Future[ResultT]", what: str, meanwhile: Callable[[], None] | None = None
+    ) -> ResultT:
+        """Return the answer; until it is there, say so, and do something else now and then."""
+        with self._waits.saying(what):
+            while meanwhile is not None and not wait((future,), MEANWHILE_S).done:
+                meanwhile()
+            return future.result()
 
     def _ask_here(self, request: NodeRequest, answer: type[AnswerT]) -> AnswerT | PeerProblem:
         try:
@@ -247,11 +266,14 @@ def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
     return next((host for host in hosts if host.name == found), None)
 
 
-def _wait_for(future: "Future[ResultT]", meanwhile: Callable[[], None] | None) -> ResultT:
-    """Return the answer; until it is there, do something else now and then."""
-    while meanwhile is not None and not wait((future,), MEANWHILE_S).done:
-        meanwhile()
-    return future.result()
+def _awaited(name: str, request: NodeRequest) -> str:
+    """Return what is waited for, as a sentence."""
+    if isinstance(request, ControlServices):
+        units = " ".join(each.value for each in request.services)
+        return f"{name}: `systemctl {request.action.value} {units}` has not ended yet."
+    if isinstance(request, DestroyCluster):
+        return f"{name} stops and removes what it has of a cluster."
+    return f"{name} has not answered yet ({CALL_NAMES[type(request)]})."
 
 
 def _greet(place: Place) -> Greeting | PeerProblem:

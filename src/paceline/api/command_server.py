@@ -31,6 +31,7 @@ from paceline.adapters.accounts import CLUSTER_GROUP
 from paceline.adapters.as_user import UserIds
 from paceline.api.asker import find_asker, read_asker, read_credentials
 from paceline.api.command_places import CommandPlaces
+from paceline.api.speaking import SpeakingTerminal
 from paceline.api.tool_runs import run_served_tool
 from paceline.api.user_ports import make_user_ports
 from paceline.api.wiring import make_node, make_peers, make_ports
@@ -81,6 +82,8 @@ class CommandRequest(Struct, frozen=True, kw_only=True):
     cwd: str = "/"
     environment: dict[str, str] = {}
     is_terminal: bool = False
+    columns: int = 0
+    """Of its standard error; 0 where that is no terminal."""
 
 
 class CommandAnswer(Struct, frozen=True, kw_only=True):
@@ -286,8 +289,11 @@ def _run_one(
     if len(asked.words) > WORDS_MAX or _names_a_file(asked.words):
         return _refuse(terminal, "this command works on a file and has to run in place")
     _end_with(link)
+    program = asked.program if asked.program in PROGRAMS else "pcs"
+    speaking = SpeakingTerminal(terminal, program=program, columns=asked.columns)
     session = Session(
-        program=asked.program if asked.program in PROGRAMS else "pcs",
+        program=program,
+        waits=speaking,
         user=asker.name,
         cwd=asked.cwd,
         environment=_environment(environment, asked.environment),
@@ -303,7 +309,7 @@ def _run_one(
         return make_user_ports(places, ids)
 
     try:
-        status = run_words(asked.words, session=session, terminal=terminal, make_ports=ports_for)
+        status = run_words(asked.words, session=session, terminal=speaking, make_ports=ports_for)
     except InPlaceError:
         terminal.send({"in_place": True})
         return 0

@@ -13,10 +13,12 @@ from paceline.adapters.cib_file import CibFile
 from paceline.adapters.cib_live import LiveCib
 from paceline.adapters.daemon_client import ActingDaemon, DaemonClient
 from paceline.adapters.local_files import LocalFiles
+from paceline.api.speaking import AwaitedDaemon
 from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
 from paceline.ports.cib_store import CibStore
+from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.api.client import NodePeers
@@ -35,7 +37,8 @@ def make_ports(places: Places) -> Ports:
     """Return the ports for one request."""
     session = places.session
     files = LocalFiles(session.cwd)
-    daemon = ActingDaemon(DaemonClient(session.environment), session.user)
+    acting = ActingDaemon(DaemonClient(session.environment), session.user)
+    daemon = AwaitedDaemon(acting, session.waits, places.limit_ms)
     cib: CibStore
     if places.cib_file is not None:
         path = files.absolute(places.cib_file)
@@ -54,8 +57,8 @@ def make_ports(places: Places) -> Ports:
         or session.environment.get("PCS.SETTINGS.corosync_conf_file")
         or COROSYNC_CONF,
         now_ms=lambda: time.time_ns() // 1_000_000,
-        open_node=lambda: make_node(session.environment),
-        open_peers=lambda: make_peers(session.environment),
+        open_node=lambda: make_node(session.environment, session.waits),
+        open_peers=lambda: make_peers(session.environment, session.waits),
         open_engine_tools=lambda: make_engine_tools(session.environment),
         open_report_files=lambda: make_report_files(session.environment),
         open_checkpoints=lambda: make_checkpoints(session.environment),
@@ -63,7 +66,7 @@ def make_ports(places: Places) -> Ports:
     )
 
 
-def make_node(environment: Mapping[str, str]) -> "Node":
+def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
     """Return this node: services, files, accounts, keys."""
     from paceline.adapters.booth_tools import BoothProgram
     from paceline.adapters.certificates import NodeCertificates
@@ -80,7 +83,7 @@ def make_node(environment: Mapping[str, str]) -> "Node":
     from paceline.ports.node import Node
 
     paths = node_paths(environment)
-    files, services = LocalNodeFiles(paths), SystemctlServices(environment)
+    files, services = LocalNodeFiles(paths), SystemctlServices(environment, waits)
     look = LocalHostLook(paths, files, services, environment)
     return Node(
         services=services,
@@ -140,7 +143,7 @@ def make_report_files(environment: Mapping[str, str]) -> "ReportFiles":
     return LocalReportFiles(environment)
 
 
-def make_peers(environment: Mapping[str, str]) -> "NodePeers":
+def make_peers(environment: Mapping[str, str], waits: Waits = SILENT) -> "NodePeers":
     """Return the other nodes, and this one in place."""
     from paceline.adapters.node_paths import node_paths
     from paceline.adapters.own_name import own_name
@@ -156,4 +159,5 @@ def make_peers(environment: Mapping[str, str]) -> "NodePeers":
         files=node.files,
         tokens=node.tokens,
         perform=lambda request: perform(request, node),
+        waits=waits,
     )

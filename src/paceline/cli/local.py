@@ -6,8 +6,9 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
+from paceline.api.speaking import SpeakingTerminal
 from paceline.api.wiring import make_editor, make_managers, make_ports
-from paceline.cli.service_link import ask_user
+from paceline.cli.service_link import ask_user, error_columns
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports, UsageError
 
@@ -35,14 +36,16 @@ class LocalTerminal:
 
 def run_locally(program: str, words: Sequence[str]) -> int:
     """Run the words here and return the exit status."""
+    terminal = SpeakingTerminal(LocalTerminal(), program=program, columns=error_columns())
     session = Session(
         program=program,
         user=_user_name(),
         cwd=os.getcwd(),
         environment=dict(os.environ),
         is_terminal=sys.stdin.isatty(),
+        waits=terminal,
     )
-    return run_words(words, session=session, terminal=LocalTerminal(), make_ports=_ports_here)
+    return run_words(words, session=session, terminal=terminal, make_ports=_ports_here)
 
 
 def _ports_here(places: Places) -> Ports:

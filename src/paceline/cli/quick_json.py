@@ -43,7 +43,7 @@ def loads(line: bytes) -> "Any":
 
 
 def dumps(value: object) -> str:
-    """Return JSON for text, truth values, None, and lists and dictionaries of them."""
+    """Return JSON for text, integers, truth values, None, and lists and dictionaries of them."""
     if isinstance(value, str):
         return _quote(value)
     if isinstance(value, dict):
@@ -52,4 +52,6 @@ def dumps(value: object) -> str:
         return "[" + ",".join(map(dumps, value)) + "]"
     if value is None or isinstance(value, bool):
         return WORDS[value]
+    if isinstance(value, int):
+        return str(value)
     raise TypeError(f"no JSON is made of {value!r} here")

@@ -8,6 +8,7 @@ from paceline.adapters.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket
 from paceline.cli.quick_json import dumps, loads
 
 RUNTIME_DIR_DEFAULT = "/run/paceline"
+COLUMNS_DEFAULT = 80
 CHUNK_BYTES = 1 << 16
 SENT_ENVIRONMENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "OCF_ROOT", "PATH", "TZ"})
 SENT_PREFIXES = ("PACELINE_",)
@@ -45,7 +46,15 @@ def _request(
         "cwd": os.getcwd(),
         "environment": environment,
         "is_terminal": sys.stdin.isatty(),
+        "columns": error_columns(),
     }
+
+
+def error_columns() -> int:
+    """Return the width of standard error; 0 where no line can be written over there."""
+    if not os.isatty(2) or os.environ.get("TERM") == "dumb":
+        return 0
+    return os.get_terminal_size(2).columns or COLUMNS_DEFAULT
 
 
 def _send(link: RawSocket, record: dict[str, object]) -> None:

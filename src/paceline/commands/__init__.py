@@ -42,7 +42,10 @@ To add a command:
    - a single problem that ends everything: `raise refusal(code, message)`; words that make no
      sense: `raise UsageError()` (shows the usage) or `raise UsageError("message")`;
    - lines that must be seen while it works go to `request.progress(text)`, questions to
-     `request.ask(prompt, is_secret)`.
+     `request.ask(prompt, is_secret)`;
+   - what may take a second is done `with request.waits.saying(what)`; calls to the daemon, to other
+     nodes and to services say so by themselves;
+   - one that shows something has JSON too (`request/output_format.py`).
 
 2. Declare it: a `Command(words=..., handler=..., needs=..., right=..., help=..., ...)` in the
    module's `COMMANDS` tuple. `right` is what its caller must be allowed (`paceline.model.rights`).

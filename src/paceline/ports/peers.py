@@ -9,7 +9,7 @@ from paceline.ports.node_calls import KnownHost, NodeAnswer, NodeRequest
 
 PORT = 2224
 """TCP port of the node service, as pcsd's."""
-MEANWHILE_S = 10
+MEANWHILE_S = 0.1
 CALL_MS_MAX = 60_000
 """The longest that one call may take, unless the caller says more."""
 CONNECT_MS_MAX = 5_000
@@ -124,6 +124,6 @@ class Peers(Protocol):
         """Send each named node its request, all at once.
 
         `hosts` are used before what is kept (while authenticating). `meanwhile` is called every
-        `MEANWHILE_S` while an answer is awaited.
+        `MEANWHILE_S` while an answer is awaited; what it raises ends the waiting.
         """
         ...

@@ -1,9 +1,13 @@
 """Who waits for the cluster is told for what, when it takes long."""
 
-from tests.commands.command_line import CommandLine
+from tests.commands.command_line import NOW_MS, CommandLine
 from tests.commands.status_cib import CIB
 
+from paceline.commands.request.snapshots import cluster_of
+from paceline.display.reasons.obstacles import obstacles
 from paceline.model.json import JsonRecord
+from paceline.model.reports import Report
+from paceline.ports.cib_store import CibSnapshot
 
 STOP_FAILED = CIB.decode().replace(
     '<lrm_rsc_op id="Web_last_0" operation="start" call-id="9" rc-code="0"',
@@ -32,11 +36,16 @@ def _wait(daemon: SlowDaemon, line: str) -> tuple[int, str, str]:
     return pcs(line)
 
 
-def test_who_waits_is_told_once_what_is_in_the_way() -> None:
-    daemon = SlowDaemon(4)
-    status, out, err = _wait(daemon, "status wait")
-    assert (status, out, daemon.waited_ms) == (0, "", 40_000)
-    assert err.count("Still waiting. Web: It is blocked: its stop failed on web1") == 1
+def _obstacles(document: str) -> tuple[str | Report, ...]:
+    return obstacles(cluster_of(CibSnapshot(document.encode(), "1"), NOW_MS))
+
+
+def test_blocked_resource_is_endless_only_for_a_node_that_leaves() -> None:
+    told = _obstacles(STOP_FAILED)
+    assert all(isinstance(each, str) for each in told)
+    assert "Web: It is blocked: its stop failed on web1" in str(told)
+    first = _obstacles(STOP_FAILED.replace('name="pingd"', 'name="shutdown"'))[0]
+    assert isinstance(first, Report) and first.advice.endswith("pcs resource cleanup Web")
 
 
 def test_wait_ends_when_its_time_is_over() -> None:

@@ -93,7 +93,11 @@ def _paths(ports: Ports, path: str) -> tuple[str, ...]:
 
 def _session(request: Request) -> Session:
     return Session(
-        program=request.program, user=request.user, cwd=request.cwd, environment=request.environment
+        program=request.program,
+        user=request.user,
+        cwd=request.cwd,
+        environment=request.environment,
+        waits=request.waits,
     )
 
 
@@ -101,7 +105,8 @@ def _wanted(
     request: Request, ports: Ports, commands: Sequence[Sequence[str]], current: Element
 ) -> Element:
     """Return the configuration that is described. Raises ErrorsHaveOccurredError."""
-    wanted, problems = play(commands, current, _session(request), ports)
+    with request.waits.saying():
+        wanted, problems = play(commands, current, _session(request), ports)
     for problem in problems:
         request.findings.error("description-wrong", f"in the description: {problem}")
     request.findings.stop_if_errors()
@@ -232,7 +237,8 @@ def export(request: Request, ports: Ports) -> Outcome:
     from paceline.commands.cluster.described.export import describe  # few commands need YAML
 
     root = in_todays_words(read_cib(ports))
-    text = describe(root, _session(request), ports, form=wanted)
+    with request.waits.saying("The commands for each part of the configuration are tried."):
+        text = describe(root, _session(request), ports, form=wanted)
     if not request.arguments:
         return Outcome(text=text.rstrip("\n"))
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):

@@ -7,6 +7,7 @@ while there still is a quorum.
 
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 
 from paceline.commands.peers.dry_run import deed, show_deeds
@@ -23,7 +24,10 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.waiting import Obstacles
+from paceline.commands.request.waiting import (
+    saying_obstacles,
+    wait_limit_ms,
+)
 from paceline.model.corosync_conf import TWO_NODES
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.node_name import is_address
@@ -93,11 +97,12 @@ def stop(request: Request, ports: Ports) -> Outcome:
         deeds = [deed("stop", _shown(services), where)]
         leaving = where if Service.PACELINE in services else ()
         show_deeds(request, ports, deeds, leaving=leaving)
-    elif not names:
-        _stop_here(request, ports, services)
-    else:
-        obstacles = Obstacles(request, ports)
-        stop_nodes(request, peers, names, services, meanwhile=obstacles.tell)
+        return Outcome()
+    with saying_obstacles(request, ports):
+        if names:
+            stop_nodes(request, peers, names, services)
+        else:
+            _stop_here(request, ports, services)
     return Outcome()
 
 
@@ -138,10 +143,11 @@ def destroy(request: Request, ports: Ports) -> Outcome:
         return Outcome()
     if not (request.is_forced or request.has("yes")):
         _confirm_destroy(request, names)
-    if not names:
-        _destroy_here(request, ports)
-    else:
-        _destroy_all(request, ports.open_peers(), names)
+    with saying_obstacles(request, ports):
+        if not names:
+            _destroy_here(request, ports)
+        else:
+            _destroy_all(request, ports.open_peers(), names)
     return Outcome()
 
 
@@ -196,21 +202,14 @@ def start_nodes(
 
 
 def stop_nodes(
-    request: Request,
-    peers: Peers,
-    names: Sequence[str],
-    services: Sequence[Service],
-    *,
-    meanwhile: Callable[[], None] | None = None,
+    request: Request, peers: Peers, names: Sequence[str], services: Sequence[Service]
 ) -> None:
     """Stop Paceline on all nodes at once, then Corosync; a node that fails keeps its Corosync."""
     left = list(names)
     for service in services:
         for name in left:
             request.progress(f"{name}: Stopping Cluster ({SHOWN[service]})...")
-        left = _control(
-            request, peers, left, ServiceAction.STOP, (service,), STOP_MS_MAX, meanwhile
-        )
+        left = _control(request, peers, left, ServiceAction.STOP, (service,), STOP_MS_MAX)
 
 
 def enable_nodes(request: Request, peers: Peers, names: Sequence[str]) -> None:
@@ -231,16 +230,16 @@ def wait_for_nodes(request: Request, ports: Ports, names: Sequence[str]) -> None
     if not text.isdecimal() or int(text) > WAIT_S_MAX:
         raise UsageError(f"{text} is not a valid number of seconds to wait")
     request.progress("Waiting for node(s) to start...")
-    deadline = time.monotonic() + int(text)
-    while (left_ms := int((deadline - time.monotonic()) * 1000)) > 0:
-        try:
-            if _are_ready(request, ports, names, left_ms):
-                request.progress("Cluster is running")
-                return
-        except UnreachableError:
-            # The daemon here is still starting.
-            pass
-        time.sleep(min(left_ms, POLL_MS) / 1000)
+    spent_ms = request.waits.spent_ms() if request.value("wait") else 0
+    deadline = time.monotonic() + int(text) - spent_ms / 1000
+    joining = f"Not all have joined the cluster yet: {', '.join(names) or 'this node'}."
+    with saying_obstacles(request, ports), request.waits.saying(joining):
+        while (left_ms := int((deadline - time.monotonic()) * 1000)) > 0:
+            with suppress(UnreachableError):  # the daemon here is still starting
+                if _are_ready(request, ports, names, left_ms):
+                    request.progress("Cluster is running")
+                    return
+            time.sleep(min(left_ms, POLL_MS) / 1000)
     raise refusal(
         "not-started-in-time",
         f"the cluster is not ready after {text} s, as seen from this node",
@@ -292,14 +291,14 @@ def _control(
     action: ServiceAction,
     services: Sequence[Service],
     wait_ms_max: int,
-    meanwhile: Callable[[], None] | None = None,
 ) -> list[str]:
     """Do one thing on nodes, all at once; report those that failed, return the others."""
     what = ControlServices(action=action, services=tuple(services))
     asked: list[tuple[str, NodeRequest]] = [(name, what) for name in names]
     done = []
     limit_ms = answer_limit_ms(request, wait_ms_max)
-    for name, answer in peers.ask(asked, Done, wait_ms_max=limit_ms, meanwhile=meanwhile):
+    in_time = _time_check(request, action)
+    for name, answer in peers.ask(asked, Done, wait_ms_max=limit_ms, meanwhile=in_time):
         if isinstance(answer, PeerProblem):
             request.findings.add(report_problem(name, answer))
         else:
@@ -307,15 +306,29 @@ def _control(
     return done
 
 
+def _time_check(request: Request, action: ServiceAction) -> Callable[[], None]:
+    """Return what raises InvalidRequestError once the time of `--wait=N` is over."""
+    limit_ms = wait_limit_ms(request) if request.value("wait") else 0
+
+    def check_time() -> None:
+        if limit_ms and request.waits.spent_ms() >= limit_ms:
+            raise refusal(
+                "not-in-time",
+                f"the {action.value} has not ended after {limit_ms / 1000:g} s, and goes on",
+                advice=f"  look:  pcs status;  to finish it:  pcs cluster {action.value} ...",
+            )
+
+    return check_time
+
+
 def _start_here(request: Request, ports: Ports) -> None:
     read_cluster_conf(ports)  # without a configuration there is nothing to start
     if not request.is_classic:
         request.progress("Starting Cluster...")
-    services = ports.open_node().services
     for service in services_of(ports):
         if request.is_classic:
             request.progress(f"Starting Cluster ({SHOWN[service]})...")
-        problem = services.act(ServiceAction.START, service)
+        problem = _control_here(request, ports, ServiceAction.START, service)
         if problem:
             request.findings.error(
                 "service-failed",
@@ -327,16 +340,20 @@ def _start_here(request: Request, ports: Ports) -> None:
 
 
 def _stop_here(request: Request, ports: Ports, services: Sequence[Service]) -> None:
-    peers, obstacles = ports.open_peers(), Obstacles(request, ports)
     for service in services:
         request.progress(f"Stopping Cluster ({SHOWN[service]})...")
-        stop: NodeRequest = ControlServices(action=ServiceAction.STOP, services=(service,))
-        asked = [(peers.local_name(), stop)]
-        for _, answer in peers.ask(asked, Done, meanwhile=obstacles.tell):
-            if isinstance(answer, PeerProblem):
-                problem = f"unable to stop {SHOWN[service]}: {answer.detail}"
-                request.findings.error("service-failed", problem)
-                return
+        if problem := _control_here(request, ports, ServiceAction.STOP, service):
+            request.findings.error("service-failed", f"unable to stop {SHOWN[service]}: {problem}")
+            return
+
+
+def _control_here(request: Request, ports: Ports, action: ServiceAction, service: Service) -> str:
+    """Do one thing on this node, for no longer than `--wait` says; return "" or why it failed."""
+    peers = ports.open_peers()
+    what: NodeRequest = ControlServices(action=action, services=(service,))
+    in_time = _time_check(request, action)
+    ((_, answer),) = peers.ask([(peers.local_name(), what)], Done, meanwhile=in_time)
+    return answer.detail if isinstance(answer, PeerProblem) else ""
 
 
 def _chosen(request: Request) -> tuple[Service, ...]:

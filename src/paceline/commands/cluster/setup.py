@@ -104,6 +104,11 @@ def set_up(request: Request, ports: Ports) -> Outcome:
     check_cluster(words, request.findings)
     check_settings(words, request.findings)
     request.findings.stop_if_errors()
+    with request.waits.saying():  # many short calls are one long wait
+        return _set_up_nodes(request, ports, words)
+
+
+def _set_up_nodes(request: Request, ports: Ports, words: SetupWords) -> Outcome:
     peers, node = ports.open_peers(), ports.open_node()
     names = tuple(found.name for found in words.nodes)
     facts = _look(request, peers, names)

@@ -1,6 +1,7 @@
 """Route words to a command, run it, and say what came of it. Front ends call `run_words`."""
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -12,9 +13,11 @@ from paceline.commands.dispatch.table import AREAS, commands_of
 from paceline.commands.dispatch.usage import overview, usage_of
 from paceline.commands.request.contract import Command, Outcome, Ports, Request, Style, UsageError
 from paceline.commands.request.options import ParsedWords
+from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
+from paceline.ports.waits import SILENT, Waits
 
 
 class Terminal(Protocol):
@@ -42,6 +45,7 @@ class Session:
     cwd: str
     environment: Mapping[str, str]
     is_terminal: bool = False
+    waits: Waits = SILENT
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,6 +56,8 @@ class Places:
     session: Session
     cib_file: str | None = None
     corosync_conf: str | None = None
+    limit_ms: int | None = None
+    """What `--wait=N` says."""
 
 
 PortsMaker = Callable[[Places], Ports]
@@ -224,17 +230,22 @@ def _make_request(
         cwd=session.cwd,
         environment=session.environment,
         is_terminal=session.is_terminal,
+        waits=session.waits,
         progress=told.progress,
         ask=lambda prompt, is_secret: terminal.ask(prompt, is_secret=is_secret),
     )
 
 
 def _places(command: Command, given: Mapping[str, str], session: Session) -> Places:
+    limit_ms = None
+    with suppress(ValueError):  # none, or one that the command refuses
+        limit_ms = parse_duration_ms(given.get("wait", ""))
     return Places(
         command=command,
         session=session,
         cib_file=given.get("f"),
         corosync_conf=given.get("corosync_conf"),
+        limit_ms=limit_ms,
     )
 
 

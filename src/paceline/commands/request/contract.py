@@ -12,6 +12,7 @@ from paceline.ports.agents import AgentLibrary
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
 from paceline.ports.text_files import TextFiles
+from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.agents import AgentRunner
@@ -67,7 +68,8 @@ class Request:
     `words` chose the command, `arguments` are the words after them, `options` those given, by
     their long name without dashes (`f`, `force`, `corosync_conf`); an option without a value has
     "". `progress` shows a line at once (`worker1: Starting Cluster...`), `ask` asks the user
-    (prompt, is_secret) and raises UsageError where nobody can answer.
+    (prompt, is_secret) and raises UsageError where nobody can answer. What may take long is done
+    within `waits.saying(...)`.
     """
 
     program: str
@@ -82,6 +84,7 @@ class Request:
     is_terminal: bool
     progress: Callable[[str], None]
     ask: Callable[[str, bool], str]
+    waits: Waits = SILENT
 
     def has(self, option: str) -> bool:
         """Say whether the option was given."""

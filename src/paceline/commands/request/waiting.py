@@ -4,68 +4,52 @@ Where it concerns resources, it says where they run, and fails if that is not as
 """
 
 from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING
 
 from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.commands.request.places import places_of, states_of, where_it_runs
 from paceline.model.durations import parse_duration_ms
-from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.json import JsonRecord
+from paceline.ports.waits import Reasons
 
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState
 
 WAIT_MS_DEFAULT = 60 * 60 * 1000
 """How long `--wait` waits where no time is given."""
-SILENCE_MS_MAX = 10_000
-"""After this long somebody who waits is told for what."""
-OBSTACLES_MAX = 10
+SLICE_MS_MAX = 10_000
+"""Of one question to the daemon: one that hangs is noticed after it."""
 
 
-class Obstacles:
-    """Tells what the cluster waits for, whenever that is something else than before."""
+def saying_obstacles(request: Request, ports: Ports) -> AbstractContextManager[None]:
+    """Tell what the cluster waits for, while the block runs."""
 
-    def __init__(self, request: Request, ports: Ports) -> None:
-        """Begin with nothing told."""
-        self._request, self._ports = request, ports
-        self._told: tuple[str, ...] = ()
-
-    def tell(self) -> None:
-        """Look, and say what is new; nothing where no cluster answers (any more)."""
+    def look() -> Reasons:
         # These bring the scheduler, which loads slowly.
         from paceline.commands.request.snapshots import cluster_of
         from paceline.display.reasons.obstacles import obstacles
 
-        try:
-            whole = cluster_of(self._ports.cib.read(), self._ports.now_ms())
-        except (UnreachableError, InvalidRequestError):
-            return
-        found = tuple(dict.fromkeys(obstacles(whole)))
-        if found == self._told:
-            return
-        self._told = found
-        for text in found[:OBSTACLES_MAX]:
-            self._request.findings.inform("waits", f"Still waiting. {text}")
-        if len(found) > OBSTACLES_MAX:
-            more = f"{len(found) - OBSTACLES_MAX} more; {self._request.program} status  shows all"
-            self._request.findings.inform("waits", f"Still waiting. {more}")
-        self._request.progress("")
+        return obstacles(cluster_of(ports.cib.read(), ports.now_ms()))
+
+    return request.waits.saying(look)
 
 
 def wait_until_idle(request: Request, ports: Ports, limit_ms: int) -> JsonRecord:
     """Wait until the cluster has nothing more to do, and say meanwhile what it waits for.
 
-    Return the daemon's last answer: `ok`, or `message` says what was still under way.
+    The limit of `--wait` counts from the command's begin, however often that waits. Return the
+    daemon's last answer: `ok`, or `message` says what was still under way.
     """
-    obstacles, waited_ms = Obstacles(request, ports), 0
-    while True:
-        slice_ms = min(limit_ms - waited_ms, SILENCE_MS_MAX)
-        question: JsonRecord = {"do": "wait", "timeout_ms": slice_ms, "waited_ms": waited_ms}
-        answer = ports.daemon.ask(question, timeout_ms=slice_ms)
-        waited_ms += slice_ms
-        if answer.get("code") != "timeout" or waited_ms >= limit_ms:
-            return answer
-        obstacles.tell()
+    waited_ms = min(request.waits.spent_ms(), limit_ms) if request.has("wait") else 0
+    with saying_obstacles(request, ports):
+        while True:
+            slice_ms = min(limit_ms - waited_ms, SLICE_MS_MAX)
+            question: JsonRecord = {"do": "wait", "timeout_ms": slice_ms, "waited_ms": waited_ms}
+            answer = ports.daemon.ask(question, timeout_ms=slice_ms)
+            waited_ms += slice_ms
+            if answer.get("code") != "timeout" or waited_ms >= limit_ms:
+                return answer
 
 
 def check_wait(request: Request, ports: Ports) -> None:

@@ -105,17 +105,18 @@ def _listed(
     request: Request, ports: Ports, agents: list[tuple[AgentName, str]], what: str
 ) -> Outcome:
     """Return the list; an agent that cannot say what it is is reported instead."""
-    found = []
-    for name, shown in agents:
-        if request.has("nodesc"):
-            found.append((shown, ""))
-            continue
-        try:
-            text = " ".join(load_metadata(ports, name).shortdesc.split())
-            found.append((shown, text))
-        except AgentMetadataError as problem:
-            reason = missing_metadata(name, problem, is_forceable=False)
-            request.findings.warn(reason.code, reason.message)
+    found: list[tuple[str, str]] = []
+    with request.waits.saying(lambda: [f"Agents were asked: {len(found)} of {len(agents)}."]):
+        for name, shown in agents:
+            if request.has("nodesc"):
+                found.append((shown, ""))
+                continue
+            try:
+                text = " ".join(load_metadata(ports, name).shortdesc.split())
+                found.append((shown, text))
+            except AgentMetadataError as problem:
+                reason = missing_metadata(name, problem, is_forceable=False)
+                request.findings.warn(reason.code, reason.message)
     if not found:
         raise refusal("no-agents", f"No {what} matching the filter.")
     if wants_json(request):

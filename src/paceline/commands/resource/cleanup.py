@@ -15,7 +15,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.waiting import wait_limit_ms
+from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
 from paceline.commands.status.status import read_view
 from paceline.display.status.view import StatusView, primitives
 from paceline.model.durations import parse_duration_ms
@@ -147,9 +147,11 @@ def _find(resources: tuple[ResourceState, ...], name: str) -> tuple[ResourceStat
 def _settle(request: Request, ports: Ports) -> None:
     """Wait until the cluster has looked; say so where it takes longer."""
     limit_ms = wait_limit_ms(request) if request.has("wait") else SETTLE_MS
-    answer = ports.daemon.ask(
-        {"do": "wait", "until": "idle", "timeout_ms": limit_ms}, timeout_ms=limit_ms
-    )
+    try:
+        answer = wait_until_idle(request, ports, limit_ms)
+    except UnreachableError:  # what was cleaned up may have kept this node from leaving
+        request.findings.inform("left", "The cluster has stopped on this node meanwhile")
+        return
     if answer.get("is_reached") is not True:
         request.findings.warn("still-working", "the cluster is still working; see 'pcs status'")
 

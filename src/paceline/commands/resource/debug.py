@@ -89,7 +89,8 @@ def _answer(request: Request, ports: Ports, run: AgentRun, resource_id: str) -> 
     agent = AgentName(standard=run.standard, provider=run.provider, type=run.agent_type)
     head = f"Operation {run.task} for {resource_id} ({agent})"
     try:
-        answer = ports.open_agent_runner().run(run)
+        with request.waits.saying(f"{resource_id}: its {run.task} is under way."):
+            answer = ports.open_agent_runner().run(run)
     except AgentMetadataError as problem:
         raise refusal("not-run", f"{head} could not be executed: {problem}") from problem
     words = "time out" if answer.has_timed_out else rc_text(answer.rc)

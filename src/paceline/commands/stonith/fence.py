@@ -12,6 +12,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.waiting import saying_obstacles
 from paceline.commands.status.status import read_view
 from paceline.display.reasons.fencing import record_line
 from paceline.display.status.records import fencing_record
@@ -36,7 +37,8 @@ def fence(request: Request, ports: Ports) -> Outcome:
         deeds = [f"Would fence node '{node}' ({task}), however well it is"]
         show_deeds(request, ports, deeds, fenced=(node,))
         return Outcome()
-    _act(ports, {"do": "fence", "node": node, "task": task, "client": "pcs"}, node)
+    with saying_obstacles(request, ports):
+        _act(ports, {"do": "fence", "node": node, "task": task, "client": "pcs"}, node)
     return Outcome(text=f"Node: {node} fenced")
 
 

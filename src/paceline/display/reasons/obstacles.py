@@ -1,29 +1,94 @@
 """What a cluster waits for that does not settle, in sentences: for those who wait for it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 
 from paceline.display.reasons.causes import cause_text
 from paceline.display.reasons.explanation import node_text
+from paceline.display.reasons.fencing import record_line
+from paceline.display.status.history import task_text
+from paceline.model.explanation import Explanation, NodeExplanation
+from paceline.model.reports import Report
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import OperationOutcome
-from paceline.scheduler.explain import explain_all, explain_nodes
+from paceline.model.status import ClusterStatus, NodeKind, OperationOutcome
+from paceline.scheduler.explain import explanations
+from paceline.scheduler.node_causes import node_explanations
+from paceline.scheduler.run import run
 
 OBSTACLES = (
     "blocked", "blocked-several", "cannot", "cannot-after", "cannot-ask", "cannot-with",
     "no-quorum", "waits-for-fencing",
 )  # fmt: skip
 """Causes for which something that is wanted does not happen."""
+UNBLOCKING = {"blocked": "cleanup", "blocked-several": "refresh"}
+"""Causes that keep a node from leaving for ever, and the command that ends each."""
 
 
-def obstacles(whole: Snapshot) -> Iterator[str]:
-    """Yield what is in the way: what is to be done with nodes, what is done, what cannot be."""
-    for node in explain_nodes(whole):
-        yield node_text(node)
-    for there in whole.status.nodes:
-        for entry in there.history:
+def obstacles(whole: Snapshot) -> tuple[str | Report, ...]:
+    """Return what is in the way; first, as reports with advice, what will not end by itself."""
+    work = run(whole, with_reasons=True)
+    nodes = node_explanations(work)
+    leaving = {each.node for each in nodes if each.task == "do_shutdown"}
+    found = dict.fromkeys(
+        (
+            *_of_members(whole.status),
+            *(
+                _of_node(each, whole.status, leaving)
+                for each in nodes
+                if each.task != "do_shutdown"
+            ),
+            *_under_way(whole.status),
+            *(one for each in explanations(work) for one in _of_resource(each, leaving)),
+            *(node_text(each) for each in nodes if each.task == "do_shutdown"),
+        )
+    )
+    return tuple(sorted(found, key=lambda each: isinstance(each, str)))
+
+
+def _endless(message: str, advice: str) -> Report:
+    return Report(code="endless", message=message, advice=f"  {advice}")
+
+
+def _of_members(status: ClusterStatus) -> Iterator[str]:
+    away = [one.name for one in status.nodes if one.kind is NodeKind.MEMBER and not one.is_online]
+    if status.is_engine_blocked:
+        yield "Corosync takes no messages. If this lasts, restart it on one node."
+    if missing := ", ".join(status.awaited or (() if status.is_quorate else away)):
+        yield f"Nothing goes on without {missing}; if that is off for good:  pcs quorum unblock"
+    for node in status.nodes:
+        if node.is_silent:
+            yield f"The Paceline daemon of {node.name} does not answer."
+
+
+def _of_node(node: NodeExplanation, status: ClusterStatus, leaving: Set[str]) -> str | Report:
+    confirm = f"switch it off, then:  pcs stonith confirm {node.node}"
+    if not node.task:
+        return _endless(node_text(node), confirm) if leaving else node_text(node)
+    ended = [one for one in status.fencing if one.target == node.node and one.state != "pending"]
+    if node.task != "on" and ended and ended[-1].state == "failed":
+        advice = f"mend the device ( pcs why {node.node}  has its words), or {confirm}"
+        return _endless(f"{node_text(node)} The last try has failed.", advice)
+    return node_text(node)
+
+
+def _under_way(status: ClusterStatus) -> Iterator[str]:
+    for record in status.fencing:
+        if record.state == "pending":
+            yield f"{record_line(record)}."
+    for node in status.nodes:
+        for entry in node.history:
             if entry.outcome is OperationOutcome.PENDING:
-                yield f"{entry.resource}: its {entry.task} on {there.name} is under way."
-    for each in explain_all(whole):
-        for cause in each.causes:
-            if cause.code in OBSTACLES:
-                yield f"{each.resource}: {cause_text(cause, each.resource)}"
+                yield f"{entry.resource}: its {task_text(entry)} on {node.name} is under way."
+
+
+def _of_resource(resource: Explanation, leaving: Set[str]) -> Iterator[str | Report]:
+    name = resource.resource.partition(":")[0]
+    holds_node = not leaving.isdisjoint(resource.nodes_now)
+    for cause in resource.causes:
+        if cause.code not in OBSTACLES:
+            continue
+        text = f"{resource.resource}: {cause_text(cause, name)}"
+        if holds_node and cause.code in UNBLOCKING:
+            command = f"pcs resource {UNBLOCKING[cause.code]} {name}"
+            yield _endless(text, f"stop it by hand, then:  {command}")
+        else:
+            yield text

@@ -16,6 +16,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol, TextIO
 
+from paceline.ports.waits import PREFIX
+
 POLL_SECONDS = 0.1
 COMMAND_SECONDS_MAX = 90
 WIDTH = 100
@@ -258,8 +260,9 @@ class Stage:
 
 
 def join_output(answer: Answer) -> str:
-    """Return what a terminal would show of an answer."""
-    return (answer.out + answer.err).rstrip("\n")
+    """Return what a terminal would show of an answer at its end: no line about a wait."""
+    kept = (line for line in answer.err.splitlines(True) if not line.startswith(f"{PREFIX} ("))
+    return (answer.out + "".join(kept)).rstrip("\n")
 
 
 def with_typing(output: str, typed: tuple[Typed, ...]) -> str:

@@ -125,9 +125,10 @@ def run_on(
     """Return what commands make of a configuration, and what was wrong with them."""
     store = CibInMemory(serialize(base))
     problems: list[str] = []
-    for words in commands:
+    for number, words in enumerate(commands, start=1):
         try:
-            _run(store, words, session, ports)
+            with session.waits.saying(f"Trying command {number} of {len(commands)} on a copy."):
+                _run(store, words, session, ports)
         except ValueError as problem:
             problems.append(f"{shlex.join(words)}\n{problem}")
     return parse_cib(store.document), problems

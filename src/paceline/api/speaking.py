@@ -1,0 +1,197 @@
+"""Waits that speak: one line that is renewed on a terminal, lines now and then elsewhere.
+
+The command blocks in whatever it waits for, so a thread beside it does the telling. It begins with
+the first wait; all that the command prints passes here, so that the line can give way to it.
+"""
+
+import contextlib
+import threading
+import time
+from collections.abc import Iterator
+
+from paceline.commands.dispatch.rendering import with_program
+from paceline.commands.dispatch.run import Terminal
+from paceline.model.errors import PacelineError
+from paceline.model.json import JsonRecord
+from paceline.model.plain_text import one_line
+from paceline.ports.daemon import Daemon
+from paceline.ports.waits import PREFIX, Look, Reasons, Waits
+
+QUIET_S = 1.0
+"""A shorter wait is not worth a word."""
+RENEW_S = 0.25
+LOOK_SHARE = 20
+"""A look at a large cluster takes long: so many times its processor time pass before the next."""
+NEWS_S, REMINDER_S = 5.0, 30.0
+"""Without a terminal: the least time between two tellings, and between two that are the same."""
+LINES_MAX = 10
+ERASE = "\r\x1b[K"
+OF_DAEMON = {
+    "state": "The Paceline daemon of this node has not answered yet.",
+    "configure": "The change is being checked, and written to the disks of the nodes.",
+    "wait": "The cluster is at work.",
+    "fence": "The fence device has not answered yet.",
+}
+OF_DAEMON_ELSE = "The cluster has not answered yet."
+
+
+class WaitText:
+    """What to print for the reasons of a moment. `columns` is 0 where it is no terminal."""
+
+    def __init__(self, columns: int, program: str = "pcs") -> None:
+        """Begin with nothing told."""
+        self._columns, self._program = columns, program
+        self._line = ""
+        self._endless: set[str] = set()
+        self._told: list[str] = []
+        self._told_s = -REMINDER_S
+
+    def tell(self, reasons: Reasons, spent_s: float) -> str:
+        """Return what is to be printed now; often nothing."""
+        sentences, text = [], ""
+        for each in reasons:
+            sentence = one_line(each if isinstance(each, str) else each.message)
+            sentence = with_program(sentence, self._program)
+            is_new = sentence not in self._endless and len(self._endless) < LINES_MAX
+            if not isinstance(each, str) and is_new:
+                self._endless.add(sentence)
+                advice = with_program(each.advice, self._program)
+                text += f"{PREFIX}, and this will not end by itself. {sentence}\n{advice}\n"
+            sentences.append(sentence)
+        if text:
+            text, self._told, self._told_s = self.erase() + text, sentences, spent_s
+        if not sentences:
+            return ""
+        head = f"{PREFIX} ({int(spent_s)} s). "
+        if self._columns:
+            return text + self._renewed(head, sentences)
+        return text + self._lines(head, sentences, spent_s)
+
+    def erase(self) -> str:
+        """Return what takes the line away, if there is one."""
+        shown, self._line = self._line, ""
+        return ERASE if shown else ""
+
+    def _renewed(self, head: str, sentences: list[str]) -> str:
+        more = f" (+{len(sentences) - 1})" if len(sentences) > 1 else ""
+        # A line that reaches the last column wraps, and cannot be written over.
+        line, room = head + sentences[0], self._columns - 1 - len(more)
+        line = (line if len(line) <= room else f"{line[: max(0, room - 3)]}...") + more
+        shown, self._line = self._line, line
+        return "" if line == shown else ERASE + line
+
+    def _lines(self, head: str, sentences: list[str], spent_s: float) -> str:
+        if spent_s - self._told_s < (REMINDER_S if sentences == self._told else NEWS_S):
+            return ""
+        self._told, self._told_s = sentences, spent_s
+        rest = len(sentences) - LINES_MAX
+        more = [f"{rest} more;  {self._program} status  shows all."] if rest > 0 else []
+        return "".join(f"{head}{each}\n" for each in (*sentences[:LINES_MAX], *more))
+
+
+class SpeakingTerminal:
+    """The `Terminal` of one command, and its `Waits`."""
+
+    def __init__(
+        self, terminal: Terminal, *, program: str, columns: int, quiet_s: float = QUIET_S
+    ) -> None:
+        """Speak on standard error, which has so many `columns`; 0 where it is no terminal."""
+        self._terminal, self._quiet_s = terminal, quiet_s
+        self._text = WaitText(columns, program)
+        self._began_s = self._waits_since_s = time.monotonic()
+        self._owner = threading.get_ident()
+        self._blocks: tuple[str | Look, ...] = ()
+        self._is_speaking = False
+        self._lock = threading.Lock()
+
+    def out(self, text: str) -> None:
+        """Show text on standard output."""
+        with self._lock:
+            self._say(self._text.erase())
+            self._terminal.out(text)
+
+    def err(self, text: str) -> None:
+        """Show text on standard error."""
+        with self._lock:
+            self._terminal.err(self._text.erase() + text)
+
+    def ask(self, prompt: str, *, is_secret: bool) -> str:
+        """Ask the user; nothing is told while he thinks. Raises UsageError."""
+        with self._lock:
+            self._say(self._text.erase())
+            return self._terminal.ask(prompt, is_secret=is_secret)
+
+    def spent_ms(self) -> int:
+        """Return how long ago the command began."""
+        return int((time.monotonic() - self._began_s) * 1000)
+
+    @contextlib.contextmanager
+    def saying(self, what: str | Look = "") -> Iterator[None]:
+        """Tell this while the block runs. What other threads wait for is not told."""
+        if threading.get_ident() != self._owner:
+            yield
+            return
+        with self._lock:
+            outer, self._blocks = self._blocks, (*self._blocks, what)
+            if not outer:
+                self._waits_since_s = time.monotonic()
+            if not self._is_speaking:
+                self._is_speaking = True
+                threading.Thread(target=self._speak, daemon=True).start()
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._blocks = outer
+                if not outer:
+                    self._say(self._text.erase())
+
+    def _speak(self) -> None:
+        """Tell until nothing is waited for."""
+        reasons: Reasons = ()
+        look_s, looked_in = 0.0, 0.0
+        while True:
+            time.sleep(min(RENEW_S, self._quiet_s))
+            with self._lock:
+                blocks, since_s = self._blocks, self._waits_since_s
+                self._is_speaking = bool(blocks)
+            if not blocks:
+                return
+            if time.monotonic() - since_s < self._quiet_s:
+                continue
+            if time.monotonic() >= look_s or looked_in != since_s:
+                before_s = time.thread_time()
+                reasons, looked_in = _reasons_of(blocks), since_s
+                look_s = time.monotonic() + (time.thread_time() - before_s) * LOOK_SHARE
+            with self._lock:
+                if self._blocks and since_s == self._waits_since_s:
+                    self._say(self._text.tell(reasons, self.spent_ms() / 1000))
+
+    def _say(self, text: str) -> None:
+        if text:
+            with contextlib.suppress(OSError):  # nobody reads it: no reason to end the command
+                self._terminal.err(text)
+
+
+def _reasons_of(blocks: tuple[str | Look, ...]) -> Reasons:
+    for what in filter(None, blocks):
+        with contextlib.suppress(PacelineError):  # no cluster answers, yet or any more
+            if found := (what,) if isinstance(what, str) else what():
+                return found
+    return ()
+
+
+class AwaitedDaemon:
+    """The daemon, for a command: it is told where an answer takes long."""
+
+    def __init__(self, daemon: Daemon, waits: Waits, limit_ms: int | None) -> None:
+        """No reading goes on after the command has taken `limit_ms`; a change is never given up."""
+        self._daemon, self._waits, self._limit_ms = daemon, waits, limit_ms
+
+    def ask(self, request: JsonRecord, *, timeout_ms: int = 60_000) -> JsonRecord:
+        """Send one request, and return the answer. Raises as the daemon."""
+        kind = str(request.get("do"))
+        if kind == "state" and self._limit_ms is not None:
+            timeout_ms = min(timeout_ms, max(0, self._limit_ms - self._waits.spent_ms()))
+        with self._waits.saying("" if kind == "watch" else OF_DAEMON.get(kind, OF_DAEMON_ELSE)):
+            return self._daemon.ask(request, timeout_ms=timeout_ms)

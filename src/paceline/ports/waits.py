@@ -1,0 +1,46 @@
+"""The waiting of one command: what its user is told meanwhile, and how long he wants to wait."""
+
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from typing import TYPE_CHECKING, Protocol, TypeAlias
+
+if TYPE_CHECKING:  # slow to load for the tools that agents call
+    from paceline.model.reports import Report
+
+PREFIX = "Still waiting"
+"""How every line about a wait begins."""
+
+Reasons: TypeAlias = "Sequence[str | Report]"
+"""Sentences, the most telling first. A report is what will not end by itself, with its advice."""
+Look: TypeAlias = Callable[[], Reasons]
+
+
+class Waits(Protocol):
+    """Nothing of it goes to standard output."""
+
+    def saying(self, what: "str | Look" = "") -> AbstractContextManager[None]:
+        """Tell this while the block runs, once it has taken a second.
+
+        A function is asked again and again, from another thread. Of blocks within one another the
+        outermost that has something to say is heard.
+        """
+        ...
+
+    def spent_ms(self) -> int:
+        """Return how long ago the command began."""
+        ...
+
+
+class SilentWaits:
+    """Where nobody listens: for a command that is a part of another, or runs for a program."""
+
+    def saying(self, what: "str | Look" = "") -> AbstractContextManager[None]:
+        """Tell nothing."""
+        return nullcontext()
+
+    def spent_ms(self) -> int:
+        """Count no time: each wait has its whole limit."""
+        return 0
+
+
+SILENT: Waits = SilentWaits()

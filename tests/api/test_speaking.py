@@ -1,0 +1,54 @@
+"""How a wait is told: on a terminal, elsewhere, and beside what the command prints."""
+
+import threading
+
+from tests.commands.command_line import TerminalInMemory
+
+from paceline.api.speaking import ERASE, SpeakingTerminal, WaitText
+from paceline.model.errors import UnreachableError
+from paceline.model.reports import Report
+
+
+def test_terminal_has_one_line_that_fits() -> None:
+    text = WaitText(40)
+    assert text.tell(["A starts."], 1.2) == f"{ERASE}Still waiting (1 s). A starts."
+    assert text.tell(["A starts."], 1.7) == ""
+    assert text.tell(["B\n" * 50, "C"], 2) == ERASE + r"Still waiting (2 s). B\x0aB\x0a... (+1)"
+    assert (text.erase(), text.erase()) == (ERASE, "")
+
+
+def test_elsewhere_news_come_soon_and_the_same_rarely() -> None:
+    text = WaitText(0)
+    told = "".join(text.tell(["A." if second < 3 else "B."], second) for second in range(1, 60))
+    assert told == "Still waiting (1 s). A.\nStill waiting (6 s). B.\nStill waiting (36 s). B.\n"
+
+
+def test_what_will_not_end_is_told_at_once_and_once() -> None:
+    text = WaitText(0, "paceline")
+    endless = Report(code="endless", message="A is blocked.", advice="  pcs resource cleanup A")
+    text.tell(["A stops."], 1)
+    assert text.tell([endless], 2) == (
+        "Still waiting, and this will not end by itself. A is blocked.\n"
+        "  paceline resource cleanup A\n"
+    )
+    assert text.tell([endless], 20) == ""
+
+
+def test_inner_wait_is_told_where_the_outer_knows_nothing_and_gives_way_to_output() -> None:
+    has_spoken = threading.Event()
+
+    class Heard(TerminalInMemory):
+        def err(self, text: str) -> None:
+            super().err(text)
+            has_spoken.set()
+
+    def look() -> list[str]:
+        raise UnreachableError("no cluster")
+
+    heard = Heard()
+    terminal = SpeakingTerminal(heard, program="pcs", columns=80, quiet_s=0.01)
+    with terminal.saying(look), terminal.saying("A starts."):
+        assert has_spoken.wait(60)
+        terminal.out("done\n")
+    assert f"A starts.{ERASE}done\n" in heard.screen
+    assert heard.shown_out == "done\n" and heard.shown_err.endswith(ERASE)
