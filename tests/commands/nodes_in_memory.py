@@ -7,13 +7,16 @@ import errno
 import hashlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
+from pathlib import Path
 
 import msgspec
 
 from paceline.adapters.node_link import LinkError, decode_answer
+from paceline.adapters.past.reader import PastReader
 from paceline.api.client import CALL_NAMES
 from paceline.api.node_actions import perform
 from paceline.api.node_calls import Caller, NodeCalls
+from paceline.cib.door import Reading
 from paceline.commands.request.contract import Ports, Request, Style, UsageError
 from paceline.model.corosync_conf import is_package_example
 from paceline.model.errors import InvalidRequestError, UnreachableError
@@ -369,6 +372,9 @@ class MemoryNode:
     def find_refusal(self, right: Right, user: str) -> str:
         return f"{user} may not" if user in self.weak_users else ""
 
+    def reading_of(self, user: str) -> Reading:
+        return Reading(has_status=user not in self.weak_users)
+
     def find_readable(self, document: bytes, user: str) -> bytes | None:
         return None if user in self.weak_users else document
 
@@ -439,6 +445,7 @@ class MemoryNetwork:
     def node(self, name: str) -> Node:
         found = self.nodes[name]
         return Node(
+            past=PastReader(Path("/nonexistent")),
             services=found,
             files=found,
             login=found,

@@ -5,7 +5,7 @@ from paceline.adapters.cib_on_disk import CIB_NAME
 from paceline.adapters.durable_files import read_if_there
 from paceline.adapters.node_paths import NodePaths
 from paceline.cib import door
-from paceline.cib.door import Caller
+from paceline.cib.door import Caller, Reading
 from paceline.model.errors import UnreachableError
 from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
@@ -26,6 +26,11 @@ class ClusterRights:
         """Return why the user has not this right, "" where he has it."""
         caller = Caller(user=user, groups=groups_of(user))
         return door.find_refusal(right, caller, self._read_configuration)
+
+    def reading_of(self, user: str) -> Reading:
+        """Return how much the user may read."""
+        caller = Caller(user=user, groups=groups_of(user))
+        return door.reading_of(caller, self._read_configuration())
 
     def find_readable(self, document: bytes, user: str) -> bytes | None:
         """Return what the user may read of a configuration."""

@@ -10,6 +10,7 @@ COROSYNC_DIR_DEFAULT = "/etc/corosync"
 BOOTH_DIR_DEFAULT = "/etc/booth"
 SBD_CONFIG_DEBIAN = "/etc/default/sbd"
 SBD_CONFIG_ELSEWHERE = "/etc/sysconfig/sbd"
+HISTORY_FOLDER = "history"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,6 +36,11 @@ class NodePaths:
     def secrets(self) -> Path:
         """What parameters of resources are where the configuration does not tell."""
         return self.cluster / "secrets"
+
+    @property
+    def history(self) -> Path:
+        """What this node keeps of the past."""
+        return self.state / HISTORY_FOLDER
 
     @property
     def node_key(self) -> Path:

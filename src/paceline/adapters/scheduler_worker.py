@@ -8,14 +8,13 @@ and only where it is not what this process has already.
 """
 
 import gc
-import os
-import struct
 import traceback
 from collections import OrderedDict
 
 import msgspec
 from msgspec.structs import replace
 
+from paceline.adapters.frames import read_frames, write_frame
 from paceline.cib.read import read_configuration
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import NodeName
@@ -24,8 +23,6 @@ from paceline.model.status import ClusterStatus, HistoryEntry
 from paceline.replica.packed_plans import PackedPlan, pack_plan
 from paceline.scheduler import schedule
 
-LENGTH = struct.Struct("!I")
-FRAME_BYTES_MAX = 512 * 1024 * 1024
 CONFIGURATIONS_KEPT = 2
 ERROR_CHARACTERS_MAX = 4000
 
@@ -104,18 +101,6 @@ class Worker:
         return configuration
 
 
-def read_exactly(file: int, count: int) -> bytes | None:
-    """Return `count` bytes; None at the end of the input."""
-    parts = []
-    while count:
-        part = os.read(file, min(count, 1 << 20))
-        if not part:
-            return None
-        parts.append(part)
-        count -= len(part)
-    return b"".join(parts)
-
-
 def main() -> int:
     """Answer until the input ends."""
     encoder = msgspec.msgpack.Encoder()
@@ -125,19 +110,13 @@ def main() -> int:
     worker = Worker()
     gc.disable()  # collected between requests instead, where nobody waits
     gc.freeze()
-    while (prefix := read_exactly(0, LENGTH.size)) is not None:
-        raw = read_exactly(0, LENGTH.unpack(prefix)[0])
-        if raw is None:
-            break
+    for raw in read_frames(0):
         message = decoder.decode(raw)
         if isinstance(message, HistoryPart):
             worker.hear(message)
             continue
-        encoded = encoder.encode(worker.answer(message))
-        frame = memoryview(LENGTH.pack(len(encoded)) + encoded)
-        while frame:
-            frame = frame[os.write(1, frame) :]
-        del raw, message, encoded
+        write_frame(1, encoder.encode(worker.answer(message)))
+        del message
         gc.collect()
     return 0
 

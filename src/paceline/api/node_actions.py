@@ -6,6 +6,7 @@ from typing import assert_never
 
 import msgspec
 
+from paceline.api.past_ports import answer_peer
 from paceline.model.corosync_conf import parse_corosync_conf, read_names
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
@@ -36,6 +37,7 @@ from paceline.ports.node_calls import (
     ProbePeers,
     PutFiles,
     ReadFacts,
+    ReadPast,
     ReadRing,
     ReadSbd,
     ReadServices,
@@ -88,6 +90,8 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             _check_count(len(request.names))
             hosts = tuple(sorted(node.tokens.known_hosts()))
             return msgspec.structs.replace(node.look.facts(request.names), drives=hosts)
+        case ReadPast():
+            return answer_peer(request, node.past)
         case PutFiles():
             return _put_files(request, node)
         case GetFiles():

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from paceline.adapters.agent_metadata import InstalledAgents
 from paceline.adapters.as_user import UserFiles, UserIds, UserReportFiles
+from paceline.api.past_ports import ReadableEpisodes, ReadablePast
 from paceline.api.wiring import make_ports
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
@@ -42,6 +43,8 @@ def make_user_ports(places: Places, ids: UserIds) -> Ports:
         open_report_files=lambda: UserReportFiles(ports.open_report_files(), ids),
         open_agent_runner=open_agent_runner,
         open_checkpoints=lambda: _ReadableCheckpoints(ports.open_checkpoints(), rights, user),
+        open_past=lambda: ReadablePast(ports.open_past(), rights, user),
+        open_past_of=lambda node: ReadableEpisodes(ports.open_past_of(node), rights, user),
         open_peers=lambda: CheckedPeers(ports.open_peers(), check),
     )
 

@@ -28,6 +28,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.managers import Managers
     from paceline.ports.node import Node
+    from paceline.ports.past import Episodes, Past
     from paceline.ports.report_files import ReportFiles
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
@@ -62,6 +63,8 @@ def make_ports(places: Places) -> Ports:
         open_engine_tools=lambda: make_engine_tools(session.environment),
         open_report_files=lambda: make_report_files(session.environment),
         open_checkpoints=lambda: make_checkpoints(session.environment),
+        open_past=lambda: make_past(session.environment),
+        open_past_of=lambda node: make_past_of(node, session.environment),
         open_agent_runner=lambda: make_agent_runner(session.environment),
     )
 
@@ -97,6 +100,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         sbd=SbdProgram(environment),
         cluster_text=StatusProgram(environment),
         booth=BoothProgram(environment),
+        past=make_past(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
 
@@ -106,6 +110,21 @@ def make_checkpoints(environment: Mapping[str, str]) -> "Checkpoints":
     from paceline.adapters.kept_checkpoints import KeptCheckpoints
 
     return KeptCheckpoints(environment)
+
+
+def make_past(environment: Mapping[str, str]) -> "Past":
+    """Return what this node keeps of the past, as root may read it."""
+    from paceline.adapters.node_paths import node_paths
+    from paceline.adapters.past.reader import PastReader
+
+    return PastReader(node_paths(environment).history)
+
+
+def make_past_of(node: str, environment: Mapping[str, str]) -> "Episodes":
+    """Return what another member keeps of the past."""
+    from paceline.api.past_ports import PeerEpisodes
+
+    return PeerEpisodes(make_peers(environment), node)
 
 
 def make_editor(environment: Mapping[str, str]) -> "Editor":

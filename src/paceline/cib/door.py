@@ -8,7 +8,7 @@ same permissions (`paceline.cib.acl`), where they are read and written.
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from paceline.cib.acl import Access, Permission, View, is_enabled, permissions_of
+from paceline.cib.acl import Access, Permission, View, is_enabled, permissions_of, with_status_place
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
@@ -30,6 +30,14 @@ class Caller:
     groups: frozenset[str] = frozenset()
     is_host: bool = False
     is_member: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reading:
+    """Whether somebody may read the status, and all of the configuration."""
+
+    has_status: bool = True
+    has_all: bool = True
 
 
 def find_refusal(right: Right, caller: Caller, read_running: Callable[[], bytes]) -> str:
@@ -70,6 +78,21 @@ def find_readable(document: bytes, caller: Caller, running: bytes) -> bytes | No
         return document
     shown = View(parse_cib(document), permissions_for(root, caller)).readable()
     return None if shown is None else serialize(shown)
+
+
+def reading_of(caller: Caller, running: bytes) -> Reading:
+    """Return how much the caller may read."""
+    root = parse_if_restricted(running)
+    if root is None or caller.user in UNRESTRICTED:
+        return Reading()
+    permissions = permissions_for(root, caller)
+    view = View(with_status_place(root), permissions)
+    # What a denial names may be gone today, and is still in the past.
+    has_denial = any(each.access is Access.DENY for each in permissions)
+    return Reading(
+        has_status=view.may_in_status(Access.READ),
+        has_all=view.may_everywhere(Access.READ) and not has_denial,
+    )
 
 
 def permissions_for(running: Element, caller: Caller) -> tuple[Permission, ...]:

@@ -5,6 +5,7 @@ import sys
 import time
 
 from paceline.adapters.daemon_client import DaemonClient
+from paceline.cli.past_moment import snapshot_at
 from paceline.cli.tool_ports import tool_ports
 from paceline.commands.tools.contract import Said
 from paceline.commands.tools.options import HelpAsked, ToolError
@@ -17,6 +18,7 @@ def main(words: list[str]) -> int:
     now_ms = int(time.time()) * 1000
     try:
         given = simulate_words(words)
+        then = snapshot_at(given) if given.has("at") else None
     except HelpAsked:
         return _show(Said(USAGE))
     except ToolError as problem:
@@ -24,8 +26,8 @@ def main(words: list[str]) -> int:
         return problem.status
     ports = tool_ports(DaemonClient(), "simulate")
     said = guard(
-        lambda _words, ports: paceline_simulate(given, ports, now_ms=now_ms), "simulate", words,
-        ports,
+        lambda _words, ports: paceline_simulate(given, ports, now_ms=now_ms, then=then),
+        "simulate", words, ports,
     )  # fmt: skip
     return _show(said)
 

@@ -19,6 +19,7 @@ from paceline.model.snapshot import Snapshot
 
 OPTIONS = (
     Option("json"), Option("batch"), Option("now", "", "TIME"), Option("times", "", "FILE"),
+    Option("at", "", "TIME"),
 )  # fmt: skip
 
 
@@ -27,7 +28,7 @@ def main(words: list[str]) -> int:
     try:
         given = parse_options(words, OPTIONS)
         now_ms = moment_ms(given.get("now"), int(time.time()) * 1000)
-        if given.has("batch"):
+        if given.has("batch") and not given.has("at"):
             return _decide_all(given, now_ms)
         sys.stdout.write(f"{_decide(given, now_ms)}\n")
     except HelpAsked:
@@ -50,6 +51,10 @@ def _decide(given: Given, now_ms: int) -> str:
     """Return the decision for the one file that is named, or for the running cluster."""
     if len(given.words) > 1:
         raise ToolError(f"unexpected word '{given.words[1]}'", EXIT_USAGE)
+    if given.has("at"):
+        from paceline.cli.past_moment import snapshot_at
+
+        return conformance_json("past", snapshot_at(given))
     if not given.words:
         return conformance_json("live", _running(now_ms))
     (path,) = given.words

@@ -4,9 +4,11 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from paceline.cib.read import read_configuration
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.past import AT, get_moment
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.dates import date_text
 from paceline.display.reasons.explanation import node_text, why_text
@@ -48,11 +50,7 @@ def why(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     name = request.arguments[0]
     node = request.arguments[1] if len(request.arguments) > 1 else None
-    try:
-        snapshot = ports.cib.read()
-    except UnreachableError as error:
-        raise UnreachableError("cluster is not currently running on this node") from error
-    whole = cluster_of(snapshot, ports.now_ms())
+    whole = _cluster(request, ports)
     view = view_of(whole, updated_ms=whole.status.now_ms)
     states = find_resources(view.resources, name)
     named = view.node(name)
@@ -97,6 +95,17 @@ def why(request: Request, ports: Ports) -> Outcome:
             lines.extend(_failure(failure, each))
         blocks.append("\n".join(lines))
     return Outcome(text=with_program("\n\n".join(blocks), request.program))
+
+
+def _cluster(request: Request, ports: Ports) -> Snapshot:
+    """Return the cluster as it is, or as it was at the time of `--at`."""
+    if (at := request.value("at")) is not None:
+        then = get_moment(request, ports, at)
+        return Snapshot(configuration=read_configuration(then.configuration), status=then.status)
+    try:
+        return cluster_of(ports.cib.read(), ports.now_ms())
+    except UnreachableError as error:
+        raise UnreachableError("cluster is not currently running on this node") from error
 
 
 def _node(whole: Snapshot, name: str) -> str:
@@ -174,9 +183,10 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="<resource id> [<node>] | <node>",
-        options=("scores", JSON),
+        options=("scores", AT, JSON),
         help="Say why a resource is where it is, why not elsewhere, or why it does not run.",
         details="With --scores: every node's score, and all that it is made of. Of a node alone it"
-        " is said why it is fenced, or should be.",
+        " is said why it is fenced, or should be. With --at: as it was at a time (03:12,"
+        " 'yesterday 23:50:10', '10m ago'), or when an episode of `history` was decided.",
     ),
 )

@@ -13,7 +13,7 @@ that what they brought is seen.
 
 import asyncio
 from collections import Counter, deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import assert_never
 
@@ -83,6 +83,7 @@ class Driver:
         on_alert: Callable[[RaiseAlert], None],
         on_standing: Callable[[KeepStanding], None],
         on_feed: Callable[[int], None] = lambda until_ms: None,
+        after_event: Callable[[], Iterable[None]] = tuple,
     ) -> None:
         """Drive `replica`; `attach` must follow before events come."""
         self.replica = replica
@@ -96,6 +97,7 @@ class Driver:
         self._on_feed = on_feed
         self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
         """Carries out what concerns the lines to remote nodes."""
+        self._after_event = after_event
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
         self._work: Iterator[None] | None = None
@@ -198,6 +200,7 @@ class Driver:
         for note in notes_of(event):
             self._on_note(note)
             yield
+        yield from self._after_event()
         self._handled[name] += 1
         self.changes += what not in NO_NEWS
         if self._leave is not None and not self.leaving.done():

@@ -28,7 +28,9 @@ from paceline.adapters.executor.executor import AgentExecutor
 from paceline.adapters.journal import FileJournal
 from paceline.adapters.loop_turns import LoopTurns
 from paceline.adapters.node_files import LocalNodeFiles
-from paceline.adapters.node_paths import node_paths
+from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
+from paceline.adapters.past.messages import Limits
+from paceline.adapters.past.recorder import Recorder
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
@@ -162,6 +164,7 @@ class Daemon:
         planner = SchedulerProcess(inlet, loop=self._loop)
         engine.start()
         executor: AgentExecutor | None = None
+        recorder: Recorder | None = None
         try:
             stored = await self._loop.run_in_executor(None, journal.read)
             stored = structs.replace(
@@ -187,13 +190,16 @@ class Daemon:
                 self._notes.say("warning", "orphan-settled", line)
             stored = structs.replace(stored, started=executor.started())
             self._feeder = self._start_feeder(engine, inlet)
-            driver = self._make_driver(Replica(identity, stored))
+            replica = Replica(identity, stored)
+            recorder = self._make_recorder(replica, engine)
+            driver = self._make_driver(replica, recorder)
             edit = LateEdit(StoppedCib(node_paths(os.environ)), planner, self._notes)
             driver.attach(engine=engine, executor=executor, journal=journal, planner=edit)
 
             def figures() -> dict[str, str]:
                 agents = executor.internals() if executor is not None else {}
-                return {**engine.internals(), **agents, **planner.internals()}
+                past = {"history-not-kept": recorder.problem if recorder is not None else ""}
+                return {**engine.internals(), **agents, **past, **planner.internals()}
 
             return await self._serve(driver, identity, inlet, figures, edit)
         finally:
@@ -204,6 +210,8 @@ class Daemon:
             engine.close()
             await journal.close()
             await planner.close()
+            if recorder is not None:
+                await recorder.close()
             self._notes.close()
 
     def _note_stored(self, stored: Stored) -> None:
@@ -267,7 +275,25 @@ class Daemon:
         else:
             self._notes.say("notice", "engine-free", "Corosync takes messages again")
 
-    def _make_driver(self, replica: Replica) -> Driver:
+    def _make_recorder(self, replica: Replica, engine: CorosyncEngine) -> Recorder:
+        def on_problem(problem: str) -> None:
+            if problem:
+                self._notes.say("warning", "history-not-kept", problem)
+            else:
+                self._notes.say("notice", "history-kept", "the history is kept again")
+
+        settings = self._settings
+        return Recorder(
+            settings.state_dir / HISTORY_FOLDER,
+            Limits.of(days=settings.history_days, mib=settings.history_mib),
+            make_witness=replica.make_witness,
+            notice_ms=engine.notice_ms,
+            clock=self._clock,
+            on_problem=on_problem,
+            loop=self._loop,
+        )
+
+    def _make_driver(self, replica: Replica, recorder: Recorder) -> Driver:
         alerts = AlertSender(version=__version__, on_problem=self._on_alert_problem)
 
         def on_alert(alert: RaiseAlert) -> None:
@@ -283,6 +309,7 @@ class Daemon:
             turns=self._turns,
             on_note=self._notes.write,
             on_alert=on_alert,
+            after_event=recorder.look,
             on_standing=lambda said: self._life.keep_standing(said.is_current, said.promised),
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,
         )

@@ -31,6 +31,9 @@ class Settings:
     """What was set as the level and is none; `log_level` is then the default."""
     log_bytes_max: int = 20 * 1024 * 1024
     log_files_max: int = 5
+    history_days: int = 31
+    history_mib: int = 200
+    """How much of the past is kept; with 0 for either, nothing new."""
 
 
 def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) -> Settings:
@@ -40,6 +43,7 @@ def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) ->
     given = words.get("PACELINE_LOG_LEVEL", "")
     level = given.lower()
     seconds = words.get("PACELINE_WATCHDOG_TIMEOUT", "").removesuffix("s")
+    days, mib = words.get("PACELINE_HISTORY_DAYS", ""), words.get("PACELINE_HISTORY_MIB", "")
     return Settings(
         runtime_dir=Path(words.get("PACELINE_RUNTIME_DIR") or defaults.runtime_dir),
         state_dir=Path(words.get("PACELINE_STATE_DIR") or defaults.state_dir),
@@ -47,6 +51,8 @@ def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) ->
         watchdog=Path(words["PACELINE_WATCHDOG"]) if words.get("PACELINE_WATCHDOG") else None,
         watchdog_seconds=int(seconds) if seconds.isdecimal() else 0,
         remote_port=words.get("PACELINE_REMOTE_PORT") or words.get("PCMK_remote_port", ""),
+        history_days=int(days) if days.isdecimal() else defaults.history_days,
+        history_mib=int(mib) if mib.isdecimal() else defaults.history_mib,
         log_level=level if level in LEVELS else defaults.log_level,
         unknown_level="" if level in LEVELS else given,
     )

@@ -7,6 +7,7 @@ msgspec structs because thousands of them cross process borders at a time.
 Times are milliseconds since 1970 unless a name says otherwise.
 """
 
+from collections.abc import Iterable, Mapping
 from enum import StrEnum
 
 from msgspec import Struct
@@ -185,6 +186,22 @@ class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
     def delegate(self) -> str:
         """Who did it: the target's own watchdog, or the member that asked the devices."""
         return self.device if self.device == WATCHDOG else self.executor or self.device
+
+    @property
+    def is_real(self) -> bool:
+        """Say whether a device or a watchdog put the target out, and not a person's word."""
+        return self.state == "done" and self.action != "on" and bool(self.device)
+
+
+def last_real_fencings(
+    records: Iterable[FencingRecord], known: Mapping[str, int]
+) -> dict[str, int]:
+    """Return when each node was last really fenced, by the records and by what was known before."""
+    found = dict(known)
+    for record in records:
+        if record.is_real:
+            found[record.target] = max(record.completed_ms, found.get(record.target, 0))
+    return found
 
 
 class ChangeOrigin(Struct, frozen=True, gc=False, kw_only=True):

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Protocol
 
+from paceline.cib.door import Reading
 from paceline.model.rights import Right
 from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
@@ -21,6 +22,7 @@ from paceline.ports.node_calls import (
     StandstillMeasured,
     TryDatagrams,
 )
+from paceline.ports.past import Past
 from paceline.ports.quorum_device import QuorumDeviceTools
 from paceline.ports.sbd import SbdTools
 
@@ -217,6 +219,10 @@ class Rights(Protocol):
         """Return why the user has not this right, "" where he has it."""
         ...
 
+    def reading_of(self, user: str) -> Reading:
+        """Return how much the user may read."""
+        ...
+
     def find_readable(self, document: bytes, user: str) -> bytes | None:
         """Return what the user may read of a configuration; None where that is nothing."""
         ...
@@ -246,3 +252,4 @@ class Node:
     cluster_text: ClusterText
     booth: BoothTools
     rights: Rights
+    past: Past

@@ -474,6 +474,34 @@ class RingRead(Struct, frozen=True, kw_only=True):
     seen: Seen
 
 
+class PastPart(StrEnum):
+    """What may be asked of another member's past: the questions of `ports.past.Episodes`."""
+
+    EPISODES = "episodes"
+    EPISODE = "episode"
+    SPANS = "spans"
+    MOMENT = "moment"
+    INPUT = "input"
+
+
+class ReadPast(Struct, frozen=True, kw_only=True):
+    """Read a part of the past; `which` is the time or the number that names it."""
+
+    part: PastPart
+    which: int = 0
+    limit: int = 0
+
+
+class PastRead(Struct, frozen=True, kw_only=True):
+    """Records of `model.past`, as msgpack, packed with zlib."""
+
+    packed: bytes
+
+    def __repr__(self) -> str:
+        """Configurations hold passwords."""
+        return f"PastRead({len(self.packed)} bytes)"
+
+
 NodeRequest = (
     SayHello
     | Authenticate
@@ -481,6 +509,7 @@ NodeRequest = (
     | RememberHosts
     | RevokeTokens
     | ReadFacts
+    | ReadPast
     | PutFiles
     | GetFiles
     | RemoveFiles
@@ -502,6 +531,7 @@ NodeAnswer = (
     | TokensIssued
     | Done
     | NodeFacts
+    | PastRead
     | FilesRead
     | CertificateRequested
     | ServicesRead
@@ -528,6 +558,7 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("remember-hosts", RememberHosts, Done, Right.EVERYTHING),
     ("revoke-tokens", RevokeTokens, Done, Right.EVERYTHING),
     ("facts", ReadFacts, NodeFacts, Right.READ),
+    ("past", ReadPast, PastRead, Right.MEMBER),
     ("put-files", PutFiles, Done, Right.EVERYTHING),
     ("get-files", GetFiles, FilesRead, Right.READ),
     ("remove-files", RemoveFiles, Done, Right.EVERYTHING),

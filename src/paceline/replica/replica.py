@@ -56,7 +56,8 @@ from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.own_watchdog import OwnWatchdog
 from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
-from paceline.replica.member.status import read_internals, read_status
+from paceline.replica.member.status import RowsOf, read_internals, read_status
+from paceline.replica.member.witness import Witness
 from paceline.replica.requests import Shutdown
 from paceline.replica.steps import Steps
 
@@ -129,6 +130,13 @@ class Replica:
 
     def status(self) -> ClusterStatus:
         """Return what is known now."""
+        return self._read_status(None)
+
+    def make_witness(self) -> Witness:
+        """Return who tells, between events, what has changed."""
+        return Witness(self._log, self._read_status, self._is_at_rest)
+
+    def _read_status(self, rows_of: RowsOf | None) -> ClusterStatus:
         view = self._log.view
         awaited = self._log.awaited
         has_quorum = self._membership.word.is_quorate and self._outlet.is_engine_up
@@ -141,6 +149,7 @@ class Replica:
             awaited=awaited,
             behind=self._log.behind(),
             now_ms=self._outlet.wall_ms,
+            rows_of=rows_of,
         )
 
     def is_idle(self) -> bool:

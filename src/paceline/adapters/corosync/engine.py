@@ -118,6 +118,10 @@ class CorosyncEngine:
             raise UnreachableError(f"corosync.conf does not list the local node id {node_id}")
         return node_id, names[node_id]
 
+    def notice_ms(self) -> int:
+        """Return how long Corosync takes to give a silent node up, as it said last."""
+        return 0 if self._node_list is None else self._node_list.notice_ms
+
     def token_ms(self) -> int:
         """Return the time limit of Corosync's token, as it has it now; 0 while it is away."""
         if self._connection is None:

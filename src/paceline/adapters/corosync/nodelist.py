@@ -9,6 +9,7 @@ from paceline.replica.events import NodesConfigured
 
 NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
+NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
 _NODE_KEY = re.compile(r"nodelist\.node\.(\d+)\.(nodeid|name|ring0_addr|quorum_votes)")
 _ADDRESS = re.compile(r"[0-9.]+|[0-9a-fA-F:.%]*:[0-9a-fA-F:.%a-z]*")
 
@@ -33,6 +34,8 @@ class NodeList:
     votes: tuple[tuple[NodeId, int], ...]
     device_votes: int
     is_two_node: bool
+    notice_ms: int = 0
+    """How long Corosync takes to give a silent node up: its limits token and consensus."""
 
 
 def is_reloading(cmap: Keys) -> bool:
@@ -69,6 +72,7 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
         votes=tuple(sorted(votes.items())),
         device_votes=_number(cmap.find("quorum.device.votes")),
         is_two_node=_number(cmap.find("quorum.two_node")) == 1,
+        notice_ms=sum(_number(cmap.find(key)) for key in NOTICE_KEYS),
     )
 
 

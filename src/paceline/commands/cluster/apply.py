@@ -20,7 +20,7 @@ from paceline.commands.dispatch.run import Session
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib, tell_upgrade
 from paceline.commands.request.output_format import JSON, as_json, asked_format, wants_json
-from paceline.commands.request.snapshots import cluster_of, with_configuration
+from paceline.commands.request.snapshots import cluster_of, timings_of, with_configuration
 from paceline.commands.request.waiting import (
     check_wait,
     wait_if_asked,
@@ -148,7 +148,7 @@ def plan(request: Request, ports: Ports) -> Outcome:
     from paceline.foresight.dry_run import foresee  # brings the scheduler, which loads slowly
 
     now = cluster_of(snapshot, ports.now_ms())
-    follows = foresee(now, with_configuration(now, wanted))
+    follows = foresee(now, with_configuration(now, wanted), timings_of(ports))
     return Outcome(text="\n".join((*difference_lines(found), "", *follows)))
 
 

@@ -174,6 +174,9 @@ MODULES: Mapping[str, str] = {
     "doctor": "doctor.doctor",
     "tune": "tune.tune",
     "why": "why",
+    "history": "history.show",
+    "history cib": "history.files",
+    "events": "history.events",
     "completion": "completion",
 }
 """Words that begin commands -> the module in `paceline.commands` whose COMMANDS has them."""
@@ -206,6 +209,8 @@ AREAS: Mapping[str, str] = {
     "overview": "Say whether all is well, and if not: what, why, what to type.",
     "doctor": "Check every precondition, and print the fix for what does not hold.",
     "why": "Say why a resource is where it is, or why it does not run.",
+    "history": "Show what happened, why, and how long services were away.",
+    "events": "Show or follow the numbered stream of events.",
     "completion": "Print a shell's completion script.",
 }
 """The first words of commands, as help shows them, and what they are for."""

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from paceline.cib.wording import quoted
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.reports import Report
 from paceline.model.status import NodeStatus
@@ -71,7 +71,7 @@ def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> li
         before = cluster_of(ports.cib.read(), ports.now_ms())
     except UnreachableError:
         return [NOT_RUNNING]
-    return foresee(before, change(before))
+    return foresee(before, change(before), timings_of(ports))
 
 
 def _leaving(node: NodeStatus) -> NodeStatus:

@@ -21,6 +21,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.managers import Managers
     from paceline.ports.node import Node
+    from paceline.ports.past import Episodes, Past
     from paceline.ports.peers import Peers
     from paceline.ports.report_files import ReportFiles
 
@@ -124,6 +125,10 @@ def _no_checkpoints() -> "Checkpoints":
     raise InvariantError("no checkpoints are kept here")
 
 
+def _no_past(_node: str = "") -> "Past":
+    raise refusal("no-history", "no history is kept here")
+
+
 def _no_managers() -> "Managers":
     raise refusal("no-managers", "only root may do this, on the node itself")
 
@@ -149,6 +154,9 @@ class Ports:
     open_report_files: Callable[[], "ReportFiles"]
     open_agent_runner: Callable[[], "AgentRunner"] = _no_agents
     open_checkpoints: Callable[[], "Checkpoints"] = _no_checkpoints
+    open_past: Callable[[], "Past"] = _no_past
+    open_past_of: Callable[[str], "Episodes"] = _no_past
+    """That of another member."""
     open_editor: Callable[[], "Editor"] = _no_editor
     open_managers: Callable[[], "Managers"] = _no_managers
 

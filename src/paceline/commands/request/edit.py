@@ -16,7 +16,7 @@ from paceline.cib.saving import (
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.validate import validate
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.snapshots import cluster_of, with_configuration
+from paceline.commands.request.snapshots import cluster_of, timings_of, with_configuration
 from paceline.model.errors import refusal
 from paceline.model.reports import Severity
 from paceline.ports.cib_store import VersionMovedError
@@ -63,7 +63,7 @@ def edit_cib(
         _refuse_invalid(request, before, root)
         if request.has("dry-run"):
             request.progress(_difference(before, after))
-            _show_what_follows(request, after, cluster_of(snapshot, ports.now_ms()))
+            _show_what_follows(request, ports, after, cluster_of(snapshot, ports.now_ms()))
             return text
         if not ports.cib.is_live:
             count_up(root, before)
@@ -114,11 +114,11 @@ def _difference(before: bytes, after: bytes) -> str:
     return "\n".join(lines)
 
 
-def _show_what_follows(request: Request, after: bytes, now: "Snapshot") -> None:
+def _show_what_follows(request: Request, ports: Ports, after: bytes, now: "Snapshot") -> None:
     """Show what the cluster would do after the change."""
     from paceline.foresight.dry_run import foresee  # brings the scheduler, which loads slowly
 
-    lines = foresee(now, with_configuration(now, parse_cib(after)))
+    lines = foresee(now, with_configuration(now, parse_cib(after)), timings_of(ports))
     request.progress("\n".join(lines))
 
 

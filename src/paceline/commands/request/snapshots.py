@@ -6,10 +6,13 @@ A live cluster's status comes beside its configuration, a file has its own insid
 from typing import TYPE_CHECKING
 
 from paceline.cib.tree import Element, parse_cib
+from paceline.commands.request.contract import Ports
+from paceline.model.errors import InvalidRequestError
 from paceline.ports.cib_store import CibSnapshot
 
 if TYPE_CHECKING:  # these bring the scheduler, which loads slowly
     from paceline.display.status.view import StatusView
+    from paceline.model.past import Timings
     from paceline.model.snapshot import Snapshot
     from paceline.model.status import ClusterStatus
     from paceline.scheduler.options import Options
@@ -36,6 +39,16 @@ def cluster_of(read: CibSnapshot, now_ms: int) -> "Snapshot":
 
     root = parse_cib(read.document)
     return Snapshot(configuration=read_configuration(root), status=status_of(read, now_ms, root))
+
+
+def timings_of(ports: Ports) -> "Timings":
+    """Return what things took in the running cluster; nothing for a file, or without a history."""
+    from paceline.model.past import Timings
+
+    try:
+        return ports.open_past().timings() if ports.cib.is_live else Timings()
+    except InvalidRequestError:
+        return Timings()
 
 
 def options_of(root: Element, now_ms: int) -> "Options":

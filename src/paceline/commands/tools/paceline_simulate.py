@@ -31,13 +31,15 @@ from paceline.scheduler.explain import explain_all, explain_nodes, score_tables
 
 OPTIONS = (
     *CRM_SIMULATE.all_options, Option("now", "", "TIME"), Option("why"), Option("scores"),
+    Option("at", "", "TIME"),
 )  # fmt: skip
-USAGE = """Usage: paceline simulate [FILE] [--why] [--scores] [EVENTS]
+USAGE = """Usage: paceline simulate [FILE | --at TIME] [--why] [--scores] [EVENTS]
        paceline simulate --json [--now TIME] FILE
        paceline simulate --json --batch IN_DIR OUT_DIR [--times FILE]
 
 Show what the cluster would do, and what it would be then. Without FILE: the running cluster.
 
+  --at TIME             begin with the cluster as it was: a time, or an episode of `history`
   --why                 say why, for every resource that something happens to
   --scores              every node's score for every resource, and what it is made of
   --now TIME            decide as at this time: seconds since 1970, or a date
@@ -58,9 +60,11 @@ def simulate_words(words: Sequence[str]) -> Given:
     return given
 
 
-def paceline_simulate(given: Given, ports: ToolPorts, *, now_ms: int) -> Said:
-    """Answer all but `--json`."""
-    snapshot = _snapshot(given, ports, now_ms)
+def paceline_simulate(
+    given: Given, ports: ToolPorts, *, now_ms: int, then: Snapshot | None = None
+) -> Said:
+    """Answer all but `--json`; `then` is the moment that `--at` names."""
+    snapshot = then or _snapshot(given, ports, now_ms)
     shown = given._replace(values={**given.values, "simulate": ""})
     simulation = simulation_of(shown, snapshot)
     save_graphs(shown, simulation, ports)

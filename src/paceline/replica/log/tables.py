@@ -73,6 +73,7 @@ class Table(Generic[K, V]):
         self._keys: tuple[K, ...] | None = ()
         self._items: tuple[tuple[K, V], ...] | None = ()
         self._values: tuple[V, ...] | None = ()
+        self._touched: dict[K, None] | None = None
 
     def get(self, key: K) -> V | None:
         """Return a row, or None."""
@@ -121,6 +122,11 @@ class Table(Generic[K, V]):
             self._values = tuple([rows[key] for key in self.keys()])
         return self._values
 
+    def take_touched(self, *, is_first: bool) -> tuple[K, ...]:
+        """Return the keys that were set or dropped since this was last asked; at first, all."""
+        touched, self._touched = self._touched, {}
+        return tuple(self._rows if is_first or touched is None else touched)
+
     def __len__(self) -> int:
         """Return how many rows there are."""
         return len(self._rows)
@@ -132,14 +138,20 @@ class Table(Generic[K, V]):
     def _set(self, key: K, row: V) -> None:
         if key not in self._rows:
             self._keys = None
+        if self._touched is not None:
+            self._touched[key] = None
         self._rows[key] = row
         self._items = self._values = None
 
     def _unset(self, key: K) -> None:
+        if self._touched is not None:
+            self._touched[key] = None
         self._rows.pop(key, None)
         self._keys = self._items = self._values = None
 
     def _replace(self, rows: dict[K, V]) -> None:
+        if self._touched is not None:
+            self._touched.update(dict.fromkeys(self._rows | rows))
         self._rows = rows
         self._keys = self._items = self._values = None
 

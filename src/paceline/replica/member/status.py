@@ -1,5 +1,8 @@
 """What the state says as a `ClusterStatus`: for the scheduler, for displays, for files."""
 
+from collections.abc import Callable
+from functools import partial
+
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeKind, NodeStatus, Reach
@@ -14,6 +17,8 @@ from paceline.replica.member.watchdog_fencing import has_watchdog_fencing
 
 FLIGHTS_SHOWN_MAX = 10
 
+RowsOf = Callable[[NodeName], tuple[HistoryEntry, ...]]
+
 
 def read_status(
     state: State,
@@ -25,17 +30,18 @@ def read_status(
     awaited: tuple[NodeName, ...],
     behind: tuple[NodeName, ...],
     now_ms: int,
+    rows_of: RowsOf | None = None,
 ) -> ClusterStatus:
-    """Return the whole status at this position."""
+    """Return the whole status at this position; `rows_of` gives other histories than the state."""
     core = state.core.value
-    pending = _pending_rows(state)
+    rows_of = rows_of or partial(_rows, state, pending=_pending_rows(state))
     barred = [
         flight.action.node
         for flight in state.flights.values()
         if flight.action.kind is ActionKind.FENCE and flight.action.task in OFF_TASKS
     ]
     members = [
-        _member(state, row, settings, pending, is_barred=row.name in barred)
+        _member(state, row, settings, rows_of, is_barred=row.name in barred)
         for row in state.nodes.values()
     ]
     known = [row.name for row in state.nodes.values()]
@@ -55,7 +61,7 @@ def read_status(
             is_fenced=reaches.get(name) is Reach.DOWN,
             reach=reaches.get(name, Reach.UNSEEN),
             attributes=state.attributes.get(name) or (),
-            history=_rows(state, name, pending),
+            history=rows_of(name),
         )
         for name in others
     ]
@@ -83,7 +89,7 @@ def _member(
     state: State,
     row: NodeRow,
     settings: Settings,
-    pending: dict[NodeName, dict[tuple[str, str], HistoryEntry]],
+    rows_of: RowsOf,
     *,
     is_barred: bool,
 ) -> NodeStatus:
@@ -121,7 +127,7 @@ def _member(
         incarnation=row.incarnation,
         attributes=state.attributes.get(row.name) or (),
         # What ran there when it was lost says nothing of what it began alone.
-        history=() if is_kept and is_unheard else _rows(state, row.name, pending),
+        history=() if is_kept and is_unheard else rows_of(row.name),
     )
 
 

@@ -1,0 +1,25 @@
+"""What the daemon sends to the process that keeps the past, beside what its witness saw."""
+
+from msgspec import Struct
+
+
+class Limits(Struct, frozen=True, kw_only=True):
+    """How much is kept."""
+
+    age_ms_max: int
+    bytes_max: int
+
+    @classmethod
+    def of(cls, *, days: int, mib: int) -> "Limits":
+        """Return the limits as people set them."""
+        return cls(age_ms_max=days * 24 * 3600 * 1000, bytes_max=mib * 1024 * 1024)
+
+
+class NoticeTime(Struct, frozen=True, kw_only=True, tag=True):
+    """How long Corosync takes to give a silent node up."""
+
+    notice_ms: int
+
+
+class Store(Struct, frozen=True, kw_only=True, tag=True):
+    """Store what came so far, and answer with what went wrong: an empty text for nothing."""

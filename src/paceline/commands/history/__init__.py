@@ -1,0 +1,1 @@
+"""What happened: `history`, its files for other programs, and the stream of `events`."""

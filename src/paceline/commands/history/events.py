@@ -1,0 +1,84 @@
+"""`events`: all that happened, numbered and in order, for programs and for who watches."""
+
+import json
+import time
+
+from msgspec import to_builtins
+
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.past import event_line
+from paceline.model.errors import refusal
+from paceline.model.past import PastEvent
+from paceline.model.rights import Right
+from paceline.ports.past import RECORDS_MAX, Past
+
+NEWEST = 50
+"""Events that are shown where no number is named."""
+LOOK_SECONDS = 0.25
+
+
+def show_events(request: Request, ports: Ports) -> Outcome:
+    """Show the events after a number, or the newest; with `--follow` then each that comes."""
+    if request.arguments:
+        raise UsageError()
+    is_json, past = wants_json(request), ports.open_past()
+    after = _get_after(request, past)
+    if is_json and not request.has("follow"):
+        events = _next_events(request, past, after)
+        last = events[-1].number if events else after
+        return as_json({
+            "events": list(to_builtins(events)),
+            "last": last,
+            "lost": last - after - len(events),
+            "has_more": len(events) == RECORDS_MAX,
+        })  # fmt: skip
+    while True:
+        if past.events(after=after, limit=RECORDS_MAX):
+            past = ports.open_past()  # Who follows for days has the rights of each day.
+            for event in _next_events(request, past, after):
+                request.progress(json.dumps(to_builtins(event)) if is_json else event_line(event))
+                after = event.number
+        elif request.has("follow"):
+            time.sleep(LOOK_SECONDS)
+        else:
+            return Outcome()
+
+
+def _get_after(request: Request, past: Past) -> int:
+    text, newest = request.value("after"), past.newest_event()
+    if text is None:
+        first = past.events(after=newest - NEWEST)[:1]
+        return first[0].number - 1 if first else newest
+    if not (text.isascii() and text.isdecimal()) or len(text) > 18:
+        raise UsageError(f"'{text}' is not the number of an event")
+    if int(text) > newest:
+        raise refusal(
+            "no-such-event",
+            f"the newest event of this node is {newest}: {text} is a number of another node, or of"
+            " a history that was removed",
+            advice="  read all that is kept here:  pcs events --after 0",
+        )
+    return int(text)
+
+
+def _next_events(request: Request, past: Past, after: int) -> tuple[PastEvent, ...]:
+    events = past.events(after=after)
+    if events and (lost := events[-1].number - after - len(events)):
+        request.findings.warn("events-lost", f"{lost} of the events after {after} are not kept")
+    return events
+
+
+COMMANDS = (
+    Command(
+        words="events",
+        handler=show_events,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=("after=<number>", "follow", JSON),
+        help="Show events in order, each with its number, time, cause and episode.",
+        details=f"The last {NEWEST}, or all after the last one that you have read; numbers are this"
+        f" node's own. JSON is one object with up to {RECORDS_MAX} events or, with --follow, a line"
+        " for each.",
+    ),
+)

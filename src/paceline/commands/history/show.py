@@ -1,0 +1,201 @@
+"""`history`, `history show`, `history times`: episodes, one as a time line, what things take."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec import to_builtins
+
+from paceline.cib.read import read_configuration
+from paceline.commands.request.contract import (
+    Alias,
+    Command,
+    Needs,
+    Outcome,
+    Ports,
+    Request,
+    UsageError,
+)
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.past import Source, get_episode, is_within, read_time_ms, sources
+from paceline.display.dates import length_text
+from paceline.display.past import episode_line, time_line, time_text
+from paceline.display.reasons.explanation import node_text, short_reason
+from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.past import PROBE, Episode, Span
+from paceline.model.rights import Right
+from paceline.model.snapshot import Snapshot
+from paceline.scheduler.explain import explanations
+from paceline.scheduler.node_causes import node_explanations
+from paceline.scheduler.run import run
+
+LINES = 50
+"""Episodes that are shown where no time is named."""
+SINCE_MAX = 100_000
+DECISIONS_EXPLAINED_MAX, REASONS_MAX = 3, 10
+SINCE = "since=<time>"
+
+
+def list_episodes(request: Request, ports: Ports) -> Outcome:
+    """Show a line for each episode, newest last."""
+    if request.arguments:
+        return show_episode(request, ports)
+    is_json = wants_json(request)
+    found = [(source.name_of(each), each) for source, each in chosen_episodes(request, ports)]
+    if is_json:
+        return as_json({"episodes": [{"name": name, **to_builtins(each)} for name, each in found]})
+    if not found:
+        request.findings.inform("no-history", "Nothing has happened, as far as it is kept.")
+    width = max((len(name) for name, _ in found), default=0)
+    lines = (f"{name:>{width}}  {time_text(e.began_ms)}  {episode_line(e)}" for name, e in found)
+    return Outcome(text="\n".join(lines))
+
+
+def chosen_episodes(request: Request, ports: Ports) -> list[tuple[Source, Episode]]:
+    """Return those of `--since`, else the newest: this node's, and the others' that it missed."""
+    since, now_ms = request.value("since"), ports.now_ms()
+    since_ms = 0 if since is None else read_time_ms(since, now_ms)
+    limit = LINES if since is None else SINCE_MAX
+    found: list[tuple[Source, Episode]] = []
+    seen: list[Span] = []
+    for source, spans in sources(request, ports):
+        episodes = source.past.episodes(since_ms=since_ms, limit=limit)
+        whole = {each.key for _, each in found if not each.is_cut}
+        new = [
+            e for e in episodes if not source.node or (e.key not in whole and _is_missed(e, seen))
+        ]
+        keys = {each.key for each in new}
+        found = [pair for pair in found if pair[1].key not in keys] + [(source, e) for e in new]
+        seen += _with_quorum(spans, episodes)
+        if not source.node and len(episodes) == limit:
+            since_ms = episodes[0].began_ms
+        if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
+            break
+    _warn_if_not_kept(request, ports)
+    return sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
+
+
+def _is_missed(episode: Episode, seen: Sequence[Span]) -> bool:
+    """Say whether another node's episode has news: that it merely came or was alone is none."""
+    if not episode.had_quorum or (episode.kind == "began" and not episode.deeds):
+        return False
+    return not is_within(episode.ended_ms or episode.causes[-1].time_ms, seen)
+
+
+def _with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:
+    """Yield the parts of a node's times in which it knew what the cluster did."""
+    for span in spans:
+        since_ms: int | None = span.began_ms
+        for episode in episodes:
+            if not is_within(episode.causes[0].time_ms, (span,)):
+                continue
+            if since_ms is None and episode.had_quorum:
+                since_ms = episode.began_ms
+            elif since_ms is not None and not episode.had_quorum:
+                yield Span(began_ms=since_ms, ended_ms=episode.began_ms)
+                since_ms = None
+        if since_ms is not None:
+            yield Span(began_ms=since_ms, ended_ms=span.ended_ms)
+
+
+def _warn_if_not_kept(request: Request, ports: Ports) -> None:
+    try:
+        figures = ports.daemon.ask({"do": "internals"}).get("internals")
+    except UnreachableError:
+        return
+    if isinstance(figures, dict) and (why := figures.get("history-not-kept")):
+        request.findings.warn("history-not-kept", f"this node keeps no history at present: {why}")
+
+
+def show_episode(request: Request, ports: Ports) -> Outcome:
+    """Show one episode as a time line, with the reasons of its decisions."""
+    if len(request.arguments) != 1:
+        raise UsageError()
+    is_json = wants_json(request)
+    source, episode = get_episode(ports, request.arguments[0])
+    name = source.name_of(episode)
+    reasons = _reasons(request, source, episode)
+    if is_json:
+        return as_json({"name": name, **to_builtins(episode), "reasons": list(reasons)})
+    lines = [f"Episode {name} began at {time_text(episode.began_ms, has_ms=True)}."]
+    lines += time_line(episode, is_full=request.has("full"))
+    if changes := [change for cause in episode.causes for change in cause.changes]:
+        lines += ["Changed:", *(f"  {change}" for change in changes)]
+    if reasons:
+        lines += ["Why:", *(f"  {reason}" for reason in reasons)]
+        lines += [f"All reasons:  {request.program} why RESOURCE [NODE] --at {name}"]
+    return Outcome(text="\n".join(lines))
+
+
+def _reasons(request: Request, source: Source, episode: Episode) -> list[str]:
+    """Make the decisions again, this time keeping why."""
+    concerned = {step.resource.partition(":")[0] for step in episode.steps if step.task != PROBE}
+    missed = {each.resource for each in episode.outages if not each.ended_ms}
+    decisions = [step for step in episode.decisions if step.actions][:DECISIONS_EXPLAINED_MAX]
+    last = episode.decisions[-1:] if missed else ()
+    found: list[str] = []
+    for step in dict.fromkeys((*decisions, *last)):
+        try:
+            moment = source.past.decided_on(step.moment)
+        except InvalidRequestError as problem:
+            request.findings.warn("no-reasons", problem.reports[0].message)
+            break
+        if moment is None:
+            continue
+        configuration = read_configuration(moment.configuration)
+        work = run(Snapshot(configuration=configuration, status=moment.status), with_reasons=True)
+        found += map(node_text, node_explanations(work))
+        for each in explanations(work):
+            base = each.resource.partition(":")[0]
+            is_moved = base in concerned and any(one.task != "monitor" for one in each.steps)
+            if is_moved or (step in last and base in missed):
+                found.append(f"{each.resource}: {short_reason(each)}")
+    return list(dict.fromkeys(found))[: None if request.has("full") else REASONS_MAX]
+
+
+def show_times(request: Request, ports: Ports) -> Outcome:
+    """Show what operations and fencings take here."""
+    if request.arguments:
+        raise UsageError()
+    timings = ports.open_past().timings()
+    if wants_json(request):
+        return as_json(to_builtins(timings))
+    lines = []
+    for name, tasks in sorted(timings.of_resources.items()):
+        each = (
+            f"{task} {length_text(timings.find_ms(task, resource=name) or 0)}" for task in tasks
+        )
+        lines.append(f"{name}: {', '.join(sorted(each))}")
+    return Outcome(text="\n".join(lines))
+
+
+COMMANDS = (
+    Command(
+        words="history list",
+        handler=list_episodes,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=(SINCE, JSON),
+        help="Show what happened, newest last: the cause, what was done, what was away how long.",
+        details=f"The last {LINES} episodes, or all since a time: 03:12, 'yesterday 23:00',"
+        " 2026-01-31, '2h ago'. What happened while this node was away is asked of the others,"
+        " and has their name before its number.",
+        aliases=(Alias(words="history"),),
+    ),
+    Command(
+        words="history show",
+        handler=show_episode,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        arguments="[<node>/]<episode>",
+        options=("full", JSON),
+        help="Show an episode as a time line: each step, its time, what it waited for, and why.",
+        details="With --full also the probes, notifications and decisions that nothing waited for.",
+    ),
+    Command(
+        words="history times",
+        handler=show_times,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=(JSON,),
+        help="Show what operations and fencings take here: what --dry-run reckons with.",
+    ),
+)
