@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from paceline.adapters.closed_folders import closed_folders
 from paceline.adapters.installation import Installation
 from paceline.adapters.run_command import run_bounded
 from paceline.model.errors import InvalidRequestError
@@ -27,6 +28,12 @@ def install(words: Sequence[str]) -> int:
         help="pacemaker.service as a unit, not an alias: Ansible then finds it running",
     )
     given = parser.parse_args(words)
+    for folder in closed_folders()[:1]:
+        print(
+            f"Warning: other users may not enter {folder}, so booth and agents that drop root's "
+            "rights cannot run crm_ticket and its like: install Paceline under /opt",
+            file=sys.stderr,
+        )
     return _act("install", lambda here: here.install(has_stand_in=given.pacemaker_unit))
 
 

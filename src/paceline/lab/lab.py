@@ -17,6 +17,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline.adapters.closed_folders import folders_to
 from paceline.lab import launching, places, wire
 from paceline.lab.launching import LaunchError
 from paceline.lab.layout import (
@@ -144,6 +145,8 @@ class Lab:
         """Wait for them; install the Paceline that runs here, as from a wheel."""
         programs = shlex.quote(str(Path(sys.executable).parent))
         install = (
+            # In the machine only: they may lie in a home, and hacluster has to run them.
+            f"chmod o+x {shlex.join(map(str, folders_to()))} && "
             f"{programs}/paceline install && systemctl enable --now --no-reload paceline-api"
             # Also where the host has another pcs.
             f" && ln -sf {programs}/pcs /usr/local/sbin/pcs && sync"
