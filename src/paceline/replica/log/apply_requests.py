@@ -33,6 +33,7 @@ from paceline.replica.requests import Outcome, RequestAnswer
 TRUE_WORDS = ("true", "1")
 WITH_DELAYS = 2
 """From this feature level on changes of attributes may wait for more of them."""
+WITH_FORCED_TICKETS = 3
 DECLARED_TASK = "asyncmon"
 """What Pacemaker calls a failure that no operation of its own found."""
 UNSURE = (Presence.LOST, Presence.MISSING, Presence.FAILED)
@@ -122,7 +123,8 @@ def _change(state: State, view: View, entry: Changed) -> str:
 
 
 def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
-    refused = _advance(state, view, is_forced=False)
+    is_forced = entry.is_forced and state.core.value.level >= WITH_FORCED_TICKETS
+    refused = _advance(state, view, is_forced=is_forced)
     if refused:
         return refused
     if entry.is_removed:

@@ -25,7 +25,7 @@ FEATURE_LEVEL = 3
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
-3: members hold remote nodes.
+3: tickets may change without quorum; members hold remote nodes.
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048
@@ -196,6 +196,8 @@ class TicketSet(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     values: tuple[tuple[str, str | None], ...]
     is_removed: bool
     time_ms: int
+    is_forced: bool = False
+    """It counts without quorum too; while a member is below level 3 it does not."""
 
 
 class FencingForgotten(Struct, frozen=True, kw_only=True, tag=True):

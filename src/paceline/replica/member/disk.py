@@ -32,6 +32,8 @@ class Disk:
         self._recovered = recovered
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
+        if recovered.is_journal_stale:
+            self.journal.begin_anew()
         self._standing = KeepStanding(
             is_current=stored.was_current and has_journal, promised=stored.promised
         )

@@ -242,6 +242,8 @@ def make_entry(
                 ticket=request.ticket,
                 values=request.values,
                 is_removed=request.is_removed,
+                # What runs on without quorum must still stop when its ticket goes.
+                is_forced=is_quorum_ignored or ("granted", "false") in request.values,
                 time_ms=wall_ms,
             )
         case FenceNode():

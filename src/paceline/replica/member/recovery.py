@@ -3,6 +3,7 @@
 import msgspec
 from msgspec import Struct
 
+from paceline.model.status import TicketStatus
 from paceline.replica.identity import CibCopy, Stored
 from paceline.replica.log.durability import read_version
 from paceline.replica.log.journal_records import (
@@ -12,21 +13,46 @@ from paceline.replica.log.journal_records import (
     decode_record,
 )
 
+LENT_BY_BOOTH = frozenset({"owner", "expires"})
+"""What boothd notes with each of its tickets."""
+
 
 class Recovered(Struct, frozen=True, gc=False, kw_only=True):
     """What a journal gave back: None where it held nothing usable.
 
     `is_from_cib`: the journal held nothing, and cib.xml is taken for it.
+    `is_journal_stale`: it holds tickets that the state does not.
     """
 
     state: DurableState | None
     is_from_cib: bool = False
+    is_journal_stale: bool = False
     is_damaged: bool
     detail: str = ""
     superseded: tuple[bytes, ...] = ()
 
 
 def recover(stored: Stored) -> Recovered:
+    """Return the state to begin with.
+
+    A node that was away forgets booth's tickets: another site may have them by now. Members that
+    stayed tell it otherwise; where none did, booth does.
+    """
+    found = _read_journal(stored)
+    if found.state is None or stored.was_current:
+        return found
+    tickets = tuple(map(_unless_lent, found.state.tickets))
+    state = msgspec.structs.replace(found.state, tickets=tickets)
+    return msgspec.structs.replace(found, state=state, is_journal_stale=state != found.state)
+
+
+def _unless_lent(ticket: TicketStatus) -> TicketStatus:
+    if dict(ticket.attributes).keys() >= LENT_BY_BOOTH:
+        return TicketStatus(ticket=ticket.ticket, is_standby=ticket.is_standby)
+    return ticket
+
+
+def _read_journal(stored: Stored) -> Recovered:
     """Return the newest durable state that the journal holds, in its own order."""
     state: DurableState | None = None
     superseded: list[bytes] = []
