@@ -41,3 +41,8 @@ def test_booth_knows_the_options_that_stand_in_its_program(tmp_path: Path) -> No
     (tmp_path / "booth").chmod(0o755)
     booth = BoothProgram({"PATH": str(tmp_path)})
     assert (booth.knows("authfile"), booth.knows("enable-authfile")) == (True, False)
+
+
+def test_status_is_no_error_on_a_node_where_booth_does_not_run(programs: Programs) -> None:
+    programs.make("booth", status=7)
+    assert BoothProgram(programs.environment).ask("status", "booth").strip() == ""

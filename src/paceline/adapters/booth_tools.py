@@ -11,6 +11,9 @@ PROGRAM = "booth"
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 ASK_MS_MAX = 60_000
 """A grant waits for the other sites' answers, and asks again."""
+LOOK_MS_MAX = 10_000
+NOT_RUNNING = 7
+"""How `booth status` ends on a node of a site other than the one that runs boothd."""
 
 
 class BoothProgram:
@@ -27,8 +30,9 @@ class BoothProgram:
             raise UnreachableError(f"{PROGRAM} is not installed")
         at_site = ("-s", site) if site else ()
         words = (found, command, "-c", name, *at_site, *((ticket,) if ticket else ()))
-        done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, ASK_MS_MAX)
-        if done.rc != 0:
+        limit_ms = ASK_MS_MAX if ticket else LOOK_MS_MAX
+        done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, limit_ms)
+        if done.rc != 0 and (command, done.rc) != ("status", NOT_RUNNING):
             said = "\n".join((done.err or done.out).decode(errors="replace").splitlines())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")
         return done.out.decode(errors="replace")

@@ -45,6 +45,8 @@ _REQUIRE_SBD = ("add-requires", f"{Service.PACELINE.value}.service", f"{Service.
 
 sbd's own unit says so for pacemaker.service only. Disabling sbd takes it back.
 """
+_START_AT_BOOT = ("add-wants", "multi-user.target")
+"""For an instance. Debian's booth@.service names an alias for which systemd refuses `enable`."""
 _LIMITS_MS: dict[ServiceAction, int] = {
     ServiceAction.START: START_MS_MAX,
     ServiceAction.STOP: STOP_MS_MAX,
@@ -74,8 +76,9 @@ class SystemctlServices:
             return f"'{instance}' cannot be a part of a service's name"
         limit = _LIMITS_MS.get(action, ASK_MS_MAX)
         unit = f"{service.value}@{instance}" if instance else service.value
+        words = _START_AT_BOOT if instance and action is ServiceAction.ENABLE else _WORDS[action]
         with self._waits.saying(f"`systemctl {action.value} {unit}` has not ended yet."):
-            done = self._run((*_WORDS[action], f"{unit}.service"), limit)
+            done = self._run((*words, f"{unit}.service"), limit)
         if done.rc == 0 and (action, service) == (ServiceAction.ENABLE, Service.SBD):
             done = self._run(_REQUIRE_SBD, limit)
         if done.has_timed_out:

@@ -1,10 +1,12 @@
 """`why RESOURCE [NODE]`: where it is and why, and for failures what the agent itself said."""
 
 from collections.abc import Iterator
+from functools import cache, partial
 
 from msgspec.structs import replace
 
 from paceline.cib.read import read_configuration
+from paceline.commands.booth.holders import say_holder
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
@@ -82,6 +84,7 @@ def why(request: Request, ports: Ports) -> Outcome:
             if each.id in explanations
         ]
         return as_json({"resources": records})
+    holder_of = cache(partial(say_holder, ports))
     blocks = []
     for each in parts:
         explanation = explanations.get(each.id)
@@ -91,6 +94,8 @@ def why(request: Request, ports: Ports) -> Outcome:
         for cause in explanation.causes:
             if cause.code in ("waits-for-fencing", "unfenced"):
                 lines.extend(last_tries(view.fencing, dict(cause.facts)["node"]))
+            if cause.code == "ticket" and ports.cib.is_live and not request.has("at"):
+                lines.extend(holder_of(dict(cause.facts)["ticket"]))
         for failure in _failures(each, view, node):
             lines.extend(_failure(failure, each))
         blocks.append("\n".join(lines))

@@ -234,3 +234,10 @@ def test_setup_tells_a_booth_that_needs_it_to_use_its_key() -> None:
     story.network.nodes["n1"].booth_options = ("enable-authfile",)
     story.pcs.ok(f"booth setup {PEERS}")
     assert "enable-authfile = yes" in story.content()
+
+
+def test_mode_of_a_ticket_is_set_once_and_leaves_the_others(story: Story) -> None:
+    story.pcs.ok("booth ticket add T1 expire=30 mode=automatic")
+    story.pcs.ok("booth ticket add T2")
+    story.pcs.ok("booth ticket mode T1 manual")
+    assert story.content().endswith('"T1"\n  expire = 30\n  mode = manual\nticket = "T2"\n')

@@ -64,6 +64,15 @@ class BoothConfig:
         """Return it with one more ticket."""
         return replace(self, tickets=(*self.tickets, ticket))
 
+    def with_ticket_option(self, ticket: str, name: str, value: str) -> "BoothConfig":
+        """Return it with an option of a ticket set once, behind the others."""
+
+        def changed(one: Ticket) -> Ticket:
+            others = (option for option in one.options if option[0] != name)
+            return replace(one, options=(*others, (name, value))) if one.name == ticket else one
+
+        return replace(self, tickets=tuple(map(changed, self.tickets)))
+
     def without_ticket(self, name: str) -> "BoothConfig":
         """Return it without a ticket."""
         return replace(self, tickets=tuple(one for one in self.tickets if one.name != name))

@@ -56,6 +56,7 @@ from paceline.ports.peers import PeerProblem
 KEY_BYTES = 32
 """booth takes up to 64 characters as a key: these as hexadecimal digits."""
 STATE_MS_MAX = 40_000
+MODES = ("automatic", "manual")
 
 
 def set_up(request: Request, ports: Ports) -> Outcome:
@@ -223,13 +224,28 @@ def remove_ticket(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     (name,) = request.arguments
     place = place_of(request, ports)
+    place.write(_with_known_ticket(request, place, name).without_ticket(name))
+    return Outcome()
+
+
+def set_ticket_mode(request: Request, ports: Ports) -> Outcome:
+    """`booth ticket mode TICKET automatic|manual`."""
+    if len(request.arguments) != len(("TICKET", "MODE")) or request.arguments[1] not in MODES:
+        raise UsageError
+    name, mode = request.arguments
+    place = place_of(request, ports)
+    config = _with_known_ticket(request, place, name)
+    place.write(config.with_ticket_option(name, "mode", mode))
+    return Outcome()
+
+
+def _with_known_ticket(request: Request, place: Place, name: str) -> BoothConfig:
+    """Return the configuration. Raises ErrorsHaveOccurredError where it has no such ticket."""
     config = place.get()
     if not config.has_ticket(name):
-        message = f"booth ticket name '{name}' does not exist"
-        request.findings.error("ticket-unknown", message)
+        request.findings.error("ticket-unknown", f"booth ticket name '{name}' does not exist")
     request.findings.stop_if_errors()
-    place.write(config.without_ticket(name))
-    return Outcome()
+    return config
 
 
 def enable_authfile(request: Request, ports: Ports) -> Outcome:
@@ -309,6 +325,17 @@ COMMANDS = (
         options=(*_NAMED, *_FILES),
         help="Remove a ticket from booth's configuration.",
         aliases=(Alias(words="booth ticket remove"),),
+    ),
+    Command(
+        words="booth ticket mode",
+        handler=set_ticket_mode,
+        needs=Needs.NOTHING,
+        right=Right.EVERYTHING,
+        arguments="<ticket> automatic|manual",
+        options=(*_NAMED, *_FILES),
+        help="Let a ticket go to another site by itself, or only when a person grants it.",
+        details="Revoke the ticket first. Then: 'booth sync', 'booth pull' on the other sites and "
+        "the arbitrators, and restart booth on all of them.",
     ),
     Command(
         words="booth config",

@@ -145,6 +145,7 @@ MODULES: Mapping[str, str] = {
     "booth sync": "booth.files",
     "booth ticket add": "booth.files",
     "booth ticket delete": "booth.files",
+    "booth ticket mode": "booth.files",
     "booth ticket remove": "booth.files",
     "status": "status.status",
     "status query": "status.query",

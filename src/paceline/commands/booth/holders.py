@@ -1,0 +1,27 @@
+"""Which site holds a ticket. A cluster knows only whether it does itself; booth is asked."""
+
+import re
+
+from paceline.commands.request.contract import Ports
+from paceline.model.errors import UnreachableError
+from paceline.ports.node_calls import FileName
+
+NOBODY = "none"
+_LISTED = re.compile(r"^ticket: (\S+), leader: ([^\s,]+)(?:, expires: ([\d :-]*\d))?", re.MULTILINE)
+"""A line of `booth list`; a ticket in manual mode does not expire."""
+
+
+def say_holder(ports: Ports, ticket: str) -> list[str]:
+    """Return what this machine's booth formations say of a ticket; nothing where there is none."""
+    node, silent = ports.open_node(), []
+    for name in node.files.instances(FileName.BOOTH_CONFIG):
+        try:
+            listed = _LISTED.findall(node.booth.ask("list", name))
+        except UnreachableError:
+            silent.append(f"Who holds it is not known: booth ({name}) does not answer.")
+            continue
+        for _, site, until in (each for each in listed if each[0] == ticket):
+            if site.lower() == NOBODY:
+                return [f"booth knows of no site that holds it: `pcs booth ticket grant {ticket}`."]
+            return [f"booth says that site {site} holds it{f', until {until}' if until else ''}."]
+    return silent
