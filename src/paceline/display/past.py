@@ -31,14 +31,19 @@ def event_line(event: PastEvent) -> str:
 
 def episode_line(episode: Episode) -> str:
     """Return in one line what caused an episode, what was done, and what was away for how long."""
+    cause, outcome = episode_words(episode)
+    return f"{cause} -> {outcome}" if outcome else cause
+
+
+def episode_words(episode: Episode) -> tuple[str, str]:
+    """Return the two halves of that line: the causes, and what came of them."""
     changes: dict[str, list[str]] = {}
     for cause in episode.causes:
         if cause.kind != "attribute" or episode.kind == "attribute":
             changes.setdefault(cause.text, []).extend(cause.changes)
-    parts = [_some([_with_changes(*each) for each in changes.items()], "; ")]
+    causes = _some([_with_changes(*each) for each in changes.items()], "; ")
     results = [_some(episode.deeds, "; "), *_outage_words(episode), _doubt(episode)]
-    parts += filter(None, ["; ".join(filter(None, results))])
-    return one_line(" -> ".join(parts))
+    return one_line(causes), one_line("; ".join(filter(None, results)))
 
 
 def _with_changes(text: str, changes: Sequence[str]) -> str:
@@ -85,16 +90,16 @@ class _Row(NamedTuple):
 
 def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     """Return an episode's causes, steps and outages, each with its time and a bar to scale."""
-    steps = episode.steps if is_full else _telling(episode.steps)
+    steps = episode.steps if is_full else telling_steps(episode.steps)
     gone_ms = {(step.node, step.ended_ms): step.began_ms for step in steps if step.task == NOTICE}
     rows = [
         _Row(gone_ms.get((cause.node, cause.time_ms), cause.time_ms), None, "*", cause.text)
         for cause in episode.causes
     ]
-    rows += [_Row(step.began_ms, step.ended_ms, "#", _step_text(step, episode)) for step in steps]
+    rows += [_Row(step.began_ms, step.ended_ms, "#", step_text(step, episode)) for step in steps]
     rows.sort(key=lambda row: row.began_ms)
     outages = episode.outages if is_full else episode.outages[-ROWS_MAX:]
-    rows += [_Row(each.began_ms, each.ended_ms, "=", _outage_text(each)) for each in outages]
+    rows += [_Row(each.began_ms, each.ended_ms, "=", outage_text(each)) for each in outages]
     whole_ms = max(1, max(row.ended_ms or row.began_ms for row in rows) - episode.began_ms)
     scale = "0" + length_text(whole_ms).rjust(BAR_COLUMNS - 1)
     lines = [f"{'at':>8} {'took':>8}  {scale}"]
@@ -105,7 +110,7 @@ def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     return lines + [f"({doubt})" for doubt in (_doubt(episode),) if doubt]
 
 
-def _telling(steps: Sequence[Step]) -> Sequence[Step]:
+def telling_steps(steps: Sequence[Step]) -> Sequence[Step]:
     """Leave out what nothing came of; of very many, all but the chain that ended last."""
     awaited = {step.waited_for for step in steps}
     telling = [
@@ -141,7 +146,8 @@ def _step_name(step: Step) -> str:
     return f"{step.task} {step.resource or step.node}"
 
 
-def _step_text(step: Step, episode: Episode) -> str:
+def step_text(step: Step, episode: Episode) -> str:
+    """Return what a step did, after what, and what went wrong."""
     if step.task == NOTICE:
         return "notice it (by Corosync's time limits)"
     if step.task == DECIDE:
@@ -153,7 +159,8 @@ def _step_text(step: Step, episode: Episode) -> str:
     return f"{text}: FAILED, {step.problem}" if step.problem else text
 
 
-def _outage_text(outage: Outage) -> str:
+def outage_text(outage: Outage) -> str:
+    """Return what was away, and where it came back."""
     if not outage.ended_ms:
         return f"{outage.service} away"
     text = f"{outage.service} away, then serves on {outage.node}"

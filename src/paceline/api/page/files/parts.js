@@ -48,6 +48,7 @@ export function show(id, value, draw) {
 export function sign(level) {
   const picture = document.createElementNS(SVG, "svg");
   picture.setAttribute("viewBox", "0 0 24 24");
+  picture.setAttribute("aria-hidden", "true");
   picture.appendChild(document.createElementNS(SVG, "path")).setAttribute("d", SIGNS[level]);
   return make(`span.sign.${level}`, { role: "img", "aria-label": LEVELS[level] }, picture);
 }
