@@ -23,8 +23,20 @@ def is_within(found: object, written: object) -> bool:
     return found == written
 
 
+def without_new_questions(written: str) -> str:
+    """Leave out calls and requests that the old release has not: it refuses them, and goes on."""
+    old = (HERE / "a33746a" / "samples.jsonl").read_text().splitlines()
+    known = {(sample["kind"], sample["class"]) for sample in map(json.loads, old)}
+    questions = ("request", "node request", "node answer")
+    return "\n".join(
+        json.dumps(sample)
+        for sample in map(json.loads, written.splitlines())
+        if sample["kind"] not in questions or (sample["kind"], sample["class"]) in known
+    )
+
+
 def test_old_release_reads_whatever_this_one_sends_or_stores(old: Release) -> None:
-    written = TODAY.run(HERE / "write_samples.py")
+    written = without_new_questions(TODAY.run(HERE / "write_samples.py"))
     understood = old.run(READ, given=written)
     wrong = {}
     for line, answer in zip(written.splitlines(), understood.splitlines(), strict=True):

@@ -134,7 +134,8 @@ def _take_deeds(state: State, change: HoldChange) -> None:
         rows = known.get(resource, [])
         is_heard = any(row.call_id == deed.rows[-1].call_id for row in rows)
         if not is_heard and (rows or not is_stopped(deed.rows)):
-            put_result(state, change.hold.member, deed)
+            reported = Reported(node=node, rows=deed.rows, failure=deed.failure)
+            put_result(state, change.hold.member, reported)
 
 
 def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:

@@ -290,13 +290,20 @@ class HoldStep(StrEnum):
     LOST = "lost"
 
 
+class Recalled(Struct, frozen=True, gc=False, kw_only=True):
+    """A remote node's last deed for one resource, as rows of the history."""
+
+    rows: tuple[HistoryEntry, ...]
+    failure: FailureCount | None = None
+
+
 class HoldChange(Struct, frozen=True, gc=False, kw_only=True):
     """A step of a hold; when it is taken, with what the node said of itself."""
 
     hold: Hold
     step: HoldStep
     boot_id: str = ""
-    deeds: "tuple[Reported, ...]" = ()
+    deeds: tuple[Recalled, ...] = ()
 
 
 class Reported(Struct, frozen=True, gc=False, kw_only=True):

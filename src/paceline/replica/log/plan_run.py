@@ -408,9 +408,14 @@ class _Flights:
 
     def __init__(self, flights: Sequence[Flight]) -> None:
         self._about: dict[tuple[bool, str], list[Flight]] = {}
+        self._at: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
+        """And by node; a migration at both its ends."""
         self._carried: set[str] = set()
         for flight in flights:
             self._about.setdefault(_subject(flight.action), []).append(flight)
+            action = flight.action
+            for node in dict.fromkeys((action.node, action.migrate_source, action.migrate_target)):
+                self._at.setdefault((_subject(action), node), []).append(flight)
 
     def note_carried(self, notifications: Iterable[PlannedAction]) -> None:
         """Let those flights be in nobody's way that tell just what the plan tells before its work.
@@ -436,7 +441,7 @@ class _Flights:
         """Return the flight that is what the plan asks for, if there is one."""
         if not self._about or action.kind not in (ActionKind.RESOURCE, ActionKind.FENCE):
             return None
-        about = self._about.get(_subject(action), ())
+        about = self._at.get((_subject(action), action.node), ())
         return next((each for each in about if is_same_work(each.action, action)), None)
 
     def is_busy(self, action: PlannedAction) -> bool:
@@ -447,7 +452,7 @@ class _Flights:
             or (action.kind is not ActionKind.FENCE and not action.resource)
         ):
             return False
-        for flight in self._about.get(_subject(action), ()):
+        for flight in self._at.get((_subject(action), action.node), ()):
             other = flight.action
             if action.node == other.node and flight.ref not in self._carried:
                 return True

@@ -19,7 +19,7 @@ from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.effects import CancelRecurring, Execute
 from paceline.replica.events import OperationFinished
 from paceline.replica.identity import Identity, Started
-from paceline.replica.log.entries import Flight, HoldChange, Reported, Results
+from paceline.replica.log.entries import Flight, HoldChange, Recalled, Reported, Results
 from paceline.replica.log.happenings import (
     BatchApplied,
     FlightBegan,
@@ -257,7 +257,7 @@ class Execution:
             report = replace(report, change=change)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
 
-    def _read_deeds(self, node: NodeName, taken: Taken) -> tuple[Reported, ...]:
+    def _read_deeds(self, node: NodeName, taken: Taken) -> tuple[Recalled, ...]:
         """Return what a remote node says of itself; our call ids go on after those of others."""
         is_fatal = self._settings.read().start_failure_is_fatal
         deeds = tuple(
@@ -318,7 +318,7 @@ class Execution:
         me = self._identity
         if (happening.node, happening.incarnation) == (me.node, me.incarnation):
             self._batch_is_over(happening.number)
-            self.links.follow_log()
+            self.links.follow_takes()
 
     def refused(self, happening: Refused) -> None:
         """An entry of ours was refused for good; a batch is not said again."""

@@ -21,7 +21,7 @@ from paceline.model.status import OperationOutcome
 from paceline.replica.effects import Dial, HangUp, Say
 from paceline.replica.events import LineClosed, LineHeard
 from paceline.replica.log.apply_remotes import WITH_REMOTES, is_taking
-from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Reported
+from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled, Reported
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.log.tables import State
 from paceline.replica.member.outlet import Outlet, Timer
@@ -86,7 +86,7 @@ class RemoteLinks:
         *,
         on_result: Callable[[OperationResult, HoldChange | None], None],
         on_report: Callable[[Reported], None],
-        read_deeds: Callable[[NodeName, Taken], tuple[Reported, ...]],
+        read_deeds: Callable[[NodeName, Taken], tuple[Recalled, ...]],
     ) -> None:
         """Begin without a connection. `on_report` takes what no operation's end tells."""
         self._state = state
@@ -96,6 +96,7 @@ class RemoteLinks:
         self._read_deeds = read_deeds
         self._links: dict[str, Link] = {}
         self._lines: dict[int, Link] = {}
+        self._new: list[Link] = []
         self._numbers = 0
         self._ticker = Timer(name="remote-nodes", owner=self._tick)
 
@@ -141,6 +142,7 @@ class RemoteLinks:
             patience_ms=action.timeout_ms,
             taking=operation,
         )
+        self._new.append(link)
         self._dial(link)
         self._outlet.set_timer_once(self._ticker, TICK_MS)
 
@@ -293,6 +295,13 @@ class RemoteLinks:
                 continue
             if row is None or row.holder is None or row.hold != link.hold:
                 self._give_up(link, "the cluster counts on it no more", is_failure=False)
+
+    def follow_takes(self) -> None:
+        """Results of ours took effect: give up the new holds that the log has refused."""
+        self._new = [link for link in self._new if self._links.get(link.hold.node) is link]
+        for link in self._new:
+            self.follow_log(link.hold.node)
+        self._new = [link for link in self._new if link.ref in self._state.flights]
 
     def _give_up(self, link: Link, why: str, *, is_failure: bool) -> None:
         """End a hold without the node's word. Where no monitor fails by it, it is started anew."""

@@ -6,7 +6,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plain_text import as_plain_text, is_plain_text
 from paceline.model.status import OperationOutcome
-from paceline.replica.log.entries import Flight, Reported
+from paceline.replica.log.entries import Flight, Recalled
 from paceline.replica.member.results import report_result
 from paceline.replica.remote.messages import CONNECTION_AGENT, Deed, plain_result
 
@@ -41,7 +41,7 @@ def is_possible(deed: Deed) -> bool:
     return not action.interval_ms and is_plain_text(action.resource + action.task)
 
 
-def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> Reported:
+def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> Recalled:
     """Return a deed as its member would have told it."""
     action = replace(deed.action, node=node)
     operation = Operation(
@@ -50,13 +50,14 @@ def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> 
         call_id=_number(deed.result.entry.call_id),
         node=node,
     )
-    return report_result(
+    reported = report_result(
         Flight(ref="", executor=node, action=action, boot_id="", incarnation=0, position=0),
         as_ordered(operation, deed.result),
         is_settling=False,
         is_start_failure_fatal=is_start_failure_fatal,
         recurring=(),
     )
+    return Recalled(rows=reported.rows, failure=reported.failure)
 
 
 def _number(number: int) -> int:
