@@ -2,6 +2,9 @@
 
 from collections.abc import Callable
 
+import pytest
+from msgspec.structs import replace
+
 from paceline.cib.fence_devices import FenceDevice
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.operation import FenceResult
@@ -133,3 +136,43 @@ def test_tries_share_one_time_limit_and_all_go_on_record() -> None:
 def test_device_that_is_out_of_reach_is_not_said_not_to_know_the_node() -> None:
     _, outcome = play("off", ((device("far"),),), lambda *_: OperationOutcome.TIMED_OUT)
     assert outcome.exit_reason == "far: status failed after 0.4 s (timed-out)"
+
+
+def supplies(**second: object) -> Levels:
+    one, two = (
+        replace(device(name, pcmk_host_list="n2"), parameters=(("ip", name),))
+        for name in ("one", "two")
+    )
+    return ((one, replace(two, **second)),)
+
+
+@pytest.mark.parametrize("bad", ["one", "two"])
+def test_switches_are_asked_at_once_and_all_have_to_confirm(bad: str) -> None:
+    assert fence("reboot", supplies(), lambda name, _: int(name == bad)) == (
+        ["one off", "two off", f"{bad} off"],
+        False,
+    )
+
+
+def test_switches_that_failed_together_are_asked_again_in_turn() -> None:
+    answers = iter((1, 1))
+    assert fence("reboot", supplies(), lambda *_: next(answers, 0)) == (
+        ["one off", "two off", "one off", "two off", "one on", "two on"],
+        True,
+    )
+
+
+@pytest.mark.parametrize(
+    "second",
+    [
+        {"agent_type": "fence_other"},
+        {"parameters": (("ip", "one"),)},
+        {"parameters": (("ip", "two"), ("delay", "5"))},
+        {"special": (("pcmk_host_list", "n2"), ("pcmk_delay_base", "5s"))},
+        {"special": (("pcmk_host_list", "n3"),)},
+    ],
+)
+def test_second_device_waits_for_the_first_when_the_order_may_matter(
+    second: dict[str, object],
+) -> None:
+    assert fence("off", supplies(**second), lambda *_: 1) == (["one off", "one off"], False)

@@ -18,6 +18,8 @@ STANDARD_RESOURCES = 4
 CLONE, PROMOTABLE, MIGRATABLE, TICKETED = "k", "p", "m", "t"
 SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 TICKET = "permit"
+DEVICES = ("plain", "ipmi", "pair")
+"""One that reboots; one whose reboot is split into off and on; two in a level, asked at once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +30,7 @@ class CibOptions:
     no_quorum_policy: str
     stickiness: int
     failure_timeout_s: int
+    devices: str = "plain"
     shapes: tuple[str, ...] = ()
     """Which of `SHAPES` are there."""
     watchdog_timeout_s: int = 0
@@ -92,7 +95,7 @@ def first_cib(
         _pair(defaults, "rsc-defaults-failure-timeout", "failure-timeout", timeout)
     if options.is_fencing_on and not options.watchdog_timeout_s:
         hosts = [name for _, name in nodes] + ([spare] if spare else []) + list(options.remotes)
-        _add_device(resources, " ".join(hosts))
+        _add_devices(configuration, options.devices, " ".join(hosts))
     group = etree.SubElement(resources, "group", id="grp")
     for name in ("a", "b"):
         _add_dummy(group, name)
@@ -350,14 +353,22 @@ def _pair(parent: etree._Element, pair_id: str, name: str, value: str) -> None:
     etree.SubElement(parent, "nvpair", id=pair_id, name=name, value=value)
 
 
-def _add_device(resources: etree._Element, hosts: str) -> None:
-    device = etree.SubElement(
-        resources, "primitive", {"id": "power", "class": "stonith", "type": "fence_sim"}
-    )
-    attributes = etree.SubElement(device, "instance_attributes", id="power-params")
-    _pair(attributes, "power-host-list", "pcmk_host_list", hosts)
-    operations = etree.SubElement(device, "operations")
-    etree.SubElement(operations, "op", id="power-monitor", name="monitor", interval="60s")
+def _add_devices(configuration: etree._Element, kind: str, hosts: str) -> None:
+    names = ("power", "power2") if kind == "pair" else ("power",)
+    agent = {"class": "stonith", "type": "fence_ipmilan" if kind == "ipmi" else "fence_sim"}
+    for name in names:
+        device = etree.SubElement(
+            _child(configuration, "resources"), "primitive", {"id": name, **agent}
+        )
+        attributes = etree.SubElement(device, "instance_attributes", id=f"{name}-params")
+        _pair(attributes, f"{name}-host-list", "pcmk_host_list", hosts)
+        if kind == "pair":
+            _pair(attributes, f"{name}-ip", "ip", name)
+        operations = etree.SubElement(device, "operations")
+        etree.SubElement(operations, "op", id=f"{name}-monitor", name="monitor", interval="60s")
+    if kind == "pair":
+        level = {"id": "both", "index": "1", "target-pattern": ".*", "devices": ",".join(names)}
+        etree.SubElement(_child(configuration, "fencing-topology"), "fencing-level", level)
 
 
 def _add_dummy(parent: etree._Element, name: str, *, is_promotable: bool = False) -> None:

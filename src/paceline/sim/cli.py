@@ -5,7 +5,7 @@ import sys
 from collections import Counter
 from collections.abc import Sequence
 
-from paceline.sim.cibs import SHAPES
+from paceline.sim.cibs import DEVICES, SHAPES
 from paceline.sim.faults import KINDS, REMOTE_KINDS, read_kinds
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
@@ -77,6 +77,7 @@ def _parser() -> argparse.ArgumentParser:
         metavar="LIST",
         help=f"what is configured: none or {','.join(SHAPES)} (else by seed)",
     )
+    add("--devices", choices=DEVICES, default="plain", help="which fence devices there are")
     add("--story", action="store_true", help="print the story of seeds that hold, too")
     add("--whole", action="store_true", help="print the whole story of a failing seed")
     add("--no-shrink", action="store_true", help="do not make a failing seed shorter")
@@ -119,6 +120,7 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         kinds=kinds or (plant.kinds if plant else ()),
         wiring=plant.wiring if plant else KEEPS_ALL,
         shapes=shapes,
+        devices=chosen.devices,
         has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )

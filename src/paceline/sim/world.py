@@ -92,6 +92,8 @@ class RunOptions:
     """Fencing on or off; None lets the seed decide."""
     has_watchdogs: bool = False
     """Three nodes and more fence by their watchdogs; there is no fence device."""
+    devices: str = "plain"
+    """Which of `cibs.DEVICES` fence."""
     has_clients: bool = True
     """Administrators change things meanwhile."""
 
@@ -145,6 +147,7 @@ class World:
                 nodes=count,
                 fencing=options.has_watchdogs or options.fencing,
             ),
+            devices=options.devices,
             shapes=shapes,
             remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
             guests=tuple(f"guest{n}" for n in range(1, options.guests + 1)),
@@ -381,7 +384,7 @@ class World:
         self.judge.accuse(rule or "L3", "", "; ".join(reasons) or "it plans on and on")
 
     def _drill(self) -> None:
-        """Fence a node of the calm cluster by hand: it is shot once, however soon it is back."""
+        """Fence a calm cluster's node by hand: a device shoots once, however soon it is back."""
         if not self.clients.may_fence or self.clients.are_away or self._has_watchdogs:
             return
         asking, target = self._chance.shuffled([m for m in self.machines if not m.is_gone])[:2]
@@ -396,7 +399,7 @@ class World:
         asking.daemon.submit(RequestId("sim-drill"), request, lambda answer: None)
         self._run_ms(DRILL_MS)
         off = [each for each in self.devices.ledger[shots:] if each.task in OFF_TASKS]
-        if len(off) != 1:
+        if not off or len(off) != len({each.device for each in off}):
             what = f"{len(off)} shots for one wish: {', '.join(str(e.target) for e in off)}"
             self.judge.accuse("S3", asking.name, what)
 

@@ -138,7 +138,9 @@ def _lose(stage: Stage, lab: Lab, what: str, fault: Callable[[str], object]) -> 
         stage.outside(f"paceline lab {fault.__name__} {lost}")
         fault(lost)
         stage.until(CLIENT, _FETCH, expect=(other,), seconds=_STEP_SECONDS)
-    switched = {entry.plug for entry in lab.ledger()[earlier:] if entry.is_done}
+    # One that was off already is not switched before it gets its power back.
+    switched = {name for name, power in lab.state.members if power in ("off", "booting")}
+    switched |= {entry.plug for entry in lab.ledger()[earlier:] if entry.is_done}
     stage.hold("who was fenced", switched == {lost}, expected=lost, came=str(sorted(switched)))
     stage.means(f"{other} has fenced {lost}, which boots again.")
     lab.heal()

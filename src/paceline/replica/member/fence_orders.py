@@ -16,6 +16,7 @@ from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
 from paceline.replica.member.fence_run import FenceRun, Levels, Life
 from paceline.replica.member.outlet import Outlet, Turn
+from paceline.replica.member.power_return import PowerReturns
 from paceline.replica.member.settings import Settings, SettingsReader
 from paceline.replica.member.watchdog_fencing import excludes_others, why_not_counted
 
@@ -44,6 +45,7 @@ class FenceOrders:
         self._reports: dict[str, tuple[FenceRun, int]] = {}
         self._sent: dict[str, str] = {}
         self._heard: list[FenceDelayOver | FenceFinished] = []
+        self._returns = PowerReturns()
         self._numbers = 0
         self._last_view = ""
         self._looked_at = b""
@@ -52,7 +54,7 @@ class FenceOrders:
     def is_busy(self) -> bool:
         """Say whether a fencing goes on or was not yet told."""
         is_telling = any(ref in self._state.flights for ref in self._reports)
-        return bool(self._runs or self._heard) or is_telling
+        return bool(self._runs or self._heard) or is_telling or self._returns.is_busy
 
     def flight_began(self, happening: FlightBegan) -> None:
         """A fencing that this node executes is in flight: begin it.
@@ -60,12 +62,22 @@ class FenceOrders:
         Where a person orders what waits already, it begins anew, and waits for less.
         """
         flight, view = happening.flight, self._log.view
+        is_fencing = flight.action.kind is ActionKind.FENCE
+        if is_fencing and flight.action.task == "off":
+            self._leave_off(flight.action.node)
         is_own = self._identity.is_life(flight.executor, flight.boot_id, flight.incarnation)
-        if flight.action.kind is not ActionKind.FENCE or not is_own or view is None:
+        if not is_fencing or not is_own or view is None:
             return
         old = self._runs.get(flight.ref)
         if flight.ref not in self._reports and (old is None or old.is_waiting):
             self._begin(flight, view)
+
+    def _leave_off(self, target: NodeName) -> None:
+        """Let no earlier reboot switch a node on that is to be off now."""
+        self._returns.forget(target)
+        for run in self._runs.values():
+            if run.target == target:
+                run.may_switch_on = False
 
     def _begin(self, flight: Flight, view: View) -> None:
         target = flight.action.node
@@ -82,6 +94,7 @@ class FenceOrders:
             ),
             number=self._numbers,
             timeout_ms=settings.fence_timeout_ms,
+            is_urgent=not _is_by_hand(flight.action),
             reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
             why_no_reset=why_no_reset if settings.watchdog_timeout_ms else "",
             delay_of=lambda device: device.delay_ms(target, *self._rank()),
@@ -190,6 +203,7 @@ class FenceOrders:
         What waits there may say that the target is back with another life, which is not to be shot.
         """
         self._heard.append(event)
+        self._outlet.emit(*self._returns.hear(event))
 
     def go_on(self, *, is_quorate: bool) -> None:
         """The inbox is empty: go on with what was heard, and begin what has waited its time.
@@ -250,7 +264,8 @@ class FenceOrders:
             self._reset_is_over(run, view)
         elif isinstance(event, FenceFinished):
             why_not = "" if may_go else "quorum was lost, or the view that wanted it"
-            return run.finish(event.result, why_not=self._why_moot(run) or why_not)
+            effects = run.finish(event.result, why_not=self._why_moot(run) or why_not)
+            return (*effects, *self._returns.begin(run.owed if run.may_switch_on else ()))
         else:
             run.is_paused = True
         return ()

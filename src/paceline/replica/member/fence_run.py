@@ -2,7 +2,7 @@
 
 new --delay--> delayed --over--> paused;  new --no delay--> paused
 paused --inbox empty, a view and its own Corosync quorate--> asking --can fence--> acting
-acting --ok--> next step
+acting --ok--> next step;  only late steps are left--> done
 asking --cannot--> next device;  acting --failed--> again (in its time), else next level
 asking, acting --a device with a delay of its own is next--> delayed
 asking, acting --failed, and no view or the target's life is over by then--> failed
@@ -12,7 +12,7 @@ no level left--> resetting --the watchdog's time is over, the target not seen me
 A request that was sent to a device is never taken back: only its result ends it.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from msgspec import Struct
 
@@ -25,19 +25,13 @@ from paceline.replica.effects import Effect, ExecuteFence, Note, WaitFenceDelay
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Flight
 from paceline.replica.member.fence_account import account, answer_text, is_success
+from paceline.replica.member.fence_steps import Step, steps_of, together
+from paceline.replica.member.power_return import Owed
 
 Levels = tuple[tuple[FenceDevice, ...], ...]
 """The devices to try, level by level; each level's go together."""
 STATUS_ON, STATUS_OFF = 0, 2
 """Exit statuses of an agent's `status`: both say that the device knows the node."""
-
-
-class Step(Struct, frozen=True, gc=False, kw_only=True):
-    """One thing that a device is to do. An optional one may fail (switching on again)."""
-
-    device: FenceDevice
-    task: str
-    is_optional: bool = False
 
 
 class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
@@ -70,12 +64,14 @@ class FenceRun:
         *,
         number: int,
         timeout_ms: int,
+        is_urgent: bool = False,
         reset_ms: int = 0,
         why_no_reset: str = "",
         delay_of: Callable[[FenceDevice], int] = lambda _device: 0,
     ) -> None:
         """Prepare; `begin` says what to do first.
 
+        `is_urgent`: services wait for it, not a person (`steps_of`).
         `delay_of` gives how long a device waits before it switches the target off, in ms.
         `reset_ms`: after this time the target's own watchdog has reset it; 0 where that does not
         count, and `why_no_reset` says why, where people might expect it.
@@ -91,6 +87,11 @@ class FenceRun:
         self.is_paused = False
         self.is_resetting = False
         self.outcome: FenceOutcome | None = None
+        self.owed: tuple[Owed, ...] = ()
+        """What is left to switch on, once it is done."""
+        self.may_switch_on = True
+        self._is_urgent = is_urgent
+        self._together: dict[OperationId, FenceResult | None] = {}
         self._task = flight.action.task
         self.levels: Levels = ()
         self._levels: list[tuple[Step, ...]] = []
@@ -115,7 +116,9 @@ class FenceRun:
         While it waits it can begin anew, with other devices and another delay.
         """
         self.levels = levels
-        self._levels = [_steps(level, self._task) for level in levels if level]
+        self._levels = [
+            steps_of(level, self._task, is_urgent=self._is_urgent) for level in levels if level
+        ]
         self._has_waited = {device.id for level in levels[:1] for device in level[:1]}
         self.is_paused = delay_ms <= 0
         self._current = self._next_id()
@@ -125,7 +128,8 @@ class FenceRun:
 
     def is_waiting_for(self, operation_id: str) -> bool:
         """Say whether this answer is the one awaited; late ones are passed over."""
-        return self.outcome is None and operation_id == self._current
+        unanswered = (name for name, result in self._together.items() if result is None)
+        return self.outcome is None and operation_id in (self._current, *unanswered)
 
     def go_on(self) -> tuple[Effect, ...]:
         """The delay is over, and this member may fence: begin, or go on with the next device."""
@@ -155,6 +159,8 @@ class FenceRun:
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
         """A device answered; `why_not` says why no device may be asked to act any more."""
+        if self._together:
+            return self._finish_together(result, why_not)
         step = self._steps[0]
         is_ok = is_success(result)
         if self._asking and why_not:
@@ -197,10 +203,17 @@ class FenceRun:
         self._steps = list(self._levels.pop(0))
         self._used = []
         self._tries = self._spent_ms = 0
-        return self._next_step()
+        at_once = together(self._steps, self.target)
+        return self._act_together(at_once) if at_once else self._next_step()
 
     def _next_step(self) -> tuple[Effect, ...]:
         step = self._steps[0]
+        if step.is_late:
+            self.owed = tuple(
+                Owed(operation=self._operation(late, "on"), tries=late.device.retries("on"))
+                for late in self._steps
+            )
+            return self._succeed()
         device = step.device
         check = device.host_check
         if device.id in self._asked or check is HostCheck.NONE:
@@ -248,22 +261,46 @@ class FenceRun:
         self.is_committed = True
         return self._run(step, step.task)
 
+    def _act_together(self, steps: Sequence[Step]) -> tuple[Effect, ...]:
+        self.is_committed = True
+        operations = [self._operation(step, step.task) for step in steps]
+        self._current = OperationId("")
+        self._together = dict.fromkeys(each.operation_id for each in operations)
+        return tuple(ExecuteFence(operation=each) for each in operations)
+
+    def _finish_together(self, result: FenceResult, why_not: str) -> tuple[Effect, ...]:
+        """Once all have answered, go on as if those that confirmed had been asked first."""
+        self._together[result.operation_id] = result
+        results = [each for each in self._together.values() if each is not None]
+        if len(results) < len(self._together):
+            return ()
+        self._together = {}
+        answers = sorted(
+            zip(self._steps, results, strict=False), key=lambda x: not is_success(x[1])
+        )
+        while len(answers) > 1 and is_success(answers[0][1]):
+            step, confirmed = answers.pop(0)
+            self._steps.remove(step)
+            self._used.append(step.device.id)
+            self._said.append(answer_text(step.device.id, step.task, confirmed))
+        return self.finish(answers[0][1], why_not=why_not)
+
     def _run(self, step: Step, task: str) -> tuple[Effect, ...]:
+        operation = self._operation(step, task)
+        self._current = operation.operation_id
+        return (ExecuteFence(operation=operation),)
+
+    def _operation(self, step: Step, task: str) -> FenceOperation:
         device = step.device
-        self._current = self._next_id()
-        return (
-            ExecuteFence(
-                operation=FenceOperation(
-                    operation_id=self._current,
-                    device=device.id,
-                    agent_type=device.agent_type,
-                    task=device.action_for(task),
-                    target=self.target,
-                    parameters=device.parameters_for(self.target),
-                    timeout_ms=self._rest_ms(step, task),
-                    at_once=device.at_once,
-                )
-            ),
+        return FenceOperation(
+            operation_id=self._next_id(),
+            device=device.id,
+            agent_type=device.agent_type,
+            task=device.action_for(task),
+            target=self.target,
+            parameters=device.parameters_for(self.target),
+            timeout_ms=self._rest_ms(step, task),
+            at_once=device.at_once,
         )
 
     def _rest_ms(self, step: Step, task: str) -> int:
@@ -286,17 +323,3 @@ class FenceRun:
     def _fail(self, why: str) -> tuple[Effect, ...]:
         self.abandon(why)
         return ()
-
-
-def _steps(level: tuple[FenceDevice, ...], task: str) -> tuple[Step, ...]:
-    """Return what a level does: several devices reboot by all off, then all on again.
-
-    Who was shut out lets itself in when it is back: from here this member would be let in.
-    """
-    if task == "reboot" and len(level) > 1:
-        powers = [device for device in level if not device.is_unfencing]
-        return (
-            *(Step(device=device, task="off") for device in level),
-            *(Step(device=device, task="on", is_optional=True) for device in powers),
-        )
-    return tuple(Step(device=device, task=task) for device in level)
