@@ -64,7 +64,15 @@ def change_timers(
     trouble = _watch(ports, trial, wanted, before, watch_ms=watch_ms, days=days)
     if trouble:
         request.progress(f"Going back: {trouble}")
-    spread(request, ports, ports.open_peers(), old if trouble else new, tuple(before), base=trial)
+    last = old if trouble else new
+    try:
+        spread(request, ports, ports.open_peers(), last, tuple(before), base=trial)
+    except InvalidRequestError:
+        request.progress(
+            "The timers of the trial stay, which lose no node sooner than the old ones. When all "
+            "nodes answer:  pcs cluster sync; paceline tune --apply"
+        )
+        raise
     if trouble:
         message = f"the new timers did not hold: {trouble}. The old ones are back on all nodes"
         raise refusal("ring-did-not-hold", message, advice="  see what was seen:  paceline tune")

@@ -2,8 +2,11 @@
 
 from collections.abc import Mapping
 
+from msgspec import to_builtins
+
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.tune.tables import seen_lines, verdict_lines
 from paceline.commands.tune.trial import change_timers, find_disorder, read_rings
 from paceline.foresight.false_alarms import judge
@@ -20,7 +23,7 @@ from paceline.model.ring_timers import (
     with_step,
 )
 from paceline.ports.node_calls import Service
-from paceline.replica.member.settings import read_settings
+from paceline.replica.member.settings import Settings, read_settings
 
 MINUTE_MS = 60_000
 WATCHED_MS_MIN = 10 * MINUTE_MS
@@ -34,6 +37,8 @@ def tune(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     if not request.has("apply") and (request.has("watch") or request.has("dry-run")):
         raise UsageError("'--watch' and '--dry-run' go with '--apply'")
+    if wants_json(request) and request.has("apply"):
+        raise UsageError("JSON is shown without '--apply' only")
     days = _number(request, "days", DAYS_KEPT, DAYS_KEPT)
     watch_ms = 1000 * _number(request, "watch", WATCH_SECONDS_DEFAULT, WATCH_SECONDS_MAX)
     conf = read_cluster_conf(ports)
@@ -48,6 +53,9 @@ def tune(request: Request, ports: Ports) -> Outcome:
     safe = [verdict.timers for verdict in verdicts if verdict.is_safe]
     floor_ms, why = _floor(request, conf, seen, has_fencing=settings.is_fencing_on)
     advised = next((timers for timers in safe if timers.noticed_ms >= floor_ms), None)
+    if wants_json(request):
+        told = {"nodes": seen, "verdicts": verdicts, "now": now, "advised": advised}
+        return as_json(to_builtins(told, str_keys=True))
     lines = [*seen_lines(seen, read_nodes(conf)), "", *verdict_lines(verdicts, now, advised), ""]
     if advised is not None and advised != safe[0]:
         lines.append(f"Not quicker, as {why}.")
@@ -64,16 +72,8 @@ def tune(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=f"Add --apply to set {_in_words(advised)}.")
     if disorder := find_disorder(conf, rings):
         raise refusal("ring-not-whole", disorder, advice="  look:  paceline doctor")
-    (sbd,) = ports.open_node().services.states((Service.SBD,))
-    has_watchdogs = settings.watchdog_timeout_ms > 0 or sbd.active == "active"
-    if has_watchdogs and advised.noticed_ms > now.noticed_ms:
-        request.findings.error(
-            "watchdogs-too-quick",
-            f"a watchdog that does not wait {advised.noticed_ms / 1000 + 1:.1f} s for a new ring "
-            "would reset its node when another one is lost: see to their times first",
-            is_forceable=True,
-        )
-        request.findings.stop_if_errors()
+    if advised.noticed_ms > now.noticed_ms:
+        _check_watchdogs(request, ports, settings, advised)
     change_timers(request, ports, conf, confs[advised], watch_ms=watch_ms, days=days)
     return Outcome(text="" if request.has("dry-run") else f"All nodes have {_in_words(advised)}.")
 
@@ -101,6 +101,18 @@ def _check_tunable(conf: Section) -> None:
             f"corosync.conf sets {', '.join(own)}, which may not fit other timers",
             advice=f"  leave that to Corosync:  pcs cluster config update totem {'= '.join(own)}=",
         )
+
+
+def _check_watchdogs(request: Request, ports: Ports, settings: Settings, slower: Timers) -> None:
+    (sbd,) = ports.open_node().services.states((Service.SBD,))
+    if settings.watchdog_timeout_ms > 0 or sbd.active == "active":
+        request.findings.error(
+            "watchdogs-too-quick",
+            f"a watchdog that does not wait over {slower.noticed_ms / 1000:.1f} s for a new ring "
+            "would reset its node when another one is lost: see to their times first",
+            is_forceable=True,
+        )
+        request.findings.stop_if_errors()
 
 
 def _floor(
@@ -136,7 +148,15 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[--days <n>] [--without-fencing] [--apply [--watch <seconds>]]",
-        options=("apply", "days=<n>", "watch=<seconds>", "without-fencing", "force", "dry-run"),
+        options=(
+            "apply",
+            "days=<n>",
+            "watch=<seconds>",
+            "without-fencing",
+            "force",
+            "dry-run",
+            JSON,
+        ),
         help="Show how soon a lost node could be noticed here without false alarms, or set that.",
         details=f"Each node keeps {DAYS_KEPT} days of its pauses and of its links' loss and delay; "
         "--days takes fewer. --apply sets the advised timers of Corosync while services run. "
