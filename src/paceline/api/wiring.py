@@ -29,6 +29,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.managers import Managers
     from paceline.ports.node import Node
     from paceline.ports.past import Episodes, Past
+    from paceline.ports.processors import Processors
     from paceline.ports.report_files import ReportFiles
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
@@ -139,6 +140,13 @@ def make_managers(environment: Mapping[str, str]) -> "Managers":
     from paceline.adapters.managers.machine import LocalManagers
 
     return LocalManagers(environment)
+
+
+def make_processors() -> "Processors":
+    """Return all processors, for commands that run in place."""
+    from paceline.adapters.processors import on_all_processors
+
+    return on_all_processors
 
 
 def make_agent_runner(environment: Mapping[str, str]) -> "AgentRunner":

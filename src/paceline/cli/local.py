@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from paceline.api.speaking import SpeakingTerminal
-from paceline.api.wiring import make_editor, make_managers, make_ports
+from paceline.api.wiring import make_editor, make_managers, make_ports, make_processors
 from paceline.cli.service_link import ask_user, error_columns
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports, UsageError
@@ -54,6 +54,7 @@ def _ports_here(places: Places) -> Ports:
     return replace(
         make_ports(places),
         open_editor=lambda: make_editor(environment),
+        open_processors=make_processors,
         open_managers=lambda: make_managers(environment),
     )
 

@@ -178,6 +178,7 @@ MODULES: Mapping[str, str] = {
     "history": "history.show",
     "history cib": "history.files",
     "events": "history.events",
+    "foresee": "foresee",
     "completion": "completion",
 }
 """Words that begin commands -> the module in `paceline.commands` whose COMMANDS has them."""
@@ -212,6 +213,7 @@ AREAS: Mapping[str, str] = {
     "why": "Say why a resource is where it is, or why it does not run.",
     "history": "Show what happened, why, and how long services were away.",
     "events": "Show or follow the numbered stream of events.",
+    "foresee": "Say what every single and double fault would do, and what to change.",
     "completion": "Print a shell's completion script.",
 }
 """The first words of commands, as help shows them, and what they are for."""
@@ -221,6 +223,7 @@ PROGRAMS: Mapping[str, str] = {
     "simulate": "Show what the cluster would do, by itself or after events, and why.",
     "demo": "Make a cluster step by step on two real nodes, and break it.",
     "lab": "Real clusters on this machine, to break on purpose.",
+    "learn": "Ten exercises on real nodes, with hints and a judge.",
     "sim": "Run the simulator.",
     "install": "Make this machine ready to be a node.",
     "uninstall": "Undo install.",

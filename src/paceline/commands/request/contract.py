@@ -23,6 +23,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.node import Node
     from paceline.ports.past import Episodes, Past
     from paceline.ports.peers import Peers
+    from paceline.ports.processors import Processors
     from paceline.ports.report_files import ReportFiles
 
 
@@ -129,6 +130,10 @@ def _no_past(_node: str = "") -> "Past":
     raise refusal("no-history", "no history is kept here")
 
 
+def _one_processor() -> "Processors":
+    return map
+
+
 def _no_managers() -> "Managers":
     raise refusal("no-managers", "only root may do this, on the node itself")
 
@@ -158,6 +163,7 @@ class Ports:
     open_past_of: Callable[[str], "Episodes"] = _no_past
     """That of another member."""
     open_editor: Callable[[], "Editor"] = _no_editor
+    open_processors: Callable[[], "Processors"] = _one_processor
     open_managers: Callable[[], "Managers"] = _no_managers
 
 

@@ -1,0 +1,152 @@
+"""`foresee`: what every single and double fault would do to this configuration."""
+
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.output_format import as_json, output_format
+from paceline.commands.request.snapshots import cluster_of, timings_of
+from paceline.foresight.input import snapshot_of_input
+from paceline.foresight.survey.faults import RACK_ATTRIBUTES, find_racks
+from paceline.foresight.survey.report import survey_page, survey_record, survey_text
+from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
+from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
+from paceline.foresight.survey.survey import survey
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.past import Timings
+from paceline.model.rights import Right
+from paceline.model.snapshot import Snapshot
+from paceline.ports.processors import Item, Result
+
+BAR_WIDTH = 25
+
+
+def foresee(request: Request, ports: Ports) -> Outcome:
+    """Play all cases, and tell what was found."""
+    if request.arguments:
+        raise UsageError()
+    wanted = output_format(request, ("html", "json", "text"))
+    _, steady = read_steady(
+        ports,
+        request.value("f"),
+        has_conf=request.has("corosync_conf"),
+        times=request.value("times"),
+    )
+    racks = _racks(steady, request.value("racks"))
+
+    def spread(what: str, do: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
+        done: list[Result] = []
+        with request.waits.saying(lambda: [_bar(what, len(done), len(items))]):
+            for result in ports.open_processors()(do, items):
+                done += [result]
+        return done
+
+    found = survey(steady, racks, spread, has_doubles=not request.has("single"))
+    status = 1 if found.mistakes else 0
+    if wanted == "json":
+        return as_json(survey_record(found), status=status)
+    if wanted == "html":
+        return Outcome(text=survey_page(found), status=status)
+    return Outcome(text=survey_text(found, is_full=request.has("full")), status=status)
+
+
+def read_steady(
+    ports: Ports, file: str | None, *, has_conf: bool, times: str | None
+) -> tuple[bytes, Steady]:
+    """Return the CIB of the cluster or of `file`, and that cluster at rest.
+
+    This node's corosync.conf counts for a file that is about the same nodes.
+    `has_conf`: a corosync.conf was named. `times`: a file of measured times.
+    Raises InvalidRequestError.
+    """
+    advice = "  on a node of the running cluster:  pcs cluster cib FILE; then give  -f FILE"
+    if file is not None and not ports.files.exists(file):
+        raise refusal("no-such-file", f"there is no file '{file}'", advice=advice)
+    try:
+        read = ports.cib.read()
+    except UnreachableError as error:
+        message = "cluster is not currently running on this node"
+        raise refusal("not-running", message, advice=advice) from error
+    if ports.cib.is_live:
+        snapshot = cluster_of(read, ports.now_ms())
+    else:
+        snapshot = snapshot_of_input(read.document, ports.now_ms())
+    ring = _find_ring(ports, snapshot, has_conf=has_conf) or assumed_ring(members_of(snapshot))
+    if not ring.votes:
+        advice = "  give the file that names them:  --corosync_conf FILE"
+        raise refusal("no-nodes", "the configuration has no nodes", advice=advice)
+    return read.document, come_to_rest(snapshot, ring, _timings(ports, times))
+
+
+def _bar(what: str, done: int, total: int) -> str:
+    percent = 100 * done // max(1, total)
+    return f"[{'#' * (BAR_WIDTH * percent // 100):.<{BAR_WIDTH}}] {percent} % of the {what}"
+
+
+def _find_ring(ports: Ports, snapshot: Snapshot, *, has_conf: bool) -> Ring | None:
+    members = members_of(snapshot)
+    ids = {node.id: str(node.name) for node in snapshot.configuration.nodes}
+    try:
+        ring = find_ring(read_cluster_conf(ports), members, ids) if members or has_conf else None
+    except InvalidRequestError:
+        if has_conf:
+            raise
+        return None
+    if ring is None and has_conf:
+        raise refusal(
+            "other-cluster",
+            f"'{ports.corosync_conf_path}' does not name all of the nodes {', '.join(members)}",
+            advice="  give the corosync.conf of the same cluster, or none",
+        )
+    return ring
+
+
+def _timings(ports: Ports, path: str | None) -> Timings:
+    if path is None:
+        return timings_of(ports)
+    advice = "  on a node of the cluster:  paceline history times --output-format=json >FILE"
+    try:
+        timings = msgspec.json.decode(ports.files.read(path), type=Timings)
+    except (OSError, ValueError, msgspec.DecodeError) as error:
+        raise refusal("no-times", f"'{path}' cannot be read: {error}", advice=advice) from error
+    if timings == Timings():
+        raise refusal("no-times", f"there are no times in '{path}'", advice=advice)
+    return timings
+
+
+def _racks(steady: Steady, attribute: str | None) -> dict[str, tuple[str, ...]]:
+    if attribute is None:
+        return find_racks(steady, RACK_ATTRIBUTES)
+    if not (racks := find_racks(steady, (attribute,))):
+        raise refusal(
+            "no-racks",
+            f"the attribute '{attribute}' tells no nodes apart",
+            advice=f"  for each node:  pcs node attribute NODE {attribute}=NAME",
+        )
+    return racks
+
+
+COMMANDS = (
+    Command(
+        words="foresee",
+        handler=foresee,
+        needs=Needs.CIB_AND_COROSYNC_CONF,
+        right=Right.READ,
+        is_in_place=True,
+        options=(
+            "racks=<attribute>",
+            "times=<file>",
+            "single",
+            "full",
+            "output-format=text|json|html",
+        ),
+        help="Play every single and double fault in thought: what is away afterwards, for how long,"
+        " why, and what to change.",
+        details="Nothing is changed. Nodes with the same value of the attribute --racks fail"
+        f" together (default: each of {', '.join(RACK_ATTRIBUTES)}). --single leaves the double"
+        " faults out, --full shows every case. --times gives a file what `history times"
+        " --output-format=json` printed on a node. The exit status is 1 where a mistake is found.",
+    ),
+)

@@ -1,0 +1,347 @@
+"""Why a case ends badly, whether the configuration is to blame, and what helps in general."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
+
+from paceline.cib.fence_devices import levels_for
+from paceline.display.reasons.causes import HELD, cause_text, leaving_text
+from paceline.display.reasons.explanation import why_text
+from paceline.display.reasons.scores import contribution_text
+from paceline.foresight.survey.faults import FaultKind, subjects
+from paceline.foresight.survey.fencing import Fencing
+from paceline.foresight.survey.partition import Partition
+from paceline.foresight.survey.play import Played, broken_copies, has_no_link
+from paceline.foresight.survey.steady import Copy, Steady, service_name
+from paceline.model.configuration import LocationConstraint
+from paceline.model.explanation import Explanation, NodeVerdict, ScoreReason
+from paceline.model.identifiers import NodeName
+from paceline.model.snapshot import Snapshot
+from paceline.scheduler.explain import explanations
+from paceline.scheduler.run import run
+from paceline.scheduler.work import Resource, Role
+
+LEFT_BY_MOVES = ("cli-ban-", "cli-prefer-")
+SENTENCES_MAX = 6
+_ON_PURPOSE = frozenset({"target-role", "stop-all-resources", "ticket", "may-not-be-promoted"})
+_SAID_ELSEWHERE = ("no-node", "fail-count", "failed-first")
+_SECOND_WAY = (
+    "Add a second way to fence it, on another power supply: a switched outlet, sbd or a watchdog"
+    " (`pcs stonith level add 2 {node} DEVICE`)."
+)
+
+
+class Reason(Struct, frozen=True, kw_only=True):
+    """Cases with the same `code` and `subject` are one finding.
+
+    `is_mistake` is None where it is one if a single fault is enough. With a `resource`, the
+    settings around that are tried for a remedy.
+    """
+
+    code: str
+    subject: str = ""
+    why: str = ""
+    advice: str = ""
+    is_mistake: bool | None = None
+    resource: str = ""
+
+
+_NO_NODE = Reason(
+    code="no-node-left", why="No node is left on which it works.", advice="Add a node.",
+    is_mistake=False,
+)  # fmt: skip
+_DUEL = Reason(
+    code="fence-duel",
+    why="Each side goes on and fences the other at the same moment, so all are off.",
+    advice="Give the nodes different delays (pcmk_delay_base), and do not set"
+    " no-quorum-policy=ignore; a quorum device lets only one side go on.",
+)
+
+
+def why_twice(steady: Steady) -> Reason:
+    """Return why a service is started while it may still run."""
+    if steady.options.fencing_enabled:
+        return Reason(
+            code="not-waiting-for-fencing",
+            why="It starts although its old node is not confirmed off (requires).",
+            advice="Remove its meta attribute requires.",
+        )
+    return Reason(
+        code="fencing-off",
+        why="With stonith-enabled=false a node that is not heard counts as off, though it runs on.",
+        advice="Create a fence device for each node, then `pcs property set stonith-enabled=true`.",
+    )
+
+
+def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
+    """Return why these services do not come back."""
+    if not played.survivors:
+        return _DUEL if played.partitions else _NO_NODE
+    main = played.survivors[0]
+    if not main.left:
+        return _NO_NODE
+    if not main.snapshot.status.is_quorate and steady.options.no_quorum_policy != "ignore":
+        return _no_quorum(steady, played, main)
+    for fencing in main.unfenced.values():
+        return _not_fenced(steady, played, fencing)
+    broken = broken_copies(played.faults)
+    if {copy.node for copy in broken} >= {*main.left, *steady.remotes}:
+        return _NO_NODE
+    if main.retried is not None:
+        return Reason(
+            code="tried-for-ever",
+            why=f"The start of {main.retried.resource} is tried on {main.retried.node} again and"
+            " again: start-failure-is-fatal=false, and no migration-threshold sends it elsewhere.",
+            advice="`pcs resource defaults update migration-threshold=3`",
+        )
+    for copy in broken:
+        if copy not in steady.monitors and _names(steady, copy.resource) & set(lost):
+            return _unwatched(steady, copy)
+    explained = _explained(steady, main.snapshot)
+    found = [each for each in explained if each.names & set(lost)]
+    tops = [each.resource.top for each in found]
+    company = [each for each in explained if each.resource.top in tops]
+    return _find_old_ban(company, broken) or _decided(found, broken)
+
+
+def why_interrupted(played: Played) -> Reason:
+    """Return what there is to say of one fault after which all comes back."""
+    (fault,) = played.faults
+    shot = [each for each in played.partitions if each not in played.survivors]
+    if fault.kind is FaultKind.CUT and any(each.fenced for each in shot):
+        return Reason(
+            code="fence-race",
+            why=f"Both sides fence, and {', '.join(shot[0].side)} is the slower one.",
+            advice="To let the node with the important service win, give that a priority, and"
+            " `pcs property set priority-fencing-delay=15s`.",
+        )
+    return Reason(code=fault.kind)
+
+
+def why_moved_back(steady: Steady, node: str, moved: Sequence[str]) -> Reason:
+    """Return why services are away once more when their old node returns."""
+    found = _explained(steady, steady.snapshot)
+    names = {part.id for e in found if e.names & set(moved) for part in e.resource.top.walk()}
+    for each in steady.snapshot.configuration.constraints:
+        is_left = each.id.startswith("cli-prefer-") and isinstance(each, LocationConstraint)
+        if is_left and each.id.removeprefix("cli-prefer-") in names:
+            return _left_by_move(each.id, f"pulls it back to {node}, whatever its stickiness")
+    return Reason(
+        code=FaultKind.RETURN,
+        why="It moves when the node is back: its stickiness is less than what draws it there.",
+        advice="If it should stay, raise its resource-stickiness.",
+    )
+
+
+def why_never_there(steady: Steady) -> Iterator[tuple[str, Reason]]:
+    """Yield the services that are away before any fault, though nobody has disabled them."""
+    there = {steady.service_of(copy) for copy in steady.copies}
+    absent: dict[str, list[_Explained]] = {}
+    for each in _explained(steady, steady.snapshot):
+        plain = steady.services[each.resource.agent_id]
+        name = service_name(plain, is_promoted=plain in there and each.resource.is_promotable)
+        if name not in there:
+            absent.setdefault(name, []).append(each)
+    wanted = {
+        name: min(found, key=lambda each: not each.explanation.nodes_now)
+        for name, found in absent.items()
+        if not any(each.codes & (_ON_PURPOSE | set(HELD) - {"no-fence-device"}) for each in found)
+    }
+    # What only follows something disabled is away on purpose, too.
+    roots = [each for each in wanted.values() if not each.is_follower]
+    for name, each in wanted.items() if roots or len(wanted) == len(absent) else ():
+        root = roots[0] if roots and each.is_follower else each
+        subject = " ".join(sorted(root.codes))
+        advice = f"`paceline why {root.resource.agent_id}` says more."
+        yield name, Reason(code="never-runs", subject=subject, why=root.text, advice=advice)
+
+
+def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
+    ring = steady.ring
+    if has_no_link(steady, played.faults):
+        return Reason(
+            code="no-link",
+            why="No node hears another, so none has quorum.",
+            advice="Unless the network is redundant itself, add a link: `pcs cluster link add`.",
+            is_mistake=False,
+        )
+    why = (
+        f"There is no quorum: {', '.join(main.left)} can muster {ring.held(main.left)} of"
+        f" {ring.expected_votes} votes (no-quorum-policy={steady.options.no_quorum_policy})."
+    )
+    if [fault.kind for fault in played.faults] in ([FaultKind.RACK], [FaultKind.RACK_CUT]):
+        advice = (
+            "Let no place hold half of the votes: spread the nodes over three, or evenly over two"
+            " with a quorum device in a third (`pcs quorum device add`)."
+        )
+        return Reason(code="rack-holds-quorum", why=why, advice=advice)
+    down = [name for name in ring.votes if name not in steady.online]
+    advice = "Add nodes." if ring.device_votes else "Add nodes, or `pcs quorum device add`."
+    if ring.expected_votes == 2:
+        advice = "`pcs quorum device add`, or `two_node: 1` in the quorum of corosync.conf."
+    return Reason(code="no-quorum", why=why, advice=f"Start {', '.join(down)}." if down else advice)
+
+
+def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
+    node, devices = fencing.target, ", ".join(fencing.tried)
+    waits = f"Nothing is recovered until {node} is confirmed off"
+    second_way = _SECOND_WAY.format(node=node)
+    if set(fencing.tried) & set(subjects(played.faults, FaultKind.DEVICE)):
+        why = f"{waits}, and no way to fence it is left ({devices})."
+        return Reason(code="fence-device-failed", why=why, advice=second_way)
+    if fencing.tried:
+        why = f"{waits}, and its fence device {devices} dies with the machine."
+        return Reason(code="fence-device-dies-too", why=why, advice=second_way, is_mistake=True)
+    attributes = tuple(steady.attributes.get(node, {}).items())
+    if levels := levels_for(steady.snapshot.configuration, NodeName(node), attributes):
+        device = levels[0][0].id
+        return Reason(
+            code="fence-device-banned",
+            why=f"{waits}, and no node that is left may use its fence device {device}.",
+            advice=f"Let the other nodes use it: `pcs constraint ref {device}` shows the bans.",
+            is_mistake=True if len(played.survivors[0].left) == len(steady.online) - 1 else None,
+        )
+    return Reason(
+        code="no-fence-device",
+        why=f"{waits}, and no enabled fence device is for it.",
+        advice=f"Create one, or name {node} in the pcmk_host_list or pcmk_host_map of one.",
+        is_mistake=True,
+    )
+
+
+def _unwatched(steady: Steady, copy: Copy) -> Reason:
+    is_promoted = copy._replace(is_promoted=True) in steady.copies
+    role = " role=Promoted" if is_promoted else ""
+    name = copy.resource.partition(":")[0]
+    return Reason(
+        code="not-monitored",
+        subject=role,
+        why=f"Nobody notices: no monitor{role and ' with'}{role} runs for {name}.",
+        advice="End its maintenance, if it is in one; else"
+        f" `pcs resource op add {name} monitor interval=9s{role}`.",
+    )
+
+
+def _left_by_move(constraint: str, does: str) -> Reason:
+    return Reason(
+        code="left-by-move",
+        subject=constraint,
+        why=f"Constraint {constraint}, left by a move or a ban, {does}.",
+        advice=f"`pcs constraint delete {constraint}`",
+        is_mistake=True,
+    )
+
+
+class _Explained(Struct, frozen=True):
+    """What the scheduler says of a resource that gives the services `names`."""
+
+    resource: Resource
+    names: set[str]
+    explanation: Explanation
+
+    @property
+    def codes(self) -> set[str]:
+        return {cause.code for cause in self.explanation.causes}
+
+    @property
+    def bans(self) -> list[tuple[NodeVerdict, ScoreReason]]:
+        """What keeps it from each node that is up."""
+        return [
+            (verdict, min(verdict.reasons, key=lambda each: each.score))
+            for verdict in self.explanation.verdicts
+            if verdict.refusal in ("", "banned") and verdict.score < 0 and verdict.reasons
+        ]
+
+    @property
+    def is_follower(self) -> bool:
+        """Say whether it is away only because something else is."""
+        waits = bool(self.codes & {"cannot-after", "cannot-after-any", "cannot-with"})
+        bans = {ban.code for _, ban in self.bans}
+        return waits or ("colocation" in bans and "no-node" in self.codes)
+
+    @property
+    def text(self) -> str:
+        name, told = self.resource.agent_id, self.explanation
+        lines = [cause_text(each, name) for each in told.causes if each.code not in _SAID_ELSEWHERE]
+        if "no-node" in self.codes:
+            lines += [
+                f"Not on {at.node}: {contribution_text(ban)}."
+                for at, ban in self.bans
+                if ban.code != "capacity"
+            ]
+            lines += [
+                f"{each.node} {leaving_text(each.refusal)}."
+                for each in told.verdicts
+                if each.refusal not in ("", "banned")
+            ]
+        if any(dict(each).get("ignored") for each in told.failures):
+            lines.append("The cluster takes it for running: its failure is ignored (on-fail).")
+        lines = lines or why_text(told, name)[:1]
+        return f"{name}: {' '.join(list(dict.fromkeys(lines))[:SENTENCES_MAX])}"
+
+
+def _names(steady: Steady, resource: str) -> set[str]:
+    return {service_name(steady.services[resource], is_promoted=each) for each in (False, True)}
+
+
+def _explained(steady: Steady, snapshot: Snapshot) -> list[_Explained]:
+    work = run(snapshot, with_reasons=True)
+    resources = {rsc.id: rsc for rsc in work.primitives() if rsc.agent_id in steady.services}
+    return [
+        _Explained(rsc, _names(steady, rsc.agent_id), each)
+        for each in explanations(work)
+        if (rsc := resources.get(each.resource)) is not None
+    ]
+
+
+def _find_old_ban(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason | None:
+    for each in found:
+        for verdict, ban in each.bans:
+            is_spoilt = any(copy.node == verdict.node for copy in broken)
+            if ban.source.startswith(LEFT_BY_MOVES) and not is_spoilt:
+                return _left_by_move(ban.source, f"keeps it from {verdict.node}")
+        for facts in (dict(cause.facts) for cause in each.explanation.causes):
+            if facts.get("source", "").startswith(LEFT_BY_MOVES) and "ban" in facts:
+                return _left_by_move(facts["source"], f"forbids its promotion on {facts['node']}")
+    return None
+
+
+def _find_promoted_leader(resource: Resource) -> str | None:
+    ties = (tie for part in resource.top.walk() for tie in part.this_with if tie.score > 0)
+    return next((tie.primary.id for tie in ties if tie.primary_role is Role.PROMOTED), None)
+
+
+def _decided(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason:
+    """Return the scheduler's own reasons, for the resource with which the trouble begins."""
+    failed = {copy.resource for copy in broken}
+    for each in found:
+        if "no-room" in each.codes:
+            advice = "Add capacity (`pcs node utilization`), or a node."
+            return Reason(code="no-capacity", why=each.text, advice=advice)
+    root = min(
+        found,
+        key=lambda each: (
+            each.is_follower,
+            each.resource.agent_id not in failed,
+            not each.explanation.nodes_now,
+            not each.codes,
+        ),
+    )
+    name = root.resource.agent_id
+    if name in failed and not root.resource.critical:
+        return Reason(code="not-critical", why=root.text, is_mistake=False)
+    if name in failed and root.is_follower and (leader := _find_promoted_leader(root.resource)):
+        return Reason(
+            code="role-does-not-follow",
+            why=f"{name} must be where {leader} is promoted, and that does not move for it.",
+            advice=f"Have an alert tell you; then `pcs resource move {leader} --promoted`.",
+            is_mistake=False,
+        )
+    held = sorted(root.codes & set(HELD))
+    return Reason(
+        code="settings",
+        subject=held[0] if held else root.resource.top.id,
+        why=root.text,
+        advice="Give it one more node on which it may run.",
+        resource=root.resource.top.id,
+    )

@@ -1,0 +1,71 @@
+"""Whether, and when, a node is confirmed off: level by level, then by its watchdog."""
+
+from msgspec import Struct
+
+from paceline.cib.fence_devices import FenceDevice, levels_for
+from paceline.cib.read_attributes import duration_ms_or
+from paceline.foresight.survey.faults import FaultKind, Faults, needs_power_of_target
+from paceline.foresight.survey.ring import Side
+from paceline.foresight.survey.steady import Steady, watchdog_ms
+from paceline.model.plan import PlannedAction
+from paceline.replica.member.fence_orders import TWO_NODE_DELAY_MS
+
+
+class Fencing(Struct, frozen=True, kw_only=True):
+    """One fencing: `wait_ms` pass before what succeeds begins. `tried` are the devices asked."""
+
+    target: str
+    is_done: bool
+    wait_ms: int = 0
+    is_by_watchdog: bool = False
+    tried: tuple[str, ...] = ()
+
+
+def fence(
+    steady: Steady, faults: Faults, action: PlannedAction, side: Side, *, has_majority: bool
+) -> Fencing:
+    """Return what comes of a planned fencing, when the members of `side` try."""
+    target, configuration = action.node, steady.snapshot.configuration
+    attributes = tuple(steady.attributes.get(target, {}).items())
+    wait_ms, tried = action.fencing_delay_ms, list[str]()
+    for member in action.fencers:
+        for level in levels_for(configuration, target, attributes, executor=member):
+            dead = [each for each in level if _is_dead(each, target, faults)]
+            if dead and dead[0].id not in tried:
+                wait_ms += dead[0].timeout_ms(action.task, steady.options.fencing_timeout_ms)
+            tried += [each.id for each in level if each.id not in tried]
+            if not dead:
+                wait_ms += _delay_ms(steady, level, target, member, side)
+                return Fencing(target=target, is_done=True, wait_ms=wait_ms, tried=tuple(tried))
+    reset_ms = watchdog_ms(steady.options) if steady.snapshot.status.has_watchdog_fencing else 0
+    is_reset = bool(reset_ms) and has_majority and target in steady.ring.votes
+    return Fencing(
+        target=target,
+        is_done=is_reset,
+        wait_ms=wait_ms + reset_ms,
+        is_by_watchdog=is_reset,
+        tried=tuple(tried),
+    )
+
+
+def _is_dead(device: FenceDevice, target: str, faults: Faults) -> bool:
+    """One device may stand for the boards of several machines: only the dark one is dead."""
+    return any(
+        fault.kind is FaultKind.DEVICE or target in fault.nodes or not needs_power_of_target(device)
+        for fault in faults
+        if device.id in fault.devices
+    )
+
+
+def _delay_ms(
+    steady: Steady, level: tuple[FenceDevice, ...], target: str, member: str, side: Side
+) -> int:
+    """Return the delays of the cluster and of the agents, and the wait of the second of two."""
+    members = list(steady.ring.votes)
+    rank = members.index(member)
+    is_second = len(members) == 2 and len(side) == 1 and rank > 0 and not level[0].has_delay
+    return TWO_NODE_DELAY_MS * is_second + sum(
+        each.delay_ms(target, rank, len(members))
+        + duration_ms_or(dict(each.parameters).get("delay"), 0)
+        for each in level
+    )

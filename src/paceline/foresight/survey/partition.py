@@ -1,0 +1,218 @@
+"""Nodes that see each other decide and act, round by round, until nothing more can be done."""
+
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from paceline.foresight.events import (
+    RC_NOT_RUNNING,
+    Events,
+    OperationResult,
+    apply_events,
+    change_node,
+    count_failure,
+    with_entry,
+)
+from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_nodes, subjects
+from paceline.foresight.survey.fencing import Fencing, fence
+from paceline.foresight.survey.ring import Side
+from paceline.foresight.survey.steady import Copy, Steady, without_fenced_guests
+from paceline.foresight.world import Step, carry_out
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.scores import INFINITY
+from paceline.model.status import NodeStatus
+from paceline.scheduler.plan import make_plan
+from paceline.scheduler.run import run
+from paceline.scheduler.work import Work
+
+ROUNDS_MAX = 25
+"""What is still tried after so many decisions counts as tried for ever."""
+UNMEASURED_MS = 1000
+"""What a fencing, or an operation that changes something, takes that was never measured."""
+RC_ERROR = 1
+RISES = ("start", "promote", "migrate_from")
+_CHANGES = (*RISES, "stop", "demote", "migrate_to")
+
+
+class Turn(NamedTuple):
+    """A copy begins or ceases to serve; without a resource, all on the node cease."""
+
+    at_ms: int
+    copy: Copy
+    is_up: bool
+
+
+class Partition:
+    """One side of the cluster after faults. Times are milliseconds since these."""
+
+    def __init__(self, steady: Steady, faults: Faults, side: Side, *, has_device: bool) -> None:
+        """Notice the faults. `has_device`: the quorum device votes for this side."""
+        self._steady, self._faults, self._has_device = steady, faults, has_device
+        self.side = side
+        self.left = side
+        """Those of the side that it has not fenced itself."""
+        self.turns: list[Turn] = []
+        self.fenced: dict[str, int] = {}
+        """When nodes were confirmed off."""
+        self.unfenced: dict[str, Fencing] = {}
+        self.needed: set[str] = set()
+        """The fence devices that were asked, and the resources that were stopped."""
+        self.retried: Copy | None = None
+        """What is started again and again where it cannot run."""
+        self._failed_starts: set[Copy] = set()
+        self._failing: list[OperationResult] = []
+        lost = tuple(name for name in steady.online if name not in side)
+        self.now_ms = steady.ring.notice_ms if lost else 0
+        self.snapshot, _ = apply_events(steady.snapshot, Events(nodes_failed=lost))
+        if lost or subjects(faults, FaultKind.QUORUM_DEVICE):
+            self._count_votes()
+        for fault in faults:
+            self._take(fault)
+
+    def settle(self, *, is_thorough: bool = False) -> None:
+        """Decide and act until a plan goes through; `is_thorough`: until nothing is planned."""
+        for _ in range(ROUNDS_MAX):
+            if not self.left or self.retried is not None:
+                return
+            work = run(self.snapshot)
+            plan, left = make_plan(work), self.left
+            steps = self._carry_out(plan)
+            failed = [step.action for step in steps if step.lines]
+            self._note_retries(work, failed)
+            is_idle = all(s.action.kind is ActionKind.PSEUDO or s.action.notify for s in steps)
+            if is_idle or not (is_thorough or failed or plan.has_more or left != self.left):
+                return
+        self.retried = next((Copy(a.resource, a.node) for a in failed if a.task == "start"), None)
+
+    def take_back(self, name: str) -> None:
+        """Let a node join that has booted."""
+        before = next(node for node in self._steady.snapshot.status.nodes if node.name == name)
+        self.snapshot = change_node(self.snapshot, name, lambda _: replace(before, history=()))
+        self.left = (*self.left, name)
+        self._count_votes()
+
+    def _count_votes(self) -> None:
+        is_quorate = self._steady.ring.is_quorate(self.left, has_device=self._has_device)
+        status = replace(self.snapshot.status, is_quorate=is_quorate)
+        if self.left and status.coordinator not in self.left:
+            status = replace(status, coordinator=self.left[0])
+        self.snapshot = replace(self.snapshot, status=status)
+
+    def _take(self, fault: Fault) -> None:
+        steady = self._steady
+        if fault.kind is FaultKind.SERVICE:
+            self._let_fail(fault.subject, RISES, fault.nodes)
+            self._notice(Copy(fault.subject, fault.nodes[0]))
+        elif fault.kind is FaultKind.STOP:
+            there = tuple(copy.node for copy in steady.copies if copy.resource == fault.subject)
+            self._let_fail(fault.subject, ("stop",), there)
+        for remote in (name for name in dead_nodes((fault,)) if name in steady.remotes):
+            self._let_fail(remote, RISES, self.side)
+            for member in self.side:
+                self._notice(Copy(remote, member))
+
+    def _let_fail(self, resource: str, tasks: tuple[str, ...], nodes: tuple[str, ...]) -> None:
+        self._failing += [
+            OperationResult(
+                resource=resource, task=task, interval_ms=0, node=NodeName(node), rc=RC_ERROR
+            )
+            for task in tasks
+            for node in nodes
+        ]
+
+    def _notice(self, copy: Copy) -> None:
+        """Let the monitor of a copy fail, if there is one that this side hears of."""
+        steady = self._steady
+        monitor = steady.monitors.get(copy)
+        if monitor is None or steady.machine_of(copy.node) not in (*self.side, *steady.remotes):
+            return
+        now_ms = self.snapshot.status.now_ms
+        result = OperationResult(
+            resource=copy.resource, task=monitor.task, interval_ms=monitor.interval_ms,
+            node=NodeName(copy.node), rc=RC_NOT_RUNNING,
+        )  # fmt: skip
+
+        def fail(node: NodeStatus) -> NodeStatus:
+            entry = replace(
+                monitor, entry_id=f"{monitor.resource}_last_failure_0", rc=result.rc,
+                call_id=1 + max(each.call_id for each in node.history), last_rc_change_ms=now_ms,
+            )  # fmt: skip
+            node = replace(node, history=with_entry(node.history, entry))
+            return count_failure(node, copy.resource, result, now_ms, is_fatal=False)[0]
+
+        self.snapshot = change_node(self.snapshot, copy.node, fail)
+        self.now_ms = max(self.now_ms, monitor.interval_ms)
+
+    def _carry_out(self, plan: Plan) -> tuple[Step, ...]:
+        """Do what can be done of a plan: nothing that waits for a fencing which fails."""
+        fencings = {
+            action.id: self._fence(action)
+            for action in plan.actions
+            if action.kind is ActionKind.FENCE and action.task != "on"
+        }
+        self.unfenced = {each.target: each for each in fencings.values() if not each.is_done}
+        able = (a for a in plan.actions if a.id not in fencings or fencings[a.id].is_done)
+        before = self.snapshot if self.unfenced else without_fenced_guests(self.snapshot, plan)
+        world = carry_out(before, replace(plan, actions=tuple(able)), self._failing)
+        self.snapshot = world.snapshot
+        ends: dict[int, int] = {}
+        for step in world.steps:
+            action = step.action
+            begins_ms = max((ends[first] for first in action.after), default=self.now_ms)
+            ends[action.id] = begins_ms + self._took_ms(step, fencings.get(action.id))
+            if action.id in fencings:
+                self._note_fenced(action.node, ends[action.id])
+            else:
+                self._note_turns(step, begins_ms, ends[action.id])
+        self.now_ms = max(ends.values(), default=self.now_ms)
+        return world.steps
+
+    def _fence(self, action: PlannedAction) -> Fencing:
+        has_majority = self._steady.ring.has_majority(self.left, has_device=self._has_device)
+        fencing = fence(self._steady, self._faults, action, self.left, has_majority=has_majority)
+        self.needed.update(fencing.tried)
+        return fencing
+
+    def _took_ms(self, step: Step, fencing: Fencing | None) -> int:
+        action = step.action
+        if fencing is not None and fencing.is_by_watchdog:
+            return fencing.wait_ms
+        if action.kind is ActionKind.PSEUDO or action.interval_ms:
+            return 0
+        if step.lines and action.task == "stop":
+            return action.timeout_ms
+        took_ms = self._steady.length_of(action)
+        if took_ms is None and (fencing is not None or action.task in _CHANGES):
+            took_ms = UNMEASURED_MS
+        return (took_ms or 0) + (fencing.wait_ms if fencing else action.start_delay_ms)
+
+    def _note_fenced(self, node: str, at_ms: int) -> None:
+        self.fenced.setdefault(node, at_ms)
+        self.turns.append(Turn(at_ms, Copy("", node), is_up=False))
+        if node in self.left:
+            self.left = tuple(name for name in self.left if name != node)
+            self._count_votes()
+
+    def _note_turns(self, step: Step, begins_ms: int, ends_ms: int) -> None:
+        action, task = step.action, step.action.task
+        if task == "guest-fenced":
+            self.turns.append(Turn(begins_ms, Copy("", action.node), is_up=False))
+        if action.kind is not ActionKind.RESOURCE or action.resource not in self._steady.services:
+            return
+        copy = Copy(action.resource, action.node, task in ("promote", "demote"))
+        if task in RISES and not step.lines:
+            self.turns.append(Turn(ends_ms, copy, is_up=True))
+        elif task in ("stop", "demote"):
+            self.needed.add(action.resource)
+            for each in dict.fromkeys((copy, copy._replace(is_promoted=True))):
+                self.turns.append(Turn(begins_ms, each, is_up=False))
+
+    def _note_retries(self, work: Work, failed: list[PlannedAction]) -> None:
+        """A start that fails twice in one place, with no threshold in sight, goes on so."""
+        for copy in (Copy(each.resource, each.node) for each in failed if each.task == "start"):
+            if copy in self._failed_starts and copy.resource in self._steady.services:
+                rsc = next(each for each in work.primitives() if each.agent_id == copy.resource)
+                if not 0 < rsc.migration_threshold < INFINITY:
+                    self.retried = copy
+            self._failed_starts.add(copy)

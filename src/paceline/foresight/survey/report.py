@@ -1,0 +1,178 @@
+"""A survey as text, as JSON and as a page; all three say the same."""
+
+from collections.abc import Iterator, Sequence
+from html import escape
+
+from paceline.display.dates import length_text
+from paceline.display.paragraphs import COMMAND, paragraph
+from paceline.foresight.survey.partition import UNMEASURED_MS
+from paceline.foresight.survey.survey import Case, Finding, Level, Survey
+from paceline.model.json import JsonRecord
+
+FORMAT = 1
+WIDTH = 100
+NAMES_MAX = 5
+OTHERS_MAX = 3
+"""So many services, and further cases, are named unless all are asked for."""
+HEADINGS = {
+    Level.MISTAKE: "Mistakes",
+    Level.LIMIT: "More than this cluster is built for",
+    Level.RECOVERED: "What it recovers from by itself",
+}
+_STYLE = """
+:root { color-scheme: light dark }
+body { font: 16px/1.5 system-ui, sans-serif; max-width: 56rem; margin: 2rem auto; padding: 0 1rem }
+article { border-left: .3rem solid; padding: .1rem 1rem; margin: 1rem 0; background: #8881 }
+.mistake { border-color: #d33 } .limit { border-color: #d90 } .recovered { border-color: #393 }
+h3 { font-size: 1rem } code { background: #8883; padding: 0 .2em } details { margin-bottom: 1rem }
+"""
+
+
+def survey_text(survey: Survey, *, is_full: bool) -> str:
+    """Return the findings under their headings; `is_full`: with every case and every name."""
+    lines = [_verdict(survey)]
+    for level, found in _by_level(survey):
+        lines += ["", f"{HEADINGS[level]}:"]
+        for each in found:
+            lines += _finding_lines(each, is_full=is_full)
+    lines += ["", "Taken for granted:", *(_wrap("  * ", each) for each in _assumptions(survey))]
+    return "\n".join(lines)
+
+
+def survey_record(survey: Survey) -> JsonRecord:
+    """Return all of it, for programs."""
+    return {
+        "format": FORMAT,
+        "single_faults": survey.singles,
+        "double_faults": survey.doubles,
+        "mistakes": survey.mistakes,
+        "assumptions": list(_assumptions(survey)),
+        "findings": [
+            {
+                "level": each.level.value,
+                "code": str(each.reason.code),
+                "why": each.reason.why,
+                "change": each.reason.advice,
+                "cases": [_case_record(case) for case in each.cases],
+            }
+            for each in survey.findings
+        ],
+    }
+
+
+def survey_page(survey: Survey) -> str:
+    """Return a page that needs no other file."""
+    lines = [
+        '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">',
+        '<meta name="viewport" content="width=device-width, initial-scale=1">',
+        f"<title>What would happen</title>\n<style>{_STYLE}</style>\n</head>\n<body>",
+        f"<h1>What would happen</h1>\n<p>{_verdict(survey)}</p>",
+    ]
+    for level, found in _by_level(survey):
+        lines.append(f"<h2>{HEADINGS[level]}</h2>")
+        for each in found:
+            cases = _list([_case_text(case, is_full=True) for case in each.cases])
+            lines += [
+                f'<article class="{level}">\n<h3>{escape(_case_text(each.cases[0]))}</h3>',
+                *(f"<p><b>{label}</b> {_marked(text)}</p>" for label, text in _reasons(each)),
+                f"<details><summary>All cases ({len(each.cases)})</summary>{cases}</details>",
+                "</article>",
+            ]
+    lines += ["<h2>Taken for granted</h2>", _list(list(_assumptions(survey))), "</body>\n</html>"]
+    return "\n".join(lines)
+
+
+def _by_level(survey: Survey) -> Iterator[tuple[Level, list[Finding]]]:
+    for level in Level:
+        if found := [each for each in survey.findings if each.level is level]:
+            yield level, found
+
+
+def _verdict(survey: Survey) -> str:
+    mistakes = {0: "no mistake", 1: "1 mistake"}.get(survey.mistakes, f"{survey.mistakes} mistakes")
+    idle = "" if survey.steady.copies else " No service runs, so none can be lost."
+    return f"{survey.singles} single and {survey.doubles} double faults: {mistakes}.{idle}"
+
+
+def _finding_lines(finding: Finding, *, is_full: bool) -> Iterator[str]:
+    first, *others = finding.cases
+    yield _wrap("  * ", _case_text(first, is_full=is_full))
+    for label, text in _reasons(finding):
+        yield _wrap(f"    {label:<8}", text)
+    if is_full:
+        yield from (_wrap("    Also:   ", _case_text(each, is_full=True)) for each in others)
+    elif others:
+        told = [_faults_text(each) if each.faults else each.effect.lost[0] for each in others]
+        more = f"; {len(told) - OTHERS_MAX} more (--full)" if len(told) > OTHERS_MAX else ""
+        yield _wrap("    Also:   ", f"{'; '.join(told[:OTHERS_MAX])}{more}.")
+
+
+def _reasons(finding: Finding) -> list[tuple[str, str]]:
+    both = (("Why:", finding.reason.why), ("Change:", finding.reason.advice))
+    return [(label, text) for label, text in both if text]
+
+
+def _faults_text(case: Case) -> str:
+    return " and ".join(fault.text for fault in case.faults)
+
+
+def _case_text(case: Case, *, is_full: bool = False) -> str:
+    def say(names: Sequence[str], one: str, many: str) -> str:
+        shown = names if is_full else names[:NAMES_MAX]
+        more = f" and {len(names) - len(shown)} more" if len(shown) < len(names) else ""
+        return f"{', '.join(shown)}{more} {one if len(names) == 1 else many}"
+
+    effect, parts = case.effect, []
+    if not case.faults:
+        return f"Without any fault, {say(effect.lost, 'is', 'are')} away."
+    if effect.twice:
+        parts.append(f"{say(effect.twice, 'may', 'may')} run twice")
+    if effect.lost:
+        parts.append(f"{say(effect.lost, 'stays', 'stay')} away until somebody acts")
+    if effect.away_ms and (is_full or not parts):
+        names = sorted(effect.away_ms, key=lambda name: -effect.away_ms[name])
+        parts.append(f"{say(names, 'is', 'are')} away for up to {length_text(effect.longest_ms)}")
+    return f"If {_faults_text(case)}: {'; '.join(parts)}."
+
+
+def _case_record(case: Case) -> JsonRecord:
+    return {
+        "faults": [
+            {"kind": f.kind.value, "subject": f.subject, "nodes": list(f.nodes), "text": f.text}
+            for f in case.faults
+        ],
+        "lost": list(case.effect.lost),
+        "twice": list(case.effect.twice),
+        "away_ms": dict(case.effect.away_ms),
+    }
+
+
+def _assumptions(survey: Survey) -> Iterator[str]:
+    steady = survey.steady
+    if steady.is_assumed:
+        yield "There is no status: all nodes are up, and all tickets granted."
+    if not steady.ring.links:
+        yield "Quorum and token are Corosync's usual ones; no link fails (--corosync_conf FILE)."
+    if not survey.racks:
+        yield "No nodes share a rack (`pcs node attribute NODE rack=NAME`, or --racks ATTRIBUTE)."
+    if any(copy.is_promoted for copy in steady.copies):
+        yield "Promotion scores stay as they are; an instance without one can be promoted."
+    if steady.options.fencing_enabled:
+        yield "Fence devices switch the right machine, and are in reach of nodes that are cut off."
+    yield (
+        f"A lost node is noticed after {length_text(steady.ring.notice_ms)}, a broken service after"
+        " its monitor's interval. Agents take as long as they did here before;"
+        f" {UNMEASURED_MS // 1000} s where that was never measured."
+    )
+
+
+def _wrap(lead: str, text: str) -> str:
+    return paragraph(lead, text, WIDTH)
+
+
+def _marked(text: str) -> str:
+    return COMMAND.sub(r"<code>\1</code>", escape(text))
+
+
+def _list(items: Sequence[str]) -> str:
+    return "\n".join(("<ul>", *(f"<li>{_marked(each)}</li>" for each in items), "</ul>"))

@@ -1,0 +1,226 @@
+"""The cluster at rest, before any fault: all that is pending is done, and what serves is known."""
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from paceline.cib.read_attributes import duration_ms_or, number_or
+from paceline.foresight.duration import Length, measured_lengths
+from paceline.foresight.events import Events, apply_events
+from paceline.foresight.survey.ring import Ring, Side
+from paceline.foresight.world import carry_out
+from paceline.model.configuration import ConfiguredNode, TicketConstraint
+from paceline.model.identifiers import NodeName
+from paceline.model.past import Timings
+from paceline.model.plan import ActionKind, Plan
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
+from paceline.scheduler.failures import find_operation
+from paceline.scheduler.options import Options
+from paceline.scheduler.parameters import resource_parameters
+from paceline.scheduler.plan import make_plan
+from paceline.scheduler.reading import read_state
+from paceline.scheduler.run import run
+from paceline.scheduler.work import Resource, Role, Work
+
+SETTLING_ROUNDS_MAX = 8
+PROMOTION_SCORE = "1"
+"""Of an instance whose agent has named none: it can be promoted, and any other goes first."""
+
+
+class Copy(NamedTuple):
+    """A resource on a node. A promoted instance counts twice: as it runs, and as promoted."""
+
+    resource: str
+    node: str
+    is_promoted: bool = False
+
+
+class Steady(Struct, frozen=True, kw_only=True):
+    """What every case begins with."""
+
+    snapshot: Snapshot
+    ring: Ring
+    length_of: Length
+    options: Options
+    is_assumed: bool
+    """No status was given: all nodes are taken to be up, all tickets granted."""
+    online: Side
+    remotes: tuple[str, ...]
+    hosts: Mapping[str, str]
+    """By guest node, where its container runs."""
+    attributes: Mapping[str, Mapping[str, str]]
+    services: Mapping[str, str]
+    """By resource, the service that it gives. Fence devices and connections give none."""
+    copies: tuple[Copy, ...]
+    sole: frozenset[str]
+    """The services that must not be there twice."""
+    monitors: Mapping[Copy, HistoryEntry]
+    """The quickest monitor of all that is watched."""
+
+    def service_of(self, copy: Copy) -> str:
+        """Return what is away when no such copy is left."""
+        return service_name(self.services[copy.resource], is_promoted=copy.is_promoted)
+
+    def machine_of(self, node: str) -> str:
+        """Return the host of a guest node; of any other, itself."""
+        return self.hosts.get(node, node)
+
+
+def service_name(name: str, *, is_promoted: bool) -> str:
+    """Return what a service is called; any instance can be the promoted one."""
+    return f"{name.partition(':')[0]} (promoted)" if is_promoted else name
+
+
+def members_of(snapshot: Snapshot) -> tuple[str, ...]:
+    """Return the nodes that vote, in the order of their ids."""
+    work, _ = read_state(snapshot)
+    nodes = sorted(work.nodes, key=lambda node: number_or(node.cib_id, 0))
+    return tuple(node.name for node in nodes if not node.is_remote)
+
+
+def watchdog_ms(options: Options) -> int:
+    """Return after which time a lost node counts as reset by its watchdog; 0: never."""
+    return max(0, duration_ms_or(options.values.get("fencing-watchdog-timeout"), 0))
+
+
+def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
+    """Return the cluster when it has done what it wants to do now."""
+    length_of = measured_lengths(snapshot.status, timings)
+    is_assumed = not any(node.is_online for node in snapshot.status.nodes)
+    snapshot = _with_agents_attributes(_all_up(snapshot, ring) if is_assumed else snapshot)
+    for _ in range(SETTLING_ROUNDS_MAX):
+        plan = make_plan(run(snapshot))
+        if all(action.kind is ActionKind.PSEUDO for action in plan.actions):
+            break
+        snapshot = carry_out(without_fenced_guests(snapshot, plan), plan).snapshot
+        if left := tuple(each.node for each in plan.actions if each.task == "do_shutdown"):
+            snapshot, _ = apply_events(snapshot, Events(nodes_down=left))
+    work, _ = read_state(snapshot)
+    serving = [rsc for rsc in work.primitives() if _is_service(rsc)]
+    up = {str(node.name): node for node in work.nodes if node.is_online}
+    return Steady(
+        snapshot=snapshot,
+        ring=ring,
+        length_of=length_of,
+        options=work.options,
+        is_assumed=is_assumed,
+        online=tuple(name for name in ring.votes if name in up),
+        remotes=tuple(name for name, node in up.items() if node.is_remote and not node.is_guest),
+        hosts=dict(_hosts(work)),
+        attributes={node.name: node.attributes for node in work.nodes},
+        services={rsc.agent_id: _service(rsc) for rsc in serving},
+        copies=tuple(dict.fromkeys(copy for rsc in serving for copy in _copies(rsc))),
+        sole=frozenset(name for rsc in serving for name in _sole(rsc)),
+        monitors=dict(_monitors(work)),
+    )
+
+
+def without_fenced_guests(snapshot: Snapshot, plan: Plan) -> Snapshot:
+    """Return the cluster without what ran in the guest nodes that a plan fences."""
+    fenced = {action.node for action in plan.actions if action.task == "guest-fenced"}
+    nodes = (replace(n, history=()) if n.name in fenced else n for n in snapshot.status.nodes)
+    return replace(snapshot, status=replace(snapshot.status, nodes=tuple(nodes)))
+
+
+def attribute_of_agent(agent_type: str, name: str, given: Mapping[str, str]) -> dict[str, str]:
+    """Return the node attribute that an agent sets while all is well. Source: their metadata."""
+    match agent_type:
+        case "ping" | "pingd":
+            hosts = max(1, len(given.get("host_list", "").split()))
+            return {given.get("name", "pingd"): str(hosts * number_or(given.get("multiplier"), 1))}
+        case "ethmonitor":
+            default = f"ethmonitor-{given.get('interface', '')}"
+            return {given.get("name", default): given.get("multiplier", "1")}
+        case "attribute":
+            return {given.get("name", f"opa-{name}"): given.get("active_value", "1")}
+    return {}
+
+
+def _all_up(snapshot: Snapshot, ring: Ring) -> Snapshot:
+    configuration = snapshot.configuration
+    known = {node.name for node in configuration.nodes}
+    more = (ConfiguredNode(id=n, name=NodeName(n)) for n in ring.votes if n not in known)
+    configuration = replace(configuration, nodes=(*configuration.nodes, *more))
+    status = ClusterStatus(
+        now_ms=snapshot.status.now_ms, is_quorate=True, coordinator=next(iter(ring.votes))
+    )
+    fresh = Snapshot(configuration=configuration, status=status)
+    events = Events(
+        nodes_up=tuple(ring.votes),
+        granted=tuple(
+            each.ticket for each in configuration.constraints if isinstance(each, TicketConstraint)
+        ),
+        watchdog=watchdog_ms(read_state(fresh)[0].options) > 0 and not ring.is_two_node,
+    )
+    return apply_events(fresh, events)[0]
+
+
+def _with_agents_attributes(snapshot: Snapshot) -> Snapshot:
+    """Add what agents would set on the nodes, where the status does not say."""
+    work, _ = read_state(snapshot)
+    wanted: dict[str, str] = {}
+    said = {name for node in work.nodes for name in node.attributes}
+    for rsc in work.primitives():
+        if rsc.is_promotable:
+            wanted[f"master-{rsc.agent_id}"] = PROMOTION_SCORE
+        if rsc.agent is not None:
+            given = resource_parameters(work, rsc, None)
+            own = attribute_of_agent(rsc.agent.agent_type, rsc.agent_id, given)
+            wanted |= {name: value for name, value in own.items() if name not in said}
+    nodes = {node.name: node for node in snapshot.status.nodes}
+    for node in work.nodes:
+        more = [(name, value) for name, value in wanted.items() if name not in node.attributes]
+        if more:
+            state = nodes.get(node.name, NodeStatus(name=node.name))
+            nodes[node.name] = replace(state, attributes=tuple(sorted((*state.attributes, *more))))
+    status = replace(snapshot.status, nodes=tuple(nodes[name] for name in sorted(nodes)))
+    return replace(snapshot, status=status)
+
+
+def _is_service(rsc: Resource) -> bool:
+    is_address = any(replica.address is rsc for replica in rsc.top.replicas)
+    return not (rsc.is_fence_device or rsc.is_remote_connection or rsc.is_removed or is_address)
+
+
+def _service(rsc: Resource) -> str:
+    """Return one name for all that can stand in for each other: instances, containers."""
+    if rsc.bundle is None:
+        return rsc.agent_id
+    return rsc.bundle.id if rsc.is_bundle_container else rsc.agent_id.partition(":")[0]
+
+
+def _copies(rsc: Resource) -> Iterator[Copy]:
+    for node in rsc.running_on:
+        if node.is_online:
+            yield Copy(rsc.agent_id, node.name)
+            if rsc.role_on.get(node.name) is Role.PROMOTED:
+                yield Copy(rsc.agent_id, node.name, is_promoted=True)
+
+
+def _sole(rsc: Resource) -> Iterator[str]:
+    if rsc.bundle is None and (rsc.clone is None or rsc.is_unique):
+        yield _service(rsc)
+    if rsc.clone is not None and rsc.clone.promoted_max == 1:
+        yield service_name(_service(rsc), is_promoted=True)
+
+
+def _hosts(work: Work) -> Iterator[tuple[str, str]]:
+    for node in work.nodes:
+        container = node.remote_resource.container if node.remote_resource else None
+        if container is not None and container.running_on:
+            yield node.name, container.running_on[0].name
+
+
+def _monitors(work: Work) -> Iterator[tuple[Copy, HistoryEntry]]:
+    for rsc in work.primitives():
+        for node in rsc.running_on:
+            found = [
+                each
+                for each in rsc.history.get(node.name, ())
+                if each.interval_ms and find_operation(rsc, each.task, each.interval_ms)
+            ]
+            if found:
+                yield Copy(rsc.agent_id, node.name), min(found, key=lambda each: each.interval_ms)

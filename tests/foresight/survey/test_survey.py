@@ -1,0 +1,119 @@
+"""`paceline foresee`, as it is typed."""
+
+import json
+import re
+from itertools import combinations
+
+import pytest
+from designs import GOOD, PDU, PLANTED, STICKY, TWO, Design, service
+from lxml import html
+
+from paceline.foresight.input import snapshot_of_input
+from paceline.foresight.survey.faults import all_faults
+from paceline.foresight.survey.play import play
+from paceline.foresight.survey.ring import assumed_ring
+from paceline.foresight.survey.steady import come_to_rest, members_of
+from paceline.foresight.survey.survey import can_differ, judge
+from paceline.model.past import Timings
+
+long = pytest.mark.long
+
+
+@long
+@pytest.mark.parametrize("name", GOOD)
+def test_no_mistake_is_found_in_a_good_configuration(name: str) -> None:
+    status, out, _ = GOOD[name].made()("foresee")
+    assert status == 0, out
+    assert "away for up to" in out
+
+
+@long
+@pytest.mark.parametrize("name", PLANTED)
+def test_planted_mistake_is_found_and_no_other(name: str) -> None:
+    design, code, words = PLANTED[name]
+    (found,) = design.findings("mistake")
+    assert found["code"] == code
+    assert words in json.dumps(found)
+
+
+@pytest.mark.parametrize("name", ["old ban", "endless starts", "maintenance forgotten"])
+def test_mistake_is_gone_when_the_advice_is_typed(name: str) -> None:
+    pcs = PLANTED[name][0].made()
+    before = pcs.text
+    status, out, _ = pcs("foresee --single")
+    assert (status, pcs.text) == (1, before)
+    pcs.ok(re.findall("`pcs (.*?)`", out)[0])
+    assert "no mistake" in pcs.ok("foresee --single")
+
+
+def test_outage_is_noticing_then_fencing_then_the_starts_in_their_order() -> None:
+    pcs = GOOD["pair"].made()
+    times = {"n2": {"fence": [4000]}, "ip": {"start": [200]}, "web": {"start": [30_000]}}
+    pcs.files.texts["times"] = json.dumps({"of_resources": times})
+    told = json.loads(pcs.ok("foresee --single --times times --output-format=json"))
+    (crash,) = (each for each in told["findings"] if each["code"] == "node-crashes")
+    assert crash["cases"][0]["away_ms"] == {"ip": 6600 + 4000 + 200, "web": 40_800}
+
+
+def test_dead_node_with_a_dead_device_is_a_limit() -> None:
+    found = {each["code"]: each for each in GOOD["pair"].findings("limit")}
+    case = found["fence-device-failed"]["cases"][0]
+    assert [each["text"] for each in case["faults"]] == ["n2 crashes", "fence device pdu fails"]
+    assert case["lost"] == ["ip", "web"]
+
+
+def test_both_settings_are_named_when_each_alone_keeps_it_away() -> None:
+    design = GOOD["pair"].plus("node standby n1", "constraint location site avoids n1")
+    (found,) = design.findings("mistake", "--single")
+    assert re.search("without standby=on .* and constraint location-site-n1", found["change"])
+
+
+def test_one_promoted_instance_is_enough_when_instances_are_unique() -> None:
+    clone = service("db", "promotable globally-unique=true --force")
+    found = Design(2, (PDU, STICKY, clone), TWO).findings("mistake", "--single")
+    assert "never-runs" not in [each["code"] for each in found]
+
+
+def test_service_leaves_a_remote_node_that_dies() -> None:
+    far = "resource create far ocf:pacemaker:remote op monitor interval=30s --force"
+    design = GOOD["pair"].plus(far, "constraint location site prefers far=50")
+    cases = [case for each in design.findings("recovered", "--single") for case in each["cases"]]
+    (crash,) = (case for case in cases if case["faults"][0]["text"] == "far crashes")
+    assert crash["away_ms"]["web"] > 30_000
+
+
+@long
+@pytest.mark.parametrize("name", ["levels", "database", "shared files"])
+def test_pairs_that_are_not_played_end_as_one_of_their_faults(name: str) -> None:
+    snapshot = snapshot_of_input(GOOD[name].made().cib.document, 0)
+    steady = come_to_rest(snapshot, assumed_ring(members_of(snapshot)), Timings())
+    singles = [judge(steady, (fault,), ()) for fault in all_faults(steady, {})]
+    skipped = [pair for pair in combinations(singles, 2) if not can_differ(*pair)]
+    assert skipped
+    for first, second in skipped:
+        assert play(steady, first.faults + second.faults).effect == first.effect
+
+
+def test_page_has_the_worst_first_and_shows_names_as_they_are() -> None:
+    pcs = GOOD["three"].plus("node attribute n1 'row=<b>'", "node attribute n2 'row=<b>'").made()
+    page = html.fromstring(pcs("foresee --single --racks row --output-format=html")[1])
+    assert page.findall(".//article")[0].get("class") == "mistake"
+    assert page.findtext(".//h3", "").startswith("If row=<b> (n1, n2) loses power: ip, web stay")
+
+
+@pytest.mark.parametrize(
+    ("words", "said"),
+    [
+        ("-f absent.xml", "there is no file 'absent.xml'"),
+        ("--racks shelf", "'shelf' tells no nodes apart"),
+        ("--corosync_conf other", "does not name all of the nodes n1, n2"),
+        ("--corosync_conf absent", "No such file"),
+        ("--times other", "'other' cannot be read"),
+    ],
+)
+def test_wrong_words_are_refused(words: str, said: str) -> None:
+    pcs = GOOD["pair"].made()
+    pcs.files.texts["other"] = "nodelist {\nnode {\nname: x\n}\n}\n"
+    status, out, err = pcs(f"foresee {words}")
+    assert (status, out) == (1, "")
+    assert said in err
