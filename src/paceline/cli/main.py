@@ -16,6 +16,7 @@ ENTRY_POINTS = {
     "top": ("paceline.cli.top", "main"),
     "lab": ("paceline.lab.main", "main"),
     "demo": ("paceline.lab.demo.main", "main"),
+    "learn": ("paceline.lab.learn.main", "main"),
     "install": ("paceline.cli.installing", "install"),
     "uninstall": ("paceline.cli.installing", "uninstall"),
     "sim": ("paceline.sim.cli", "main"),
