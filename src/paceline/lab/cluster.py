@@ -1,9 +1,10 @@
 """A whole cluster in a lab, made by the commands a person types."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 
 from paceline.lab.lab import Lab, LabError
-from paceline.lab.layout import NETWORKS, address
+from paceline.lab.layout import NETWORKS, Network, address
 from paceline.lab.machines.controller import fence_options
 
 # Known on purpose: a lab is to be tried by hand.
@@ -12,36 +13,45 @@ CLUSTER_NAME = "lab"
 _START_TIMEOUT_S = 120
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Shape:
+    """The lab's nodes by their `names` in the cluster, its links, more words for its setup."""
+
+    names: Mapping[str, str]
+    networks: tuple[Network, ...] = NETWORKS
+    options: tuple[str, ...] = ()
+
+
 def set_password(lab: Lab, password: str = PASSWORD) -> None:
     """Give `hacluster` a password on every node."""
     for node in lab.nodes:
         node.run(["chpasswd"], text=f"hacluster:{password}\n").check()
 
 
-def set_up_commands(lab: Lab) -> tuple[tuple[str, ...], ...]:
+def set_up_commands(lab: Lab, shape: Shape | None = None) -> tuple[tuple[str, ...], ...]:
     """Return the commands, for the first node, that make and start the cluster."""
-    names = lab.spec.node_names
-    nodes = [
-        word
-        for name in names
-        for word in (name, *(f"addr={address(name, network)}" for network in NETWORKS))
-    ]
+    shape = shape or Shape(names={name: name for name in lab.spec.node_names})
+    hosts, nodes = [], []
+    for name, member in shape.names.items():
+        addresses = [f"addr={address(member, network)}" for network in shape.networks]
+        hosts += [name] if name == member else [name, addresses[0]]
+        nodes += [name, *addresses]
     # Corosync adds 650 ms for each node above two; a lab's token is what was asked.
     totem = ["totem", f"token={lab.spec.token_ms}", "token_coefficient=0"]
     return (
-        ("pcs", "host", "auth", *names, "-u", "hacluster", "-p", PASSWORD),
-        ("pcs", "cluster", "setup", CLUSTER_NAME, *nodes, *totem),
+        ("pcs", "host", "auth", *hosts, "-u", "hacluster", "-p", PASSWORD),
+        ("pcs", "cluster", "setup", CLUSTER_NAME, *nodes, *totem, *shape.options),
         ("pcs", "cluster", "start", "--all", f"--wait={_START_TIMEOUT_S}"),
         ("pcs", "cluster", "enable", "--all"),
     )
 
 
-def set_up(lab: Lab, say: Callable[[str], None]) -> None:
+def set_up(lab: Lab, say: Callable[[str], None], shape: Shape | None = None) -> None:
     """Make and start a cluster of all nodes. Raises LabError with the failed command's words."""
     lab.wait_for_node_services()
     set_password(lab)
     first = lab.nodes[0]
-    for command in set_up_commands(lab):
+    for command in set_up_commands(lab, shape):
         shown = " ".join("***" if word == PASSWORD else word for word in command)
         say(f"[root@{first.name} ~]# {shown}")
         done = first.run(command, timeout_s=_START_TIMEOUT_S * 2)

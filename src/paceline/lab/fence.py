@@ -65,6 +65,7 @@ OPTIONS = (
         name="power_timeout", letter="", kind="second", default="20",
         text="Wait this many seconds for the power switch",
     ),
+    Option(name="device", letter="", kind="string", text="Its name for paceline lab break"),
     Option(name="verbose", letter="v", kind="boolean", text="Say more"),
 )  # fmt: skip
 
@@ -176,6 +177,9 @@ def _act(options: dict[str, str]) -> int:
         raise UsageError("give the node with plug=NODE")
     if action == "validate-all":
         return 0
+    if options.get("device") and (layout.NODE_RUN / layout.BROKEN / options["device"]).exists():
+        print("fence_lab: broken on purpose, until paceline lab heal", file=sys.stderr)
+        return 1
     if action in ("off", "reboot"):
         time.sleep(_seconds(options, "delay", "0"))
     return _switch("list" if action == "list-status" else action, plug, timeout_s)

@@ -30,6 +30,8 @@ EXIT_REBOOT = 100
 
 # Where a node finds what its lab gave it (init's socket, the power switch, its boot id).
 NODE_RUN = Path("/run/paceline-lab")
+# In there: a file for each stand-in and fence device that is to fail (`paceline lab break`).
+BROKEN = "broken"
 OCF_AGENTS = Path("/usr/lib/ocf/resource.d")
 NODE_ENABLED = Path("/var/lib/paceline-lab/enabled")
 NODE_LOG = Path("/var/log/lab")

@@ -11,6 +11,8 @@ from pathlib import Path
 from paceline.lab import cluster, terminal
 from paceline.lab.campaign import main as campaign
 from paceline.lab.demo import on_machines, scene
+from paceline.lab.importing import breaking
+from paceline.lab.importing import words as importing
 from paceline.lab.lab import Lab, LabError, Member, all_labs
 from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
@@ -33,6 +35,9 @@ def main(words: Sequence[str]) -> int:
     parsed = _parser().parse_args(given)
     parsed.command = command or getattr(parsed, "command", [])
     action: Callable[[Words], int] = parsed.action
+    for word in ("node", "other"):
+        if name := getattr(parsed, word, ""):
+            setattr(parsed, word, breaking.member_called(_lab(parsed), name))
     try:
         return action(parsed)
     except LabError as error:
@@ -86,6 +91,10 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "rehearse":
             on_machines.add_arguments(one)
             one.set_defaults(name=REHEARSAL_NAME)
+        case "import":
+            importing.add_import_arguments(one)
+        case "break":
+            importing.add_break_arguments(one)
         case "heal":
             one.add_argument("node", nargs="?", default="")
         case "spoil":
@@ -199,6 +208,12 @@ def _cut(words: Words) -> int:
     return 0
 
 
+def _heal(words: Words) -> int:
+    _lab(words).heal(words.node)
+    breaking.mend_resources(_lab(words), words.node)
+    return 0
+
+
 def _spoil(words: Words) -> int:
     _lab(words).spoil(
         words.node,
@@ -262,6 +277,7 @@ def _to_node(act: Callable[[Lab, str], object]) -> Callable[[Words], int]:
 
 _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "up": (_up, "make the nodes and, without --bare, a cluster of them"),
+    "import": (importing.run_import, "make a harmless twin of a real cluster, with stand-ins"),
     "down": (_down, "end a lab; nothing of it stays"),
     "list": (_list, "show all labs, their nodes and what is wrong with them"),
     "shell": (_shell, "a shell in a node (or in the client)"),
@@ -270,7 +286,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "crash": (_to_node(Lab.crash), "take a node's power away: all in it is killed at once"),
     "boot": (_to_node(Lab.boot), "give a node its power back"),
     "cut": (_cut, "drop a node's packets, or those between two; its links stay up"),
-    "heal": (_to_node(Lab.heal), "undo cut, spoil and fill, for one node or for all"),
+    "heal": (_heal, "undo cut, spoil, fill and break, for one node or for all"),
     "freeze": (_to_node(Lab.freeze), "stop every process of a node; its links stay up"),
     "hang": (_to_node(Lab.hang), "stop a machine's kernel; its watchdog counts on"),
     "thaw": (_to_node(Lab.thaw), "let a frozen node, or a machine that hangs, go on"),
@@ -278,6 +294,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "console": (_console, "show what a machine's kernel wrote"),
     "spoil": (_spoil, "lose and delay a node's packets"),
     "fill": (_to_node(Lab.fill), "fill a node's disk, until heal"),
+    "break": (importing.run_break, "let a stand-in or a fence device of a twin fail, until heal"),
     "probe": (_probe, "watch a URL or an address from the client; print each outage"),
     "campaign": (campaign.run, "random faults on a lab of its own, and a judge of what it keeps"),
     "upgrade": (upgrade.run, "an older release upgraded node by node, under a client's eyes"),

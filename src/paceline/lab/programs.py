@@ -9,7 +9,11 @@ from paceline.lab import layout
 
 _PACKAGE = "paceline"
 _SOURCE = Path(__file__).resolve().parents[2]
-_AGENTS = {"Witness": "witness_agent.sh", "Stateful": "stateful_agent.sh"}
+_AGENTS = {
+    "Witness": "witness_agent.sh",
+    "Stateful": "stateful_agent.sh",
+    "StandIn": "stand_in_agent.sh",
+}
 """The lab's own OCF agents: name to file beside this module."""
 
 # name -> module with a `main() -> int`. Standard library only: they start without site packages.
