@@ -35,6 +35,7 @@ from paceline.api.speaking import SpeakingTerminal
 from paceline.api.tool_runs import run_served_tool
 from paceline.api.user_ports import make_user_ports
 from paceline.api.wiring import make_node, make_peers, make_ports
+from paceline.cib.door import UNRESTRICTED
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.dispatch.table import all_commands
@@ -269,7 +270,7 @@ def _run_one(
         if named is None:
             return _refuse(terminal, f"nothing can be run for user '{asked.user}'")
         asker = named
-        os.nice(NICENESS_OF_OTHERS)
+        os.nice(0 if asker.name in UNRESTRICTED else NICENESS_OF_OTHERS)
     if not asker.is_allowed:
         return _refuse(
             terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"
