@@ -8,6 +8,7 @@ import msgspec
 from lxml import etree
 
 from paceline.cib.read import snapshot_of_file
+from paceline.cib.tree import get_section
 from paceline.model.plan import Placement
 from paceline.scheduler import schedule
 
@@ -19,7 +20,7 @@ KEY = "3a6c14d2-95f6-4b7e-8b17-0d9f0c5d4e21"
 
 
 class Cluster(msgspec.Struct, frozen=True, kw_only=True):
-    """`kind` is primitive, group (of four) or clone."""
+    """`kind` is primitive, group (of four), clone, or remote: a node with a service of its own."""
 
     name: str
     kind: str
@@ -32,11 +33,13 @@ CLUSTERS = (
     Cluster(name="group-500x4-16", kind="group", count=500, nodes=16),
     Cluster(name="clone-200-32", kind="clone", count=200, nodes=32),
     Cluster(name="prim-5000-32", kind="primitive", count=5000, nodes=32),
+    Cluster(name="remote-1000-5", kind="remote", count=1000, nodes=5),
 )
 QUICK = (
     Cluster(name="prim-100-8", kind="primitive", count=100, nodes=8),
     Cluster(name="group-40x4-8", kind="group", count=40, nodes=8),
     Cluster(name="clone-20-8", kind="clone", count=20, nodes=8),
+    Cluster(name="remote-250-5", kind="remote", count=250, nodes=5),
 )
 
 
@@ -47,7 +50,7 @@ def make_states(cluster: Cluster) -> dict[str, bytes]:
     plan = schedule(snapshot_of_file(document, NOW_MS))
     _settle(fresh, cluster, plan.placements)
     settled = etree.tostring(fresh)
-    lost = fresh.findall("status/node_state")[-1]
+    lost = fresh.findall("status/node_state")[cluster.nodes - 1]
     for name, value in (("in_ccm", "false"), ("crmd", "offline"), ("join", "down")):
         lost.set(name, value)
     return {"fresh": document, "settled": settled, "nodeloss": etree.tostring(fresh)}
@@ -82,7 +85,22 @@ def _fresh(cluster: Cluster) -> etree._Element:
     )
     for number in range(1, cluster.count + 1):
         _add_resource(resources, cluster.kind, number)
+        if cluster.kind == "remote":
+            _add_remote(root, f"remote{number}", f"rsc{number}")
     return root
+
+
+def _add_remote(root: etree._Element, name: str, service: str) -> None:
+    """Add a remote node, and tie a service to it that is looked for nowhere else."""
+    resources = get_section(root, "resources")
+    _add_primitive(resources, name)
+    resources[-1].attrib.update({"provider": "pacemaker", "type": "remote"})
+    etree.SubElement(
+        get_section(root, "constraints"), "rsc_location", {"resource-discovery": "exclusive"},
+        id=f"on-{name}", rsc=service, node=name, score="INFINITY",
+    )  # fmt: skip
+    state = etree.SubElement(root[-1], "node_state", id=name, uname=name, remote_node="true")
+    etree.SubElement(etree.SubElement(state, "lrm", id=name), "lrm_resources")
 
 
 def _add_resource(parent: etree._Element, kind: str, number: int) -> None:
@@ -118,6 +136,11 @@ def _settle(root: etree._Element, cluster: Cluster, placements: tuple[Placement,
         histories = state.find("lrm/lrm_resources")
         assert histories is not None
         for name, agent_class, provider, agent_type in primitives:
+            is_probed = cluster.kind != "remote" or not (
+                state.get("remote_node") or agent_type == "Dummy"
+            )
+            if not is_probed and node not in homes.get(name, ()):
+                continue
             words = {"id": name, "class": agent_class, "type": agent_type}
             if provider:
                 words["provider"] = provider

@@ -84,8 +84,8 @@ class Classes:
     def _add(self, module: ModuleType) -> None:
         for name, value in vars(module).items():
             if isinstance(value, type) and value.__module__ == module.__name__:
-                assert name not in self._found, f"two classes are called {name}"
-                self._found[name] = value
+                # A name of two classes names none: it fails where it is used.
+                self._found[name] = None if name in self._found else value
 
     def get(self, name: str) -> Any:
         """Return the class of this name."""

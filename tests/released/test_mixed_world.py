@@ -11,6 +11,7 @@ from tests.released.old_replica import Classes, OldReplica, modules_of
 from paceline.replica import Replica
 from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity, Stored
+from paceline.sim.faults import Fault
 from paceline.sim.release import OLDER_VERSION
 from paceline.sim.run import run_seed
 from paceline.sim.world import RunOptions
@@ -39,3 +40,25 @@ def test_promises_are_kept_while_releases_are_mixed(old: Release, seeds: range) 
         result = run_seed(seed, RunOptions(), make=make)
         assert not result.violations, f"seed {seed}: {result.violations[0]}"
     assert min(lives.values()) > 0
+
+
+@pytest.mark.parametrize("member", [1, pytest.param(2, marks=pytest.mark.long)])
+def test_nothing_runs_twice_when_an_old_member_meets_remote_nodes(
+    old: Release, member: int
+) -> None:
+    today = Classes()
+    with modules_of(old):
+        before = Classes()
+
+    def make(identity: Identity, stored: Stored) -> DrivenReplica:
+        if identity.node_id == member and identity.incarnation == 2:
+            return OldReplica(before, today, identity, stored)
+        return Replica(identity, stored)
+
+    options = RunOptions(nodes=3, remotes=1, guests=1, fencing=True, has_clients=False, shapes=())
+    back_and_forth = tuple(
+        Fault(at_ms, "kill-daemon", (member,), 3_000) for at_ms in (40_000, 100_000)
+    )
+    result = run_seed(1, options, faults=back_and_forth, make=make)
+    assert not result.violations, result.violations[0]
+    assert any(node == "remote1" and "fenced" in text for _, node, text in result.lines)

@@ -66,6 +66,17 @@ def test_a_start_waits_for_a_lost_node_where_nobody_probes() -> None:
     assert "start far" not in waits(REMOTE, Reach.DOWN, near=near, wish=allowed)["start app"]
 
 
+def test_a_service_does_not_wait_for_a_node_that_is_down_however_it_likes_it() -> None:
+    near = history(far="stopped", app="stopped")
+    assert waits(REMOTE, Reach.DOWN, near=near, wish='score="100"')["start app"] == set()
+
+
+def test_no_service_elsewhere_waits_for_a_guest_that_boots() -> None:
+    near = history(vm="runs", far="stopped", app="stopped")
+    assert waits(guest(), Reach.DOWN, near=near)["start app"] == set()
+    assert "start far" in waits(guest(), Reach.UNSEEN, near=near)["start app"]
+
+
 def test_a_guest_that_lacks_only_its_connection_is_dialled_and_not_recovered() -> None:
     near = history(vm="runs", far="stopped", app="stopped")
     plan = waits(guest(), Reach.LOST, near=near, far=history(app="runs"))

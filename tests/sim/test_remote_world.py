@@ -44,6 +44,12 @@ def test_the_next_member_holds_within_a_second_when_the_holder_dies() -> None:
     assert not [text for text in costs(story) if text.startswith("remote1: POWER")]
 
 
+def test_a_guest_that_moves_holds_up_no_other_service() -> None:
+    paid = costs(story_after("shutdown", 2))
+    assert "node3: vm-guest1 runs" in paid
+    assert not [text for text in paid if text.endswith("d runs")]
+
+
 def test_a_silent_guest_is_fenced_by_the_stop_of_its_machine() -> None:
     story = story_after("remote-cut", GUEST, lasts_ms=40_000)
     assert costs(story)[0] == "guest1: POWER OFF: vm-guest1: stop"

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from paceline.cib.cluster_options import FORMAT
 from paceline.cib.nvsets import update_set
+from paceline.cib.remote_nodes import bundle_replicas, guest_nodes, remote_nodes
 from paceline.cib.tree import Element, parse_cib
 from paceline.commands.property import all_properties, get_property_set
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -91,6 +92,13 @@ def undo(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     formats = _read_formats(ports)
+    root = parse_cib(ports.cib.read().document)
+    if any(remote_nodes(root)) or any(guest_nodes(root)) or any(bundle_replicas(root)):
+        request.findings.warn(
+            "remote-nodes",
+            "remove remote nodes, guest nodes and bundles before a member goes back to a release "
+            "that runs none: beside it their connections end, and they are fenced",
+        )
     if formats.allowed > 1:
         _allow(request, ports, formats.allowed - 1)
         formats = _read_formats(ports)

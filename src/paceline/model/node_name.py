@@ -36,6 +36,8 @@ def is_same_name(one: str, other: str) -> bool:
 
 def find_name(name: str, known: Iterable[str]) -> str | None:
     """Return the name as it is written among those that are known; None where it is not there."""
+    if isinstance(known, dict) and name in known:
+        return name
     same = [each for each in known if is_same_name(each, name)]
     return name if name in same else next(iter(same), None)
 

@@ -30,7 +30,7 @@ def place_primitive(
     _hear_partners(work, rsc, place)
     if rsc.next_role is Role.STOPPED:
         # On every node there is, also those that it had no score for.
-        for each in work.nodes:
+        for each in work.narrowed.get(rsc, work.nodes):
             rsc.scores[each.name] = MINUS_INFINITY
             work.explain_score(rsc, each.name, MINUS_INFINITY, "not-wanted", rsc.id)
     log_scores(work, rsc)

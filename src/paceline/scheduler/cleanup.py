@@ -21,7 +21,7 @@ def make_cleanup_actions(work: Work, reader: HistoryReader) -> None:
     }
     counts = reader.counts
     for rsc in work.primitives():
-        for node in work.nodes if counts.is_any() else ():
+        for node in counts.nodes:
             if not node.is_online or not counts.raw(rsc, node):
                 continue
             if (rsc.is_removed and rsc.clone is None) and rsc.is_managed and not _is_removed(node):

@@ -47,7 +47,7 @@ def start_scores(work: Work) -> None:
                 continue
             if not work.options.is_symmetric and not _is_guest_connection(rsc):
                 continue
-            for node in nodes:
+            for node in work.narrowed.get(rsc, nodes):
                 if node.name not in rsc.scores:
                     rsc.scores[node.name] = node.base_score
                     if node.base_score:

@@ -14,6 +14,7 @@ from paceline.model.state import (
     NodeState,
     ResourceState,
 )
+from paceline.model.status import Reach
 from paceline.scheduler.constraints import read_locations
 from paceline.scheduler.failures import FailCounts
 from paceline.scheduler.reading import read_state
@@ -162,7 +163,7 @@ def _node_state(node: Node) -> NodeState:
         name=node.name,
         node_id=node.cib_id,
         kind=node.kind,
-        is_online=node.is_online,
+        is_online=node.is_online and node.reach in (None, Reach.HELD, Reach.IDLE),
         is_unclean=node.is_unclean and not node.is_guest,
         is_pending=node.is_pending,
         is_standby=node.is_standby,

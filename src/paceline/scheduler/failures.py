@@ -47,6 +47,9 @@ class FailCounts:
         for node in work.nodes:
             for name, value in sorted(node.attributes.items()):
                 self._add(node, name, value)
+        failing = {name for name, _ in self._counts}
+        self.nodes = [node for node in work.nodes if node.name in failing]
+        """Those on which anything failed."""
 
     def _add(self, node: Node, name: str, value: str) -> None:
         if not name.startswith(("fail-count-", "last-failure-")):
@@ -257,7 +260,7 @@ def ban_by_failures(work: Work, counts: FailCounts) -> None:
     for rsc in work.primitives():
         if rsc.migration_threshold == 0:
             continue
-        for node in work.nodes:
+        for node in counts.nodes:
             if not counts.raw(rsc, node) and not rsc.fillers:
                 continue
             if _are_ignored(work, counts, rsc, node):

@@ -8,7 +8,7 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.scheduler.actions import cluster_action, pseudo, tie
-from paceline.scheduler.discovery import is_known_sibling
+from paceline.scheduler.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.primitives import order_shutdown
 from paceline.scheduler.remote import is_in_use
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
@@ -128,19 +128,30 @@ def _fence_guest(work: Work, node: Node) -> None:
         fence = work.fences.get(stop.node.name) if stop.node is not None else None
         tie(fence or stop, point, Tie.ORDER)
     if is_in_use(node):
-        # From this point on the cluster takes the guest for empty: nothing may be left to doubt.
-        for action in container.actions:
-            if action.task == "stop":
-                action.require("its guest node is fenced")
-            if action.task in ("stop", "monitor") and not action.interval_ms:
-                fence = work.fences.get(action.node.name) if action.node is not None else None
-                tie(fence or action, point, Tie.ORDER | Tie.BLOCKS)
+        _make_sure(work, container, point)
     for rsc in work.primitives():
         for action in rsc.actions:
             if action.node is node and action.task in ("stop", "demote"):
                 _imply(action, point)
             elif action.task in ("start", "promote") and action.node is not None:
                 _wait_for_fence(work, rsc, action, node, point)
+
+
+def _make_sure(work: Work, container: Resource, point: Action) -> None:
+    """From this point on a running cluster takes a guest for empty: it must run on no host."""
+    for action in container.actions:
+        if action.task == "stop":
+            action.require("its guest node is fenced")
+        if action.task in ("stop", "monitor") and not action.interval_ms:
+            fence = work.fences.get(action.node.name) if action.node is not None else None
+            tie(fence or action, point, Tie.ORDER | Tie.BLOCKS)
+    for host in work.nodes:
+        if host.is_unclean and not host.is_guest and is_unknown(container, host, [container]):
+            if can_fence(work, host):
+                fence = fence_action(work, host, work.options.fencing_action, host.fence_reason)
+                tie(fence, point, Tie.ORDER)
+            else:
+                point.block("node-unclean")
 
 
 def fence_action(work: Work, node: Node, task: str, reason: str) -> Action:

@@ -194,7 +194,7 @@ def _keep_off_remote_nodes(work: Work, rsc: Resource) -> None:
     is_guest = rsc.bundle is None and any(each.is_remote_connection for each in rsc.fillers)
     if not (rsc.is_fence_device or rsc.is_remote_connection or is_guest):
         return
-    for node in work.nodes:
+    for node in work.narrowed.get(rsc, work.nodes):
         # A remote node that is but listed, as no connection leads there, is never usable anyway.
         is_mere_entry = rsc.is_fence_device and node.remote_resource is None
         if node.is_remote and node.name in rsc.scores and not is_mere_entry:

@@ -5,6 +5,7 @@ it, and before the starts that wait for it.
 """
 
 from paceline.cib.read_attributes import parse_flag
+from paceline.model.status import Reach
 from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.discovery import is_unknown
 from paceline.scheduler.ordering import first_actions
@@ -65,7 +66,7 @@ def _probe(work: Work, rsc: Resource, nodes: list[Node]) -> None:
         _probe_clone(work, rsc, nodes)
         return
     if rsc.kind is Kind.PRIMITIVE:
-        for node in nodes:
+        for node in filter(can_probe, work.narrowed[rsc]) if rsc in work.narrowed else nodes:
             if needs_probe(rsc, node, [rsc]):
                 probe = probe_action(work, rsc, node)
                 if rsc.is_remote_connection and rsc.container is not None and rsc.bundle:
@@ -167,7 +168,7 @@ def _guest_may_be_probed(rsc: Resource, node: Node) -> bool:
     if connection is None or connection.container is None:
         return True
     container = connection.container
-    if container is rsc or rsc.container is not None:
+    if container is rsc or rsc.container is not None or node.reach is Reach.DOWN:
         return False
     if Role.STOPPED in (container.role, container.next_role) or container.failed:
         return False
@@ -195,7 +196,9 @@ def order_probe(work: Work, probe: Action, rsc: Resource) -> None:
         ):
             continue
         kind = Tie.ORDER | Tie.BLOCKS
-        if not probe.is_runnable and each.is_active():
+        # Whether a remote node can be asked shows later, with its connection.
+        is_far = probe.node is not None and probe.node.reach is not None
+        if (is_far or not probe.is_runnable) and each.is_active():
             # What cannot be asked keeps a resource from starting, but stops none.
             kind = Tie.ORDER
         for action in each.actions:

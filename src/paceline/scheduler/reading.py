@@ -12,6 +12,7 @@ from paceline.scheduler.constraints import start_scores
 from paceline.scheduler.failures import FailCounts, ban_by_failures
 from paceline.scheduler.history import HistoryReader
 from paceline.scheduler.history_effects import finish_state
+from paceline.scheduler.narrowing import narrow
 from paceline.scheduler.nodes import make_nodes, read_node_states
 from paceline.scheduler.options import read_options
 from paceline.scheduler.reasons import Reasons
@@ -32,6 +33,7 @@ def read_state(snapshot: Snapshot, *, with_reasons: bool = False) -> tuple[Work,
     read_node_states(work)
     make_resources(work)
     settle_requires(work)
+    narrow(work)
     start_scores(work)
     counts = FailCounts(work)
     reader = HistoryReader(work, counts)
@@ -79,7 +81,8 @@ def _read_histories(work: Work, reader: HistoryReader) -> None:
             settle_remote_node(work, node)
             if is_connected(node) or node.is_online or counts_offline:
                 reader.read_node(node)
-        unread = [node for node in unread if node not in ready]
+        read = set(ready)
+        unread = [node for node in unread if node not in read]
 
 
 def _settle_nodes(work: Work) -> None:

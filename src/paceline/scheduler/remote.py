@@ -66,26 +66,22 @@ def settle_remote_node(work: Work, node: Node) -> None:
     elif rsc.running_on and rsc.running_on[0].is_unclean and len(rsc.running_on) == 1:
         node.is_online = False
         node.remote_needs_reset = True
-    if _is_down(node):
+    node.is_down = container is None and node.reach is Reach.DOWN
+    if node.is_down:
         node.is_online = False
     elif is_guest_to_dial(node):
         node.is_online = True
     read_wishes(node)
 
 
-def _is_down(node: Node) -> bool:
-    """Say whether a remote node is known to run nothing: nobody waits for it, or fences it."""
-    return not node.is_guest and node.status is not None and node.status.reach is Reach.DOWN
-
-
 def is_lost(node: Node) -> bool:
     """Say whether a remote or guest node may run more than its history says."""
-    return node.status is not None and node.status.reach is Reach.LOST
+    return node.reach is Reach.LOST
 
 
 def is_in_use(node: Node) -> bool:
     """Say whether a running cluster had hold of the node, and has not seen it empty since."""
-    return node.status is not None and node.status.reach in (Reach.HELD, Reach.IDLE, Reach.LOST)
+    return node.reach in (Reach.HELD, Reach.IDLE, Reach.LOST)
 
 
 def is_guest_to_dial(node: Node) -> bool:
@@ -164,7 +160,7 @@ def expect_connected(node: Node) -> None:
 
     What is active there can be asked then, so that alone is no reason to fence it.
     """
-    node.is_online = not _is_down(node)
+    node.is_online = not node.is_down
     if node.is_unseen:
         node.is_unclean = False
 
@@ -221,7 +217,7 @@ def suspect_lost_remotes(work: Work) -> None:
         return
     for node in work.nodes:
         connection = node.remote_resource
-        if node.is_guest or connection is None or not node.is_remote or _is_down(node):
+        if node.is_guest or connection is None or not node.is_remote or node.is_down:
             continue
         is_out_of_reach = connection.is_managed and (connection.failed or not connection.assigned)
         is_failed = connection_state(connection) is ConnectionState.FAILED

@@ -53,7 +53,7 @@ def order_after_doubts(work: Work, doubts: Doubts) -> None:
                 if not action.is_optional:
                     action.block("node-unclean")
     for node in work.nodes:
-        if node.status is not None and node.status.reach not in (None, Reach.DOWN):
+        if node.reach not in (None, Reach.DOWN):
             _order_after_guest(work, node)
 
 

@@ -16,6 +16,7 @@ from paceline.scheduler.migration import (
     settle_migrations,
     spread_with_migrations,
 )
+from paceline.scheduler.narrowing import keep_narrow
 from paceline.scheduler.nodes import apply_health
 from paceline.scheduler.notifications import make_notifications
 from paceline.scheduler.ordering import (
@@ -65,6 +66,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
     _hold_without_device(work)
     apply_health(work)
     apply_exclusive_discovery(work)
+    keep_narrow(work)
     doubts = find_doubts(work)
     read_colocations(work)
     sort_resources(work)

@@ -11,6 +11,7 @@ from paceline.model.status import (
     SECURE_DIGESTS_ATTRIBUTE,
     UNFENCED_ATTRIBUTE,
     UNFENCED_BY_ATTRIBUTE,
+    Reach,
 )
 from paceline.scheduler.actions import tie
 from paceline.scheduler.digests import digest_of, without
@@ -42,6 +43,8 @@ def make_unfence_actions(work: Work) -> None:
         is_there = (node.is_online and not node.is_pending) or node.is_remote
         if not is_there or node.is_unclean or node.is_shutting_down:
             continue
+        if node.reach not in (None, Reach.HELD):
+            continue  # A remote node that was shut out may still run what it had.
         actions = asking.get(node.name, [])
         is_asked = any(each.task == "start" or not each.is_optional for each in actions)
         if node.attributes.get(UNFENCED_ATTRIBUTE, "0") in ("", "0"):

@@ -19,7 +19,7 @@ from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent, Finding
 from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import HistoryEntry, NodeStatus
+from paceline.model.status import HistoryEntry, NodeStatus, Reach
 from paceline.scheduler.constraint_index import ConstraintIndex
 from paceline.scheduler.options import Options
 from paceline.scheduler.reasons import Marks, Reasons
@@ -88,6 +88,7 @@ class Node:
     __slots__ = (
         "assigned_count", "attributes", "base_score", "bundle", "cib_id", "fence_reason",
         "free", "has_status", "health", "in_maintenance", "index", "is_dc",
+        "is_down",
         "is_expected", "is_online", "is_pending", "is_remote_fenced", "is_removed",
         "is_shutting_down", "is_standby", "is_standby_by_failure", "is_unclean", "is_unseen",
         "kind", "name", "remote_maintenance", "remote_needs_reset", "remote_resource", "running",
@@ -116,6 +117,8 @@ class Node:
         self.is_expected = False
         self.is_dc = False
         self.is_remote_fenced = False
+        self.is_down = False
+        """A remote node that is known to run nothing: nobody waits for it, or fences it."""
         self.is_removed = False
         """It is known from the history alone: nothing is placed here."""
         self.remote_maintenance = False
@@ -151,6 +154,11 @@ class Node:
             return self
         return container.assigned or (container.running_on or [self])[0]
 
+    @property
+    def reach(self) -> Reach | None:
+        """What a running cluster knows of a remote or guest node."""
+        return self.status.reach if self.status is not None else None
+
     def can_run(self) -> bool:
         """Say whether resources may be placed here at all.
 
@@ -162,6 +170,7 @@ class Node:
             or self.is_standby
             or self.is_pending
             or self.in_maintenance
+            or self.is_down
         ):
             return False
         connection = self.remote_resource
@@ -600,6 +609,8 @@ class Work:
         self.has_unfencing = False
         self.dc: Node | None = None
         self.tickets: dict[str, tuple[bool, bool]] = {}
+        self.narrowed: dict[Resource, list[Node]] = {}
+        """The only nodes that can run a resource, where that saves work (`narrowing`)."""
         self.score_log: dict[tuple[str, str], list[int]] = {}
         self.promotion_log: list[tuple[str, str, int]] = []
         self.reasons: Reasons | None = None

@@ -20,6 +20,7 @@ from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import Agent
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.identity import Started
+from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS
 from paceline.sim.disk import After
@@ -27,6 +28,7 @@ from paceline.sim.services import Services
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
 OCF_OK, OCF_ERROR, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED = 0, 1, 7, 8
+OCF_NOT_INSTALLED = 5
 KILL_GRACE_US = 500_000
 """How long after its time limit an agent's process group may still be there."""
 
@@ -243,6 +245,8 @@ class AgentHost:
         if trouble in ("fail", "hang"):
             return OCF_ERROR
         action = run.operation.action
+        if action.agent == CONNECTION_AGENT:  # Only an older release takes it for a program.
+            return OCF_OK if action.task == "stop" else OCF_NOT_INSTALLED
         resource = self._service(run.operation)
         is_running = self._services.is_running(resource, self._node)
         if trouble == "":

@@ -110,8 +110,8 @@ def first_cib(
     etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
     for shape in options.shapes:
         _add_shape(resources, constraints, shape)
-    for name in options.remotes:
-        _add_connection(resources, name)
+    for number, name in enumerate(options.remotes):
+        _add_connection(resources, name, is_dialled_again=bool(number % 2))
     for number, name in enumerate(options.guests):
         _add_dummy(resources, machine_of(name))
         _set_meta(root, machine_of(name), "remote-node", name)
@@ -124,9 +124,12 @@ def machine_of(guest: str) -> str:
     return f"vm-{guest}"
 
 
-def _add_connection(resources: etree._Element, name: str) -> None:
+def _add_connection(resources: etree._Element, name: str, *, is_dialled_again: bool) -> None:
     agent = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
     connection = etree.SubElement(resources, "primitive", agent, id=name)
+    if is_dialled_again:
+        parameters = etree.SubElement(connection, "instance_attributes", id=f"{name}-parameters")
+        _pair(parameters, f"{name}-reconnect", "reconnect_interval", "20s")
     operations = etree.SubElement(connection, "operations")
     etree.SubElement(
         operations, "op", id=f"{name}-monitor", name="monitor", interval="30s", timeout="10s"

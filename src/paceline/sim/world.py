@@ -289,11 +289,7 @@ class World:
 
     def run(self) -> RunResult:
         """Run it all and return what came of it."""
-        for machine in self.machines:
-            self.clock.after_ms(self._chance.between(0, 2_000), machine.power_on)
-        for remote in self.remotes.values():
-            remote.power_on()
-        if self._configure():
+        if self.begin():
             if TICKETED in self._cib_options.shapes:
                 self.clients.set_ticket("grant")
             self._suffer()
@@ -303,6 +299,14 @@ class World:
             self.judge.check_history(self.machines, self.clients)
             self.judge.check_answers(self.clients)
         return self._result()
+
+    def begin(self) -> bool:
+        """Switch all on; say whether the first configuration was taken."""
+        for machine in self.machines:
+            self.clock.after_ms(self._chance.between(0, 2_000), machine.power_on)
+        for remote in self.remotes.values():
+            remote.power_on()
+        return self._configure()
 
     def _configure(self) -> bool:
         """Wait for a quorate cluster and give it its first configuration."""
