@@ -133,3 +133,12 @@ def test_choice_stays_with_its_thing_and_passes_to_no_other() -> None:
     assert pane.chosen == Subject(Kind.NODE, "c")
     pane.frame(lines("abd"), 3)
     assert pane.chosen is None
+
+
+@pytest.mark.parametrize(("absent", "told"), [(0, "Start Web"), (1, "would have no quorum")])
+def test_death_of_a_node_is_foreseen_with_the_votes_that_are_left(absent: int, told: str) -> None:
+    assert "It is the last node" in shop().ok("overview node web1")
+    up = 'in_ccm="true" crmd="online" join="member" expected="member"'
+    both = CIB.decode().replace('in_ccm="false" crmd="offline" join="down" expected="down"', up)
+    pcs = CommandLine(both.replace("</nodes>", '<node id="3" uname="web3"/>' * absent + "</nodes>"))
+    assert told in " ".join(pcs.ok("overview node web1").split())

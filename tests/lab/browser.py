@@ -93,14 +93,13 @@ class Browser:
         return self.wait(f"[{_finder(selector, pattern)}.innerText]")[0]
 
     def click(self, selector: str, pattern: str = "") -> None:
-        """Click with the mouse, once it can be hit."""
-        x, y = self.wait(f"""{{
+        """Click once a mouse could hit it; in one step, as the page may move at any moment."""
+        self.wait(f"""{{
             const it = {_finder(selector, pattern)}; it.scrollIntoView({{block: "center"}});
             const box = it.getBoundingClientRect();
             const at = [box.x + box.width / 2, box.y + box.height / 2];
-            !it.disabled && it.contains(document.elementFromPoint(...at)) && at }}""")
-        for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+            !it.disabled && it.contains(document.elementFromPoint(...at))
+                && (it.click(), true) }}""")
 
     def press(self, key: str) -> None:
         which = {"key": key, "windowsVirtualKeyCode": KEYS[key]}

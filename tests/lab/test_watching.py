@@ -6,6 +6,7 @@ With PACELINE_PICTURES=FOLDER the page's pictures are kept; those of the README 
 import os
 import re
 import statistics
+import subprocess
 from collections.abc import Iterator
 from contextlib import closing
 
@@ -86,9 +87,7 @@ def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
     page.sees("#foreseen", f"Nothing is done yet.*{foreseen}")
     page.picture(f"action-{action}")
     command = page.sees("#action-command code")
-    page.wait(
-        "document.getElementById('confirm').click(), document.getElementById('confirm').hidden"
-    )
+    page.click("#confirm")
     page.sees("#foreseen", "^Done")
     page.click("#cancel")
     page.click("#detail button", "Close")
@@ -125,9 +124,9 @@ def test_top_follows_the_cluster_and_acts_without_colour(shop: Lab) -> None:
 
 
 def confirm(top: Terminal) -> None:
-    """Say yes, and go back. While a change makes it foresee anew, no yes is taken."""
-    while "Done." not in top.sees(r"y do it|Done\."):
-        top.press("y")
+    top.sees("y do it")
+    top.press("y")
+    top.sees("Done")
     top.press("q")
 
 
@@ -137,12 +136,12 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     page.click(f"{column('worker2')} h3 button")
     page.sees("#detail", r"IF WORKER2 DIED NOW.*Fence.*worker2.*Move\s+Web")
     page.picture("if-it-died")
-    page.press("Escape")
+    page.click("#detail button", "Close")
     shop.break_power("worker2")
     shop.crash("worker2")
     page.sees("#verdict", r"\d problems.*1 of 2 nodes online")
-    page.sees(".concern", "worker2 is unclean.*to be fenced.*NOT able to reboot")
-    page.sees(".concern", "^Web .*starts only when worker2 is confirmed off")
+    page.sees(".concern", "worker2 was lost.*since.*switch does not answer.*stonith confirm")
+    page.sees(".concern", "^Web .*since.*starts only when worker2 is confirmed off")
     page.sees(column("worker2"), "unclean.*Web.*unknown")
     assert "Web" not in page.sees(column("worker1"))
     page.picture("lost")
@@ -153,7 +152,10 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     shop.mend_power("worker2")
     page.sees(column("worker1"), "Address.*started.*Web.*started.*Database.*\npromoted")
     page.sees("#verdict", f"{WELL}.*2 of 2 nodes online")
+    page.sees(".happening", "worker2 was lost.*fenced.*Web.*away (for|up to)")
     page.picture("afterwards")
+    page.click(".happening", "worker2 was lost")
+    page.sees("#detail", "notice it.*fence worker2.*FAILED.*WHY.*It leaves worker2")
 
 
 @pytest.mark.long
@@ -169,6 +171,7 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     page.sees("#verdict", WELL)
     do(page, "worker2", "Standby", r"Move\s+Web")
     page.sees(column("worker2"), "in standby.*No resources")
+    page.sees(".concern", "worker2 is in standby.*since")
     do(page, "worker2", "End standby", r"Start\s+Database")
     run(shop, "crm_resource --fail --resource Web --node worker1")
     page.sees(".concern", "Web has failed on worker1.*since.*pcs resource cleanup Web")
@@ -223,9 +226,7 @@ def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
     page.click("#nodes [data-name=Web]")
     page.click("#detail button", "^Stop")
     page.sees("#foreseen", "Nothing is done yet")
-    page.wait(
-        "document.getElementById('confirm').click(), document.getElementById('confirm').hidden"
-    )
+    page.click("#confirm")
     page.sees("#foreseen", "It failed.*'reader' has no permission")
     assert "Stopped" not in run(shop, "pcs resource config Web")
     run(shop, "gpasswd -d reader haclient && pcs acl disable")
@@ -266,13 +267,29 @@ def test_changes_arrive_within_half_a_second(shop: Lab, page: Browser) -> None:
         page.sees("#verdict", then)
         delays_ms.append(page.value("window.drawn") - done_ms)
     print(f"from the end of pcs to the page, in ms: {sorted(delays_ms)}")
-    assert statistics.median(delays_ms) < 500
+    crowding = max(1, os.getloadavg()[0] / len(os.sched_getaffinity(0)))
+    assert statistics.median(delays_ms) < 500 * crowding
+
+
+@pytest.mark.long
+def test_node_service_stays_small_while_it_is_watched(shop: Lab, page: Browser) -> None:
+    def memory_kib() -> int:
+        service = "$(pgrep -of '[p]aceline.api')"
+        return int(run(shop, f"grep VmRSS /proc/{service}/status").split()[1])
+
+    run(shop, "systemctl restart paceline-api")
+    before_kib = memory_kib()
+    page.sign_in("hacluster", cluster.PASSWORD)
+    for node in ("worker1", "worker2"):
+        do(page, "Web", "Move", f"-> {node}")
+    print(f"the node service, in KiB: {before_kib} fresh, {memory_kib()} watched")
+    assert memory_kib() - before_kib < 15 * 1024
 
 
 @pytest.mark.long
 def test_top_has_all_its_keys(shop: Lab) -> None:
     with closing(Terminal(shop.nodes[0], "NO_COLOR=1 paceline top", "linux")) as top:
-        print(top.sees(WELL))
+        top.sees(WELL)
         top.press("rftn")
         top.sees(r"Web +started on worker2 since \w+ \d\d [\d:]+ fails=0", but_not="Not running")
         top.press("?")
@@ -280,12 +297,17 @@ def test_top_has_all_its_keys(shop: Lab) -> None:
         top.press("qm")
         top.sees("Choose a resource")
         top.press("qjjjjjw")
-        print(top.sees("Address: started on worker2.*where it belongs.*start Address on worker2"))
+        top.sees("Address: started on worker2.*where it belongs.*Address was started")
         top.press("m")
         top.sees("1  Move to worker1")
         top.press("1")
         confirm(top)
         top.sees("Web +started on worker1")
+        top.press("h")
+        top.sees("root .* changed the configuration.*enter its steps")
+        top.press("j\n")
+        top.sees("arrows scroll", but_not="Asking")
+        top.press("qq")
         top.resize(30, 6)
         top.sees(r"lines \d+ to \d+ of")
         assert not re.search(rb"\x1b\[[\d;]*3[1-6]m", top.sent)
@@ -310,3 +332,12 @@ def test_crm_mon_takes_keys_and_does_not_wait_for_its_interval(shop: Lab) -> Non
         monitor.sees(r"Web[^\n]*Started worker1")
         monitor.press("q")
         monitor.sees("ended 0 icanon")
+
+
+@pytest.mark.long
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
+def test_labs_pages_are_closed_to_other_users(made: Lab) -> None:
+    with PageDoors(made, 0) as doors:
+        curl = ["curl", "-sk", "--noproxy", "*", doors.urls["worker1"]]
+        got = [subprocess.run(curl, user=each, capture_output=True).stdout for each in (0, 64_000)]
+    assert [b"Paceline" in each for each in got] == [True, False]

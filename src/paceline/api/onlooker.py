@@ -20,6 +20,7 @@ from paceline.display.overview.records import Subject
 from paceline.model.errors import UnreachableError
 from paceline.model.plain_text import as_plain_text
 from paceline.ports.daemon import Daemon
+from paceline.ports.waits import PREFIX
 
 WATCH_MS = 1000
 """How long a look waits for a change: so often a watcher hears that his picture still holds."""
@@ -27,14 +28,14 @@ SETTLE_S = 1.5
 """After a change the picture is made once more: the history is written a moment later."""
 FRESH_S = 15.0
 """And this often without a change: rules with dates, and groups of users, tell nobody."""
-PAUSE_S_MIN, PAUSE_S_MAX = 0.1, 2.0
+PAUSE_S_MIN, PAUSE_S_MAX = 0.1, 1.0
 """Between two pictures lies as much time as the last one took, within these bounds: a fail-over
 needs the processors more."""
 COMMAND_S_MAX = 3900.0
 """Longer than a move waits by itself: only then it takes its constraint away."""
 AS_JSON = "--output-format=json"
-_DIFFERENCE = "--- now"
-"""How the XML begins that `--dry-run` shows first."""
+_LEFT_OUT = ("--- now", PREFIX)
+"""How the XML begins that `--dry-run` shows first, and what was said of waits that are over."""
 
 
 class Said(Struct, frozen=True, kw_only=True):
@@ -47,7 +48,7 @@ class Said(Struct, frozen=True, kw_only=True):
     @property
     def lines(self) -> list[str]:
         """All of it that is meant for people."""
-        pieces = (each for each in (*self.out, *self.err) if not each.startswith(_DIFFERENCE))
+        pieces = (each for each in (*self.out, *self.err) if not each.startswith(_LEFT_OUT))
         return as_plain_text("".join(pieces)).splitlines()
 
 
@@ -130,7 +131,7 @@ class Onlooker:
         self._rested_s = ended_s + min(max(PAUSE_S_MIN, ended_s - self._begun_s), PAUSE_S_MAX)
         self._stale_s = ended_s + (FRESH_S if mark == self._mark and said.is_ok else SETTLE_S)
         self._mark = mark
-        return Picture(id=hashlib.sha256(msgspec.json.encode(said)).hexdigest(), said=said)
+        return Picture(id=hashlib.sha256("".join(said.lines).encode()).hexdigest(), said=said)
 
     def detail(self, subject: Subject) -> Said:
         """Return a `Detail` as JSON."""

@@ -16,7 +16,7 @@ import msgspec
 
 from paceline.adapters.daemon_client import DaemonClient
 from paceline.adapters.screen import Screen, has_screen, open_screen
-from paceline.api.onlooker import Onlooker, Picture, Said, run_in_service
+from paceline.api.onlooker import AS_JSON, Onlooker, Picture, Said, run_in_service
 from paceline.display.overview import text
 from paceline.display.overview.pane import Pane
 from paceline.display.overview.records import (
@@ -25,6 +25,7 @@ from paceline.display.overview.records import (
     STANDBY,
     Choice,
     Detail,
+    History,
     Kind,
     Level,
     Overview,
@@ -74,7 +75,8 @@ class _Sheet:
     renew: Callable[[], None] = lambda: None
     subject: Subject = Subject(Kind.CLUSTER)  # noqa: RUF009  # frozen
     pane: Pane = field(default_factory=Pane)
-    turn: int = 0
+    is_asking: bool = False
+    is_behind: bool = False
 
 
 def _plain(*lines: str) -> Callable[[int], list[Line]]:
@@ -106,25 +108,22 @@ class Top:
     def _overview_lines(self, width: int) -> list[Line]:
         return text.overview_lines(self._overview, self._shown, width)
 
-    def _history_lines(self, width: int) -> list[Line]:
-        lines = list(text.happening_lines(self._overview.happenings, width))
-        return lines or text.wrapped("Nothing is on record.", width)
-
     def _head(self, width: int) -> list[Line]:
         gap: list[Line] = [()] if len(self._sheets) > 1 else []
         if not self._problem and time.time() - self._confirmed_s < SILENCE_S_MAX:
             return [text.headline_of(self._overview), *gap]
         since = text.moment_text(int(self._confirmed_s * 1000))
         old = Span(f"X NOT LIVE: no news since {since}. All below is old.", Level.BROKEN)
-        return [(old._replace(is_marked=True),), *text.wrapped(self._problem, width)]
+        return [(old._replace(is_marked=True),), *_plain(*self._problem.splitlines())(width)]
 
     def _take(self, picture: Picture) -> None:
-        self._problem = "" if picture.said.is_ok else " ".join(picture.said.lines)
+        self._problem = "" if picture.said.is_ok else "\n".join(picture.said.lines)
         if picture.said.is_ok:
             self._confirmed_s = time.time()
             if picture.id != self._seen:
                 self._overview = _overview_of(picture)
-                self._sheets[-1].renew()
+                for sheet in self._sheets:
+                    sheet.renew()
         self._seen = picture.id
         self._screen.begin(partial(self._onlooker.look, picture.id), self._take)
 
@@ -140,8 +139,7 @@ class Top:
         elif key == "?":
             self._sheets[1:] = [_Sheet(lines=_plain(*KEYS.splitlines()))]
         elif key == "h":
-            hint = "arrows choose  enter its steps  q back"
-            self._sheets[1:] = [_Sheet(lines=self._history_lines, hint=hint)]
+            self._history()
         elif key in ("w", "enter") and (sheet.pane.chosen or len(self._sheets) == 1):
             self._why(subject)
         elif key in _ACTIONS:
@@ -157,26 +155,46 @@ class Top:
             self._sheets.pop()
 
     def _ask(self, sheet: _Sheet, work: Callable[[], Said], then: Callable[[Said], None]) -> None:
-        """Fill a sheet by a command, unless a later one has been asked for it meanwhile."""
-        sheet.turn = turn = sheet.turn + 1
+        """Fill a sheet by a command; one at a time, however fast the cluster changes."""
 
         def take(said: Said) -> None:
-            if turn == sheet.turn and said.is_ok:
+            sheet.is_asking = False
+            if said.is_ok:
                 then(said)
-            elif turn == sheet.turn:
+            else:
                 sheet.lines, sheet.hint, sheet.keys = _plain(*said.lines), "q back", {}
+            if sheet.is_behind:
+                sheet.renew()
 
-        self._screen.begin(work, take)
+        sheet.is_behind = sheet.is_asking
+        if not sheet.is_asking:
+            sheet.is_asking = True
+            self._screen.begin(work, take)
+
+    def _follow(
+        self, sheet: _Sheet, work: Callable[[], Said], then: Callable[[Said], None]
+    ) -> None:
+        """Fill a sheet now, and at every change."""
+        sheet.renew = partial(self._ask, sheet, work, then)
+        sheet.renew()
+
+    def _history(self) -> None:
+        def show(said: Said) -> None:
+            found = msgspec.json.decode("".join(said.out), type=History).happenings
+            sheet.lines = lambda width: list(text.happening_lines(found, width))
+
+        sheet = _Sheet(lines=_plain("Asking ..."), hint="arrows choose  enter its steps  q back")
+        self._sheets[1:] = [sheet]
+        self._follow(sheet, partial(self._onlooker.run, ("overview", "history", AS_JSON)), show)
 
     def _why(self, subject: Subject) -> None:
         def show(said: Said) -> None:
             sheet.lines = partial(text.detail_lines, _detail_of(said))
 
-        sheet = _Sheet(lines=_plain("Asking ..."), hint="arrows scroll  a act  q back")
-        sheet.subject = subject
-        sheet.renew = partial(self._ask, sheet, partial(self._onlooker.detail, subject), show)
+        hint = "arrows scroll  a act  q back"
+        sheet = _Sheet(lines=_plain("Asking ..."), hint=hint, subject=subject)
         self._sheets.append(sheet)
-        sheet.renew()
+        self._follow(sheet, partial(self._onlooker.detail, subject), show)
 
     def _choose(self, subject: Subject, labels: Sequence[str], otherwise: str) -> None:
         def show(said: Said) -> None:
@@ -204,8 +222,7 @@ class Top:
             sheet.keys = {"y": partial(self._act, command), "n": self._back}
 
         sheet.lines, sheet.hint, sheet.keys = _plain(f"# {command}", "", "Asking ..."), "q back", {}
-        sheet.renew = partial(self._foresee, sheet, command)
-        self._ask(sheet, partial(self._onlooker.foresee, shlex.split(command)[1:]), show)
+        self._follow(sheet, partial(self._onlooker.foresee, shlex.split(command)[1:]), show)
 
     def _act(self, command: str) -> None:
         def show(said: Said) -> None:

@@ -1,36 +1,54 @@
 """`overview`: is all well, and if not, why. The page and `paceline top` show what this says."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from paceline.cib.tree import parse_cib
-from paceline.commands.peers.members import cluster_names
+from paceline.commands.history.show import chosen_episodes
+from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, wants_json
-from paceline.commands.request.snapshots import cluster_of
-from paceline.commands.status.status import warnings_of
+from paceline.commands.request.past import get_episode
+from paceline.commands.request.snapshots import cluster_of, timings_of
+from paceline.commands.status.status import UNSEEN, warnings_of
 from paceline.display.overview import text
 from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
-from paceline.display.overview.records import Detail, Kind, Neighbour, Overview
-from paceline.display.overview.situation import Situation, situation_of
+from paceline.display.overview.happenings import (
+    episode_detail,
+    happening_of,
+    with_events,
+    with_past,
+)
+from paceline.display.overview.records import Detail, History, Kind, Neighbour, Overview
+from paceline.display.overview.situation import Situation, base_name, situation_of
 from paceline.display.overview.summary import overview_of, overview_without_cluster
-from paceline.foresight.dry_run import foresee
-from paceline.foresight.events import Events, apply_events
+from paceline.foresight.lost_node import foresee_loss
+from paceline.foresight.survey.ring import assumed_ring, find_ring
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.node_name import find_name
+from paceline.model.past import PastEvent
 from paceline.model.plain_text import as_plain_json, as_plain_text
 from paceline.model.rights import Right
 from paceline.model.state import NodeState
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import ReadStatus, StatusRead
+from paceline.ports.past import RECORDS_MAX, Past
 from paceline.ports.peers import PeerProblem
 
 WIDTH = 100
 OTHERS_MS_MAX = 5_000
 """How long another cluster may take to answer."""
+EPISODES_MAX = 100
+"""How far back the begin of a concern is looked for."""
+DECISIONS_MAX = 3
+"""Of an episode, so many are made again for their reasons."""
+
+RecordT = TypeVar("RecordT")
 
 
 def overview(request: Request, ports: Ports) -> Outcome:
@@ -66,7 +84,19 @@ def _situation(read: CibSnapshot, ports: Ports) -> Situation:
 def _overview(now: Situation, ports: Ports) -> Overview:
     view = replace(now.view, moved=())  # those are told one by one
     warnings = warnings_of(view, is_full=False, is_live=ports.cib.is_live, is_classic=False)
-    return overview_of(now, warnings)
+    if ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked:
+        with suppress(UnreachableError):
+            warnings += [UNSEEN] * ports.open_engine_tools().is_waiting_for_all()
+    found = overview_of(now, warnings)
+    return with_past(found, _from_past(ports, lambda past: past.episodes(limit=EPISODES_MAX)))
+
+
+def _from_past(ports: Ports, read: Callable[[Past], Sequence[RecordT]]) -> Sequence[RecordT]:
+    """The present is shown also where the past cannot be read; `paceline history` says why."""
+    try:
+        return read(ports.open_past()) if ports.cib.is_live else ()
+    except InvalidRequestError:
+        return ()
 
 
 def _members(ports: Ports) -> tuple[str, ...]:
@@ -91,25 +121,64 @@ def _detail(words: Sequence[str], ports: Ports) -> Detail:
     kind, name = words[0], words[-1]
     if kind not in tuple(Kind) or len(words) != (1 if kind == Kind.CLUSTER else 2):
         raise UsageError()
+    if kind == Kind.EPISODE:
+        return _episode(name, ports)
     read = ports.cib.read()
     now, found = _situation(read, ports), None
     if kind == Kind.CLUSTER:
-        found = cluster_detail(now, _overview(now, ports))
-    elif kind == Kind.RESOURCE:
+        return cluster_detail(now, _overview(now, ports))
+    if kind == Kind.RESOURCE:
         found = find_resource_detail(now, parse_cib(read.document), name)
     elif (node := now.view.node(name)) is not None:
         found = node_detail(now, _overview(now, ports), node, _if_lost(now, node, ports))
     if found is None:
         raise refusal(f"no-such-{kind}", f"there is no {kind} '{name}'")
-    return found
+    events = _from_past(ports, _newest_events)
+    if kind == Kind.NODE:
+        own = [each for each in events if each.node == found.title and each.kind != "configured"]
+    else:
+        names = {part.name for part in now.parts if name in (part.name, part.top.id)}
+        own = [each for each in events if base_name(each.resource) in names]
+    return with_events(found, own)
+
+
+def _newest_events(past: Past) -> Sequence[PastEvent]:
+    return past.events(after=max(0, past.newest_event() - RECORDS_MAX))
+
+
+def _episode(name: str, ports: Ports) -> Detail:
+    if not ports.cib.is_live:
+        raise UsageError("Cannot use '-f' for an episode: a file has no past")
+    source, episode = get_episode(ports, name)
+    decisions = [each for each in episode.decisions if each.actions][:DECISIONS_MAX]
+    decided_on = [
+        _situation(CibSnapshot(document=then.configuration, version="", status=then.status), ports)
+        for then in (source.past.decided_on(each.moment) for each in decisions)
+        if then is not None
+    ]
+    return episode_detail(episode, decided_on, ports.now_ms())
 
 
 def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
     """Return what the cluster would do if a member died."""
     if not node.is_online or node.kind != "member":
         return []
-    lost = Events(nodes_failed=(node.name,))
-    return foresee(now.snapshot, apply_events(now.snapshot, lost)[0])
+    ids = {each.node_id: str(each.name) for each in now.view.nodes if each.kind == "member"}
+    members = list(ids.values())
+    try:
+        ring = find_ring(read_cluster_conf(ports), members, ids)
+    except InvalidRequestError:
+        ring = None
+    return foresee_loss(now.snapshot, node.name, ring or assumed_ring(members), timings_of(ports))
+
+
+def history(request: Request, ports: Ports) -> Outcome:
+    """Show what happened. It asks other members, for which the first look must never wait."""
+    if request.arguments:
+        raise UsageError()
+    episodes = reversed(chosen_episodes(request, ports))
+    found = tuple(happening_of(source.name_of(each), each) for source, each in episodes)
+    return _show(request, History(found), list(text.happening_lines(found, WIDTH)))
 
 
 def others(request: Request, ports: Ports) -> Outcome:
@@ -163,6 +232,14 @@ COMMANDS = (
         help="Say whether all is well; if not: what, why, since when, and what to type.",
         details="Of one thing: its reasons, last operations and settings; of a node also what would"
         " happen if it died. 'paceline top' and the page at https://NODE:2224/ show it live.",
+    ),
+    Command(
+        words="overview history",
+        handler=history,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=(JSON,),
+        help="Say what happened, newest first, as the page lists it.",
     ),
     Command(
         words="overview others",

@@ -3,7 +3,7 @@
     sign-in    {user, password, may_act} -> {token}
     sign-out
     look       {seen} -> {id, now_ms, told}; nothing is told where the id is the one seen
-    detail     {subject}, others, foresee {command}, act {command} -> Told
+    detail     {subject}, history, others, foresee {command}, act {command} -> Told
 
 The token travels in a header that the page sets, never in a cookie: a browser would add that to the
 requests of foreign pages, and show it to every other port of the node.
@@ -57,7 +57,7 @@ HEADERS = {
     "Cache-Control": "no-store",
 }
 REQUEST_BYTES_MAX = 8 * 1024
-AT_ONCE_MAX = {"sign-in": (2, 4), "look": (16, 32), "read": (4, 8), "act": (3, 6)}
+AT_ONCE_MAX = {"sign-in": (2, 4), "look": (16, 32), "read": (4, 8), "afar": (3, 6), "act": (3, 6)}
 """Requests of a kind that are served at once: of one user (signing in: one address), and of all."""
 
 ResultT = TypeVar("ResultT")
@@ -154,9 +154,9 @@ class PageSite:
                 return {"id": picture.id, "now_ms": self._node.look.time_ms(), "told": told}
             case "detail":
                 return _shown(await self._do("read", user, lambda: onlooker.detail(asked.subject)))
-            case "others":
-                others = ("overview", "others", AS_JSON)
-                return _shown(await self._do("read", user, lambda: onlooker.run(others)))
+            case "history" | "others":
+                afar = ("overview", name, AS_JSON)
+                return _shown(await self._do("afar", user, lambda: onlooker.run(afar)))
             case "foresee":
                 words = _offered(asked.command, session)
                 return _told(await self._do("read", user, lambda: onlooker.foresee(words)))

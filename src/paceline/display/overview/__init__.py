@@ -5,6 +5,8 @@ situation    the cluster with the scheduler's reasons, worked out once
 concerns     what is wrong
 summary      the first look: concerns, nodes, and what runs in them
 details      the second look, at one thing
+happenings   what the history adds to both
 offers       what can be done to a thing, as commands
 text         all of it as lines
+pane         lines in a window, one thing among them chosen
 """

@@ -19,12 +19,12 @@ from paceline.display.overview.records import (
 from paceline.display.overview.situation import Part, Situation, base_name, judge_node, judge_part
 from paceline.display.reasons.causes import failure_text
 from paceline.display.reasons.explanation import node_text, short_reason, why_text
-from paceline.display.reasons.fencing import record_line
 from paceline.display.status.view import is_held_back, is_true, places
 from paceline.model.state import NodeState
 
 CLUSTER = Subject(Kind.CLUSTER)
-_SWITCHES = {
+NO_QUORUM = "This part of the cluster has no quorum."
+SWITCHES = {
     "maintenance-mode": "The cluster is in maintenance: nothing is started, stopped or recovered.",
     "stop-all-resources": "All resources are kept stopped.",
 }
@@ -59,13 +59,13 @@ def _of_cluster(now: Situation) -> Iterator[Concern]:
         yield Concern(
             subject=CLUSTER,
             level=Level.BROKEN,
-            what="This part of the cluster has no quorum.",
+            what=NO_QUORUM,
             why=why if away else "",
             command="pcs quorum status",
         )
     if view.is_engine_blocked:
         yield Concern(subject=CLUSTER, level=Level.BROKEN, what="The cluster can decide nothing.")
-    for name, what in _SWITCHES.items():
+    for name, what in SWITCHES.items():
         if is_true(view.option(name)):
             command = command_line("property", "set", f"{name}=false")
             yield Concern(subject=CLUSTER, level=Level.WARNING, what=what, command=command)
@@ -91,10 +91,7 @@ def _of_node(now: Situation, node: NodeState) -> Concern | None:
         command=shlex.join(("paceline", "why", name)) if level is Level.BROKEN else "",
     )
     if node.is_unclean:
-        tries = [each for each in now.view.fencing if each.target == name]
-        ended = [each for each in tries if each.state != "pending"]
-        if ended and ended[-1].state == "failed":
-            return replace(found, why=f"{found.why} {record_line(ended[-1])}.")
+        return _of_unclean(now, found)
     if level is not Level.WARNING or name in now.view.silent:
         return found
     if not node.is_online:
@@ -108,6 +105,23 @@ def _of_node(now: Situation, node: NodeState) -> Concern | None:
         return _helped_by(found, CLEAN_UP, "resource", "cleanup", f"node={name}")
     found = replace(found, why="Nothing may run there.")
     return _helped_by(found, END_STANDBY, "node", "unstandby", name)
+
+
+def _of_unclean(now: Situation, found: Concern) -> Concern:
+    name = found.subject.name
+    reasons = now.node_reasons.get(name)
+    if name in now.view.lost and reasons is not None:
+        causes = tuple(each for each in reasons.causes if each.code != "unclean")
+        why = node_text(replace(reasons, causes=causes))
+        found = replace(found, what=f"{name} was lost, and is not confirmed off.", why=why)
+    ended = [each for each in now.view.fencing if each.target == name and each.state != "pending"]
+    if not ended or ended[-1].state != "failed":
+        return found
+    why = (
+        f"{found.why} The last try has failed: {ended[-1].exit_reason or 'no reason was given'}."
+        f" Mend that; or switch {name} off by hand, and only then confirm it."
+    )
+    return replace(found, why=why, command=command_line("stonith", "confirm", name))
 
 
 def _why_offline(now: Situation, node: NodeState) -> str:
@@ -125,7 +139,11 @@ def _of_resources(now: Situation) -> Iterator[Concern]:
         base_name(each.resource): each.last_rc_change_ms
         for each in sorted(now.view.failures, key=lambda each: each.last_rc_change_ms)
     }
+    alive = {p.name for p in now.parts if any(on.is_node_online for on in places(p.state))}
     for part in now.parts:
+        is_spare = part.name in alive and not part.state.is_unique and part.state.role != "Promoted"
+        if is_spare and not any(on.is_node_online for on in places(part.state)):
+            continue  # one instance of several, lost with its node: the node is the concern
         if (found := _of_part(now, part, failed_ms.get(part.name, 0))) is not None:
             yield found
     yield from _of_promotions(now)

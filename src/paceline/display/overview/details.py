@@ -44,7 +44,7 @@ def cluster_detail(now: Situation, overview: Overview) -> Detail:
         title=overview.cluster,
         state=overview.headline,
         level=overview.level,
-        sections=_filled(
+        sections=filled(
             _why(overview, Subject(Kind.CLUSTER)),
             _fencings(now, lambda target: True),
             _settings(now.view.options),
@@ -62,7 +62,7 @@ def node_detail(
         title=node.name,
         state=state,
         level=level,
-        sections=_filled(
+        sections=filled(
             _why(overview, Subject(Kind.NODE, node.name)),
             Section(title=f"If {node.name} died now", lines=tuple(if_lost)),
             _fencings(now, lambda target: target == node.name),
@@ -86,7 +86,7 @@ def find_resource_detail(now: Situation, root: Element, name: str) -> Detail | N
         title=name,
         state=", ".join(dict.fromkeys(states)),
         level=worst(level for _, _, level in judged),
-        sections=_filled(
+        sections=filled(
             Section(title="Why", lines=tuple(line for one in reasons for line in ("", *one))[1:]),
             _operations(now, lambda where, resource: resource in names),
             Section(title="Settings", form=Form.LISTING, lines=tuple(_configured(root, name))),
@@ -96,7 +96,8 @@ def find_resource_detail(now: Situation, root: Element, name: str) -> Detail | N
     )
 
 
-def _filled(*sections: Section) -> tuple[Section, ...]:
+def filled(*sections: Section) -> tuple[Section, ...]:
+    """Return those that have something to say."""
     return tuple(each for each in sections if each.lines or each.rows)
 
 

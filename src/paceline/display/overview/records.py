@@ -101,11 +101,17 @@ class Column(Struct, frozen=True, kw_only=True):
 class Happening(Struct, frozen=True, kw_only=True):
     """An episode of the past: its cause, and what came of it."""
 
-    number: int
+    name: str
     time_ms: int
     level: Level
     what: str
     outcome: str = ""
+
+
+class History(Struct, frozen=True):
+    """What happened, newest first; also what only other members saw."""
+
+    happenings: tuple[Happening, ...]
 
 
 class Overview(Struct, frozen=True, kw_only=True):
@@ -123,7 +129,7 @@ class Overview(Struct, frozen=True, kw_only=True):
 
 
 class Row(Struct, frozen=True, kw_only=True):
-    """Something that was done; `said` are an agent's own words, or what it waited for."""
+    """Something that was done; `said` are an agent's own words, or the cause."""
 
     time_ms: int
     level: Level

@@ -97,8 +97,10 @@ def overview_lines(overview: Overview, shown: Shown, width: int) -> list[Line]:
 
 def happening_lines(happenings: Sequence[Happening], width: int) -> Iterator[Line]:
     """Yield episodes, each to be chosen."""
+    if not happenings:
+        yield from wrapped("Nothing is on record.", width)
     for each in happenings:
-        subject = Subject(Kind.EPISODE, str(each.number))
+        subject = Subject(Kind.EPISODE, each.name)
         yield from _signed(f"{moment_text(each.time_ms)} {each.what}", each.level, width, subject)
         if each.outcome:
             yield from wrapped(f"    {each.outcome}", width)

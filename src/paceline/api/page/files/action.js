@@ -1,6 +1,6 @@
 // Doing something: first what the cluster would do, and only then the button that does it.
 
-import { ask, session } from "./node.js";
+import { ask, oneAtATime, session } from "./node.js";
 import { byId, command, make, prose, show, sign } from "./parts.js";
 
 const ANSWER_MS_MAX = 30000;
@@ -15,10 +15,16 @@ export function offerButton(offer, name) {
   return session()?.may_act && make(offer.is_harsh ? "button.harsh" : "button", attributes, `${offer.label}…`);
 }
 
-/** The cluster has changed, so what was foreseen may hold no longer. */
-export function renewAction() {
-  if (byId("action").open && isDeciding) foresee();
-}
+/** Ask what would happen; again whenever the cluster has changed. */
+export const renewAction = oneAtATime(async () => {
+  if (!byId("action").open || !isDeciding) return;
+  const mine = turn;
+  const told = await ask("foresee", { command: byId("choices").value }, ANSWER_MS_MAX);
+  if (mine !== turn) return;
+  if (told.is_ok) tell("off", "Nothing is done yet", told.lines);
+  else tell("broken", "This cannot be done", told.lines);
+  byId("confirm").disabled = !told.is_ok;
+});
 
 function open(offer, name) {
   const choices = byId("choices");
@@ -37,17 +43,12 @@ function tell(level, heading, lines = []) {
   show("foreseen", [heading, lines], () => [make(`p.standing.${level}`, sign(level), heading), prose(lines)]);
 }
 
-async function foresee() {
-  const mine = ++turn;
-  const line = byId("choices").value;
+function foresee() {
+  turn += 1;
   byId("confirm").disabled = true;
-  show("action-command", line, command);
+  show("action-command", byId("choices").value, command);
   tell("busy", "Asking what would happen …");
-  const told = await ask("foresee", { command: line }, ANSWER_MS_MAX);
-  if (mine !== turn) return;
-  if (told.is_ok) tell("off", "Nothing is done yet", told.lines);
-  else tell("broken", "This cannot be done", told.lines);
-  byId("confirm").disabled = !told.is_ok;
+  renewAction();
 }
 
 async function act() {

@@ -1,14 +1,12 @@
 // The closer look at one thing: a `Detail`, in a drawer that follows the cluster while it is open.
 
 import { offerButton } from "./action.js";
-import { ask } from "./node.js";
+import { ask, oneAtATime } from "./node.js";
 import { byId, clock, duration, make, prose, show, sign } from "./parts.js";
 
 const ANSWER_MS_MAX = 20000;
 
 let subject = null;
-let isWanted = false;
-let isAsking = false;
 
 export function openDetail(chosen) {
   subject = chosen;
@@ -17,19 +15,12 @@ export function openDetail(chosen) {
   renewDetail();
 }
 
-/** Ask again; one question at a time, however fast the cluster changes. */
-export async function renewDetail() {
-  isWanted = true;
-  if (isAsking) return;
-  isAsking = true;
-  while (isWanted && byId("detail").open) {
-    isWanted = false;
-    const asked = subject;
-    const told = await ask("detail", { subject }, ANSWER_MS_MAX);
-    if (asked === subject) show("detail-body", told, told.is_ok ? detail : problem);
-  }
-  isAsking = false;
-}
+export const renewDetail = oneAtATime(async () => {
+  if (!byId("detail").open) return;
+  const asked = subject;
+  const told = await ask("detail", { subject }, ANSWER_MS_MAX);
+  if (asked === subject) show("detail-body", told, told.is_ok ? detail : problem);
+});
 
 const title = (text) => make("h2", { id: "detail-title" }, text);
 const problem = ({ lines }) => [title(subject.name || "Cluster"), prose(lines)];

@@ -2,8 +2,8 @@
 
 import { renewAction } from "./action.js";
 import { openDetail, renewDetail } from "./detail.js";
-import { ask, keepSession, pageOf, pause, session } from "./node.js";
-import { showOthers, showOverview } from "./overview.js";
+import { ask, keepSession, oneAtATime, pageOf, pause, session } from "./node.js";
+import { showHappenings, showOthers, showOverview } from "./overview.js";
 import { byId, clock, make, setNodeTime, show } from "./parts.js";
 
 const SILENCE_MS_MAX = 3000;
@@ -13,11 +13,14 @@ const RETRY_MS = 1000;
 const OTHERS_MS = 10000;
 const NO_OTHERS_MS = 60000;
 const SIGNED_OUT = 401;
+const TOO_MANY = 429;
 const TUNNELS = ["localhost", "127.0.0.1", "[::1]"];
 
 let overview = null;
+let happenings = [];
 let neighbours = [];
 let confirmedMs = Date.now();
+let nodeAheadMs = 0;
 let problem = "";
 
 /** Ask for the picture again and again; the node answers at a change, or after a second. */
@@ -32,7 +35,7 @@ async function follow() {
     seen = problem ? "" : answer.id;
     if (!problem) {
       confirmedMs = Date.now();
-      setNodeTime(answer.now_ms);
+      nodeAheadMs = answer.now_ms - confirmedMs;
       if (told) take(told.record);
     }
     showFreshness();
@@ -41,20 +44,30 @@ async function follow() {
 }
 
 function take(newer) {
+  if (JSON.stringify(newer.happenings) !== JSON.stringify(overview?.happenings)) renewHistory();
   overview = newer;
   showOverview(overview);
   showOthers(overview, neighbours);
+  showHappenings(overview.happenings, happenings);
   renewDetail();
   renewAction();
 }
 
+const renewHistory = oneAtATime(async () => {
+  const told = await ask("history", {}, ANSWER_MS_MAX);
+  happenings = told.record?.happenings ?? [];
+  showHappenings(overview.happenings, happenings);
+  if ([0, TOO_MANY].includes(told.status)) renewHistory();
+  await pause(RETRY_MS);
+});
+
 async function followOthers() {
   for (;;) {
     const told = await ask("others", {}, ANSWER_MS_MAX);
-    const hadSome = neighbours.length > 0;
+    const mayBeSome = neighbours.length > 0 || told.status === TOO_MANY;
     neighbours = told.record?.clusters ?? [];
     showOthers(overview, neighbours);
-    await pause(hadSome || neighbours.length > 0 ? OTHERS_MS : NO_OTHERS_MS);
+    await pause(mayBeSome || neighbours.length > 0 ? OTHERS_MS : NO_OTHERS_MS);
   }
 }
 
@@ -63,6 +76,7 @@ function showFreshness() {
   const why = problem || (isSilent && "The node does not answer.");
   const node = overview?.node || location.hostname;
   const title = why ? "No connection" : overview?.headline ?? "Connecting";
+  setNodeTime(Date.now() + nodeAheadMs);
   document.title = `${title} · ${overview?.cluster || node}`;
   document.body.classList.toggle("old", Boolean(why));
   byId("picture").inert = Boolean(why);
@@ -71,14 +85,15 @@ function showFreshness() {
   show("lost", why, () => make("div",
     make("strong", `No news from ${node} since ${clock(confirmedMs)}`),
     make("p", why, overview && " What you see below is old.", " Trying again …"),
-    otherNodes()));
+    // A browser asks about a new certificate only when a page is loaded.
+    make("p", otherNodes(), make("a", { href: "/" }, "Load anew"))));
 }
 
 /** Return links to the other members; through a tunnel their names lead nowhere. */
 function otherNodes() {
   if (!overview || TUNNELS.includes(location.hostname)) return null;
   const others = overview.columns.filter((each) => each.kind === "member" && each.name !== overview.node);
-  return make("p", others.map(({ name }) => make("a", { href: pageOf(name) }, `Look from ${name}`)));
+  return others.map(({ name }) => make("a", { href: pageOf(name) }, `Look from ${name}`));
 }
 
 /** Begin anew, so that nothing of the cluster stays in the page. */

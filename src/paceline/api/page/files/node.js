@@ -29,6 +29,22 @@ export async function ask(name, request = {}, waitMs = 0) {
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** Return what runs `work`; calls that come meanwhile make it run once more, not side by side. */
+export function oneAtATime(work) {
+  let isWanted = false;
+  let isRunning = false;
+  return async () => {
+    isWanted = true;
+    if (isRunning) return;
+    isRunning = true;
+    while (isWanted) {
+      isWanted = false;
+      await work();
+    }
+    isRunning = false;
+  };
+}
+
 /** Return the address of the page of another host. */
 export function pageOf(host, port = location.port) {
   return `https://${host.includes(":") ? `[${host}]` : encodeURIComponent(host)}:${port}/`;

@@ -5,7 +5,7 @@ import { pageOf } from "./node.js";
 import { byId, command, make, moment, opener, sentence, show, sign } from "./parts.js";
 
 const CONCERNS_SHOWN = 5;
-const HAPPENINGS_SHOWN = 8;
+const HAPPENINGS_SHOWN = 6;
 const INFINITY = 1000000;
 
 export function showOverview(overview) {
@@ -16,7 +16,12 @@ export function showOverview(overview) {
   show("nodes", overview.columns, (all) => titled("Nodes", all, make("div.grid", all.map(column))));
   show("inactive", overview.inactive, (all) =>
     titled("Not running", all, make("ul.loose", all.map(item))));
-  show("happenings", overview.happenings, (all) =>
+}
+
+/** Show the history of all members, and before it what this node has seen since. */
+export function showHappenings(own, ofAll) {
+  const isNewer = (each) => ofAll.every((one) => one.name !== each.name && one.time_ms < each.time_ms);
+  show("happenings", [...own.filter(isNewer), ...ofAll], (all) =>
     titled("What happened", all, folded("happenings", all.map(happening), HAPPENINGS_SHOWN)));
 }
 
@@ -93,10 +98,11 @@ function item({ name, state, level, agent, fail_count: count }) {
 }
 
 function happening(each) {
-  return make("li", opener("happening", { kind: "episode", name: each.number },
+  return make("li", opener("happening", { kind: "episode", name: each.name },
     sign(each.level),
     make("span",
-      make("span.spread", make("span.what", each.what), make("span.quiet", moment(each.time_ms))),
+      make("span.quiet", moment(each.time_ms)),
+      make("span.what", each.what),
       each.outcome && make("span.why", each.outcome))));
 }
 

@@ -1,0 +1,129 @@
+"""The history in an overview: what happened, since when a concern lasts, an episode from close."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from paceline.display.overview.concerns import NO_QUORUM, SWITCHES
+from paceline.display.overview.details import ROWS_MAX, filled
+from paceline.display.overview.records import (
+    Concern,
+    Detail,
+    Form,
+    Happening,
+    Kind,
+    Level,
+    Overview,
+    Row,
+    Section,
+)
+from paceline.display.overview.situation import Situation, base_name
+from paceline.display.past import episode_words, outage_text, step_text, telling_steps
+from paceline.display.reasons.explanation import short_reason, why_text
+from paceline.model.past import Episode, PastEvent
+
+HAPPENINGS_MAX = 10
+_FAULTS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost")
+_GONE = ("node-lost", "node-left", "fence-asked")
+
+
+def happening_of(name: str, episode: Episode) -> Happening:
+    """Return an episode in short; `name` is what `paceline history` calls it."""
+    if not (episode.ended_ms or episode.is_cut):
+        level = Level.BUSY
+    elif any(cause.kind in _FAULTS for cause in episode.causes):
+        level = Level.WARNING
+    else:
+        level = Level.WELL if episode.deeds else Level.OFF
+    what, outcome = episode_words(episode)
+    return Happening(name=name, time_ms=episode.began_ms, level=level, what=what, outcome=outcome)
+
+
+def with_past(overview: Overview, episodes: Sequence[Episode]) -> Overview:
+    """Return the overview with what this node's episodes, newest last, add to it."""
+    newest = episodes[::-1]
+    return replace(
+        overview,
+        concerns=tuple(
+            replace(each, since_ms=each.since_ms or next(_beginnings(each, overview, newest), 0))
+            for each in overview.concerns
+        ),
+        happenings=tuple(happening_of(str(each.number), each) for each in newest[:HAPPENINGS_MAX]),
+    )
+
+
+def _beginnings(concern: Concern, overview: Overview, newest: Sequence[Episode]) -> Iterator[int]:
+    """Yield when such a concern began, the last time first; never from before a gap."""
+    kind, name = concern.subject.kind, concern.subject.name
+    is_away = kind is Kind.RESOURCE and concern.level is not Level.WARNING
+    state = next((each.state for each in overview.columns if each.name == name), "")
+    for episode in newest:
+        for outage in reversed(episode.outages):
+            if is_away and base_name(outage.resource) == name:
+                yield 0 if outage.ended_ms else outage.began_ms
+        for cause in reversed(episode.causes):
+            if _begins(cause, concern, state):  # A node is gone before that is noticed.
+                yield episode.began_ms if cause is episode.causes[0] else cause.time_ms
+        if episode.kind == "began":
+            return
+
+
+def _begins(cause: PastEvent, concern: Concern, node_state: str) -> bool:
+    if concern.subject.kind is Kind.NODE and node_state in ("offline", "unclean"):
+        return cause.kind in _GONE and cause.node == concern.subject.name
+    if concern.subject.kind is Kind.NODE:
+        thing, setting = f"node {concern.subject.name} ", node_state.removeprefix("in ")
+        return any(each.startswith(thing) and setting in each for each in cause.changes)
+    if concern.subject.kind is Kind.CLUSTER and concern.what == NO_QUORUM:
+        return cause.kind == "quorum-lost"
+    switches = [name for name, what in SWITCHES.items() if what == concern.what]
+    return any(f"{name}=" in each for name in switches for each in cause.changes)
+
+
+def with_events(detail: Detail, events: Sequence[PastEvent]) -> Detail:
+    """Return the closer look at a thing with its events, which come newest last."""
+    rows = tuple(
+        Row(
+            time_ms=each.time_ms,
+            level=Level.BROKEN if each.kind in _FAULTS else Level.OFF,
+            what=each.text,
+            said=f"because {each.cause}" if each.cause else "",
+        )
+        for each in reversed(events[-HAPPENINGS_MAX:])
+    )
+    history = Section(title="History", form=Form.ROWS, rows=rows)
+    return replace(detail, sections=filled(*detail.sections[:1], history, *detail.sections[1:]))
+
+
+def episode_detail(episode: Episode, decided_on: Sequence[Situation], now_ms: int) -> Detail:
+    """Return an episode's steps, and the reasons that its decisions had."""
+    told = happening_of("", episode)
+
+    def row(began_ms: int, ended_ms: int, level: Level, what: str) -> Row:
+        end_ms = ended_ms or (now_ms if told.level is Level.BUSY else episode.ended_ms)
+        return Row(time_ms=began_ms, took_ms=max(0, end_ms - began_ms), level=level, what=what)
+
+    rows = []
+    for step in telling_steps(episode.steps):
+        level = Level.BROKEN if step.problem else Level.WELL if step.ended_ms else told.level
+        rows.append(row(step.began_ms, step.ended_ms, level, step_text(step, episode)))
+    outages = (each for each in episode.outages[-ROWS_MAX:] if each.began_ms >= episode.began_ms)
+    rows += [
+        row(each.began_ms, each.ended_ms, Level.WARNING, outage_text(each)) for each in outages
+    ]
+    reasons = dict.fromkeys(
+        (why_text(part.reasons, part.state.id)[0], f"  {short_reason(part.reasons)}")
+        for then in decided_on
+        for part in then.parts
+        if part.next_tasks
+    )
+    why = tuple(line for each in list(reasons)[:ROWS_MAX] for line in each)
+    return Detail(
+        title=told.what,
+        state=told.outcome or "nothing had to be done",
+        level=told.level,
+        sections=filled(
+            Section(title="Step by step", form=Form.SCALE, rows=tuple(rows)),
+            Section(title="Why, as it was decided then", lines=why),
+        ),
+    )
