@@ -79,6 +79,8 @@ def changed_device(scene: Scene) -> None:
         tops.append(f"work{number}" if holder is None else f"all{number}")
     if scene.often(40):
         scene.constraint("order", first=tops[0], then=tops[1])
+        if tops[0] == "all0":
+            scene.touches(24)
     scene.settle()
     has_digests = scene.often(60)
     digests = f"Fence:fence_ipmilan:{digest_of({})},Switch:fence_scsi:{digest_of(old)},"
@@ -154,6 +156,8 @@ def fencing_probes_starts(scene: Scene) -> None:
     if scene.often(60):
         words = scene.some((25, "kind", ("Optional",)))
         scene.constraint("order", first=tops[0], then=tops[1], **words)
+        if scene.resources.find("group[@id='all-a']") is not None:
+            scene.touches(13)
     if scene.often(80):
         scene.settle()
         etree.strip_elements(scene.states[scene.one(scene.names)], "lrm_resource")

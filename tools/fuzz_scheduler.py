@@ -22,6 +22,7 @@ from pathlib import Path
 from fuzz_answers import Answer, NoAnswerError, ask_ours, ask_peer, is_peer_installed
 from fuzz_cib import NOW_S, make_cib
 from fuzz_containers import make_container_cib
+from fuzz_scene import ON_PURPOSE
 from fuzz_shrink import shrink
 from fuzz_situations import SITUATIONS, make_situation
 
@@ -70,11 +71,13 @@ def fuzz(
     """Compare `count` clusters; show each that differs and the totals."""
     print(f"Seeds {first} to {first + count - 1}")
     totals: collections.Counter[str] = collections.Counter()
+    marked: collections.Counter[str] = collections.Counter()
     began = time.monotonic()
     for seed in range(first, first + count):
         cib = make(seed)
         level = level_of(cib)
         totals[level] += 1
+        marked[level] += ON_PURPOSE.encode() in cib and level != "none"
         if level in ("", "none"):
             continue
         print(f"\n=== seed {seed}: {level} differs", flush=True)
@@ -92,6 +95,11 @@ def fuzz(
         f"first difference at {', '.join(parts) or 'none'}; not answered by the peer: "
         f"{totals['none']}"
     )
+    if marked.total():
+        print(
+            f"{marked.total()} of them hold something that is meant to differ (docs/adr/0012), "
+            f"and {marked.total() - marked['']} of these do"
+        )
     return 0 if totals[""] == compared else 1
 
 

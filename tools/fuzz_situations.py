@@ -69,6 +69,8 @@ def _reload_after_migration(scene: Scene) -> None:
     )  # fmt: skip
     own = scene.some((25, "own", ("1",)))
     scene.pairs(made.findall("operations/op")[-1], "instance_attributes", own)
+    if own and made.find("operations/op[@name='migrate_from']") is not None:
+        scene.touches(25)
     source, target = scene.chance.sample(scene.names, 2)
     move = {"migrate_source": source, "migrate_target": target}
     scene.keeps_all = scene.often(40)
@@ -173,6 +175,9 @@ def _not_installed_but_ignored(scene: Scene) -> None:
     scene.primitive("work", meta=meta, operations=[operation], parent=holder)
     home = scene.one(scene.names)
     rc = scene.chance.choice((NOT_INSTALLED, NOT_INSTALLED, 2, 3, 4, 6))
+    is_ignored_probe = task == "probe" and "interval" not in operation and rc in (3, 4, 6)
+    if is_ignored_probe or (holder is not None and "migration-threshold" in meta):
+        scene.touches(23)
     status = NO_AGENT if rc == NOT_INSTALLED and scene.often(40) else None
     if task in ("start", "monitor", "stop"):
         scene.ran("work", home, "start", rc=rc if task == "start" else OK)
@@ -196,12 +201,16 @@ def _forced_to_be_anonymous(scene: Scene) -> None:
     )}  # fmt: skip
     clone = scene.collective("clone", "all", **meta)
     holder = etree.SubElement(clone, "group", id="inner") if scene.often(40) else clone
+    started: set[tuple[str, str]] = set()
     for member in ("a", *(("b",) if holder is not clone else ())):
         agent = ("systemd", "", "cron") if scene.often(60) else ("lsb", "", "cron")
         scene.primitive(member, agent, parent=holder)
         for number, node in enumerate(scene.names):
             if scene.often(40):
                 scene.ran(f"{member}:{number}" if scene.often(30) else member, node, "start")
+                started.add((member, node))
+    if any(("a", node) not in started for _, node in started):
+        scene.touches(13)
 
 
 def _template_with_role(scene: Scene) -> None:
