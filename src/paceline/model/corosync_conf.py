@@ -1,6 +1,7 @@
 """corosync.conf: read into sections, written back in the layout people know, built for a cluster.
 
-The file is nested sections of `name: value` lines. Order is kept; comments are not.
+The file is nested sections of `name: value` lines. Order is kept. A comment stays above the line
+that it stood above; where that line goes it moves to the end of its section, and goes with that.
 Source: corosync.conf(5).
 """
 
@@ -17,6 +18,15 @@ UDP_PORT = 5405
 LOG_FILE_DEFAULT = "/var/log/corosync/corosync.log"
 TWO_NODES = 2
 TWO_NODE = "two_node"
+_TELLING_OPTIONS = (
+    "nodeid", "ring0_addr", "linknumber", "ringnumber", "memberaddr", "subsys", "name",
+    "uid", "gid",
+)  # fmt: skip
+"""What tells sections of one name apart, the most lasting first."""
+_END = "}"
+
+Place = tuple[str, ...]
+"""A line: the labels of the sections around it, then an option's name, a label, or the end."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -26,6 +36,8 @@ class Section:
     name: str = ""
     options: tuple[tuple[str, str], ...] = ()
     sections: tuple["Section", ...] = ()
+    comments: tuple[tuple[Place, str], ...] = field(default=(), compare=False)
+    """The root has those of the whole file, so that they outlast sections that are made anew."""
 
     def find_option(self, name: str) -> str | None:
         """Return the value of an option; the last one counts, as it does for Corosync."""
@@ -62,37 +74,77 @@ class Section:
         return replace(self, sections=(*others[:place], *sections, *others[place:]))
 
 
+def _label(section: Section) -> str:
+    """Return what a section is known by through a change. A number 0 is as good as none."""
+    values = (section.find_option(name) for name in _TELLING_OPTIONS)
+    return f"{section.name} {next((each for each in values if each and each != '0'), '')} {{"
+
+
+@dataclass(slots=True)
+class _OpenSection:
+    """A section while it is read. `waiting` are comments whose line has not come yet."""
+
+    name: str
+    options: list[tuple[str, str]] = field(default_factory=list)
+    sections: list[Section] = field(default_factory=list)
+    comments: list[tuple[Place, str]] = field(default_factory=list)
+    waiting: list[str] = field(default_factory=list)
+
+    def add_option(self, name: str, value: str) -> None:
+        self._put_comments_above(name)
+        self.options.append((name, value))
+
+    def add_section(self, inner: Section) -> None:
+        label = _label(inner)
+        self._put_comments_above(label)
+        self.comments += [((label, *place), text) for place, text in inner.comments]
+        self.sections.append(replace(inner, comments=()))
+
+    def close(self) -> Section:
+        self._put_comments_above(_END)
+        return Section(
+            name=self.name,
+            options=tuple(self.options),
+            sections=tuple(self.sections),
+            comments=tuple(self.comments),
+        )
+
+    def _put_comments_above(self, line: str) -> None:
+        self.comments += [((line,), text) for text in self.waiting]
+        self.waiting.clear()
+
+
 def parse_corosync_conf(text: str) -> Section:
     """Return the root section. Raises ValueError, naming the line, where the text is broken.
 
     As for Corosync, a line with `{` begins a section, whatever follows, and else one with a colon
     is an option. The mark that some editors put before the first letter is none of the text.
     """
-    open_sections: list[tuple[str, list[tuple[str, str]], list[Section]]] = [("", [], [])]
+    open_sections = [_OpenSection("")]
     for number, raw in enumerate(text.removeprefix(BYTE_ORDER_MARK).splitlines(), start=1):
-        line = raw.strip()
+        line, section = raw.strip(), open_sections[-1]
+        comment = [line[line.index("#") :]] if "#" in line else []
         if not line or line.startswith("#"):
-            continue
-        if "{" in line:
+            section.waiting += comment
+        elif "{" in line:
             name = line.partition("{")[0].strip()
             if not name or len(open_sections) > DEPTH_MAX:
                 raise ValueError(f"line {number}: a section needs a name, and at most {DEPTH_MAX}")
-            open_sections.append((name, [], []))
+            open_sections.append(_OpenSection(name, waiting=[] if "#" in name else comment))
         elif "}" in line and ":" not in line:
             if len(open_sections) == 1:
                 raise ValueError(f"line {number}: '}}' closes nothing")
-            name, options, sections = open_sections.pop()
-            open_sections[-1][2].append(
-                Section(name=name, options=tuple(options), sections=tuple(sections))
-            )
+            section.waiting += comment
+            open_sections.pop()
+            open_sections[-1].add_section(section.close())
         else:
             key, colon, value = line.partition(":")
             if not colon or not key.strip():
                 raise ValueError(f"line {number}: neither 'name: value' nor a section")
-            open_sections[-1][1].append((key.strip(), value.strip()))
+            section.add_option(key.strip(), value.strip())
     if len(open_sections) != 1:
-        raise ValueError(f"the section '{open_sections[-1][0]}' is not closed")
-    return Section(options=tuple(open_sections[0][1]), sections=tuple(open_sections[0][2]))
+        raise ValueError(f"the section '{open_sections[-1].name}' is not closed")
+    return open_sections[0].close()
 
 
 def render_corosync_conf(root: Section) -> str:
@@ -101,21 +153,41 @@ def render_corosync_conf(root: Section) -> str:
     Raises InvalidRequestError for what would be read as something else: after a line break or an
     opening brace a value would go on as lines and sections of its own.
     """
-    return "\n".join(_lines(root, 0)) + "\n"
+    places = set(_places(root, ()))
+    comments: dict[Place, list[str]] = {}
+    for place, text in root.comments:
+        comments.setdefault(place if place in places else (*place[:-1], _END), []).append(text)
+    return "\n".join(_lines(root, (), comments)) + "\n"
 
 
-def _lines(section: Section, depth: int) -> list[str]:
-    """Return the lines inside a section."""
-    indent = INDENT * depth
+def _places(section: Section, around: Place) -> Iterator[Place]:
+    """Give the places of all options and sections inside a section."""
+    yield from ((*around, key) for key, _ in section.options)
+    for inner in section.sections:
+        place = (*around, _label(inner))
+        yield place
+        yield from _places(inner, place)
+
+
+def _lines(section: Section, around: Place, comments: dict[Place, list[str]]) -> list[str]:
+    """Return the lines inside a section, and take their comments out of `comments`."""
+    indent = INDENT * len(around)
+
+    def above(line: str) -> list[str]:
+        return [f"{indent}{text}" for text in comments.pop((*around, line), ())]
+
+    lines = []
     for key, value in section.options:
         _check_line(f"{key}: {value}", is_wrong=":" in key or key.startswith("#"))
-    lines = [f"{indent}{key}: {value}" for key, value in section.options]
+        lines += [*above(key), f"{indent}{key}: {value}"]
     for inner in section.sections:
         _check_line(inner.name)
         if lines:
             lines.append("")
-        lines += [f"{indent}{inner.name} {{", *_lines(inner, depth + 1), f"{indent}}}"]
-    return lines
+        label = _label(inner)
+        lines += [*above(label), f"{indent}{inner.name} {{"]
+        lines += [*_lines(inner, (*around, label), comments), f"{indent}}}"]
+    return lines + above(_END)
 
 
 def _check_line(line: str, *, is_wrong: bool = False) -> None:

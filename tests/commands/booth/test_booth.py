@@ -241,3 +241,15 @@ def test_mode_of_a_ticket_is_set_once_and_leaves_the_others(story: Story) -> Non
     story.pcs.ok("booth ticket add T2")
     story.pcs.ok("booth ticket mode T1 manual")
     assert story.content().endswith('"T1"\n  expire = 30\n  mode = manual\nticket = "T2"\n')
+
+
+def test_comments_stay_through_changes_and_reach_the_other_nodes(story: Story) -> None:
+    head = "# Two halls.\n" + CONF.replace("10.0.0.2", "10.0.0.2 # north") + "# Tickets:\n"
+    ticket = 'ticket = "T1" # the shop\n  # slow line\n  weights = "1 #2" # measured\n'
+    story.network.nodes["n1"].more_files[FILE] = f"{head}{ticket}# End.\n".encode()
+    story.pcs.ok("booth ticket add T2")
+    story.pcs.ok("booth sync")
+    assert story.content("n2") == f'{head}{ticket}ticket = "T2"\n# End.\n'
+    story.pcs.ok("booth ticket remove T2")
+    story.pcs.ok("booth ticket remove T1")
+    assert story.content() == f"{head}# End.\n"

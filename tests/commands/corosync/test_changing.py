@@ -117,6 +117,17 @@ def test_a_token_changes_while_corosync_runs_and_is_read_at_once(network: Memory
         assert next(conf.all_named("totem")).find_option("token") == "5000"
 
 
+def test_comments_of_this_node_reach_all_with_a_change(network: MemoryNetwork) -> None:
+    files = network.nodes["worker2"].files
+    noted = b"# Hall B\n        name: worker2"
+    files[FileName.COROSYNC_CONF] = files[FileName.COROSYNC_CONF].replace(b"name: worker2", noted)
+    ports = replace(ports_of(network, "worker2"), open_engine_tools=Engine)
+    config_update(ask("cluster config update", "totem", "token=5000").request, ports)
+    remove_links(ask("cluster link remove", "1").request, ports)
+    for node in network.nodes.values():
+        assert noted in node.files[FileName.COROSYNC_CONF]
+
+
 def test_nothing_changes_anywhere_when_corosync_would_not_start_with_it(
     network: MemoryNetwork,
 ) -> None:

@@ -1,11 +1,13 @@
 """booth's configuration file: `name = value` lines, tickets with options of their own.
 
-Order is kept; comments are not. Source: boothd(8).
+Order is kept. A comment stays with its line; where that goes it moves to the end of the file, but
+those inside a ticket go with the ticket. Source: boothd(8).
 """
 
 import re
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from paceline.cib.wording import check_file_words, check_option_names, quoted
 from paceline.model.findings import Findings
@@ -38,11 +40,37 @@ class Ticket:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Line:
+    """A line: its ticket or "", its option, and how many of that name came before it there."""
+
+    ticket: str
+    name: str
+    number: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Comment:
+    """A comment above a line or behind it; at the end of the file it has no line."""
+
+    text: str
+    line: Line | None
+    is_behind: bool
+
+    def is_inside(self, ticket: str) -> bool:
+        """Say whether it stands in a ticket. One above it may speak of anything."""
+        line = self.line
+        return (
+            line is not None and line.ticket == ticket and (self.is_behind or line.name != TICKET)
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class BoothConfig:
     """The file: what concerns all, then the tickets."""
 
     options: tuple[tuple[str, str], ...] = ()
     tickets: tuple[Ticket, ...] = ()
+    comments: tuple[Comment, ...] = field(default=(), compare=False)
 
     def values(self, name: str) -> tuple[str, ...]:
         """Return the values of an option, in order."""
@@ -75,22 +103,33 @@ class BoothConfig:
 
     def without_ticket(self, name: str) -> "BoothConfig":
         """Return it without a ticket."""
-        return replace(self, tickets=tuple(one for one in self.tickets if one.name != name))
+        return replace(
+            self,
+            tickets=tuple(one for one in self.tickets if one.name != name),
+            comments=tuple(one for one in self.comments if not one.is_inside(name)),
+        )
 
 
 def parse_booth(text: str) -> BoothConfig:
     """Read the file. Raises ValueError, with the line, where it is not as it has to be."""
     options: list[tuple[str, str]] = []
     tickets: list[Ticket] = []
+    remarks: list[tuple[int, str, bool]] = []
+    count = 0
     for number, raw in enumerate(text.splitlines(), start=1):
         line = raw.strip()
-        if not line or line.startswith("#"):
+        if not line:
+            continue
+        if line.startswith("#"):
+            remarks.append((count, raw.rstrip(), False))
             continue
         name, equals, value = (part.strip() for part in line.partition("="))
         if not equals or not name:
             raise ValueError(f"line {number}: not 'name = value'")
-        is_quoted = value.startswith(('"', "'"))
-        value = value[1:].partition(value[0])[0] if is_quoted else value.partition("#")[0].strip()
+        value, behind = _split_value(value)
+        if behind:
+            remarks.append((count, behind, True))
+        count += 1
         if name == TICKET:
             tickets.append(Ticket(name=value))
         elif tickets:
@@ -98,16 +137,45 @@ def parse_booth(text: str) -> BoothConfig:
             tickets[-1] = replace(last, options=(*last.options, (name, value)))
         else:
             options.append((name, value))
-    return BoothConfig(options=tuple(options), tickets=tuple(tickets))
+    config = BoothConfig(options=tuple(options), tickets=tuple(tickets))
+    lines = [*(each for each, _ in _lines(config)), None]
+    comments = (
+        Comment(text=remark, line=lines[index], is_behind=is_behind)
+        for index, remark, is_behind in remarks
+    )
+    return replace(config, comments=tuple(comments))
+
+
+def _split_value(text: str) -> tuple[str, str]:
+    """Return a value without its quotes, and the comment behind it."""
+    if text.startswith(('"', "'")):
+        value, _, rest = text[1:].partition(text[0])
+    else:
+        value, rest = text.partition("#")[0].strip(), text
+    return value, rest[rest.index("#") :] if "#" in rest else ""
 
 
 def render_booth(config: BoothConfig) -> str:
     """Return the file."""
-    lines = [f"{name} = {_written(value)}" for name, value in config.options]
-    for ticket in config.tickets:
-        lines.append(f'{TICKET} = "{ticket.name}"')
-        lines += [f"  {name} = {_written(value)}" for name, value in ticket.options]
-    return "".join(f"{line}\n" for line in lines)
+    lines, written = dict(_lines(config)), []
+    for line, text in lines.items():
+        own = [each for each in config.comments if each.line == line]
+        written += [each.text for each in own if not each.is_behind]
+        written.append(" ".join([text, *(each.text for each in own if each.is_behind)]))
+    written += [each.text for each in config.comments if each.line not in lines]
+    return "".join(f"{each}\n" for each in written)
+
+
+def _lines(config: BoothConfig) -> Iterator[tuple[Line, str]]:
+    """Give each line of the file with its text, without comments."""
+    rows = [("", name, f"{name} = {_written(value)}") for name, value in config.options]
+    for one in config.tickets:
+        rows.append((one.name, TICKET, f'{TICKET} = "{one.name}"'))
+        rows += [(one.name, name, f"  {name} = {_written(value)}") for name, value in one.options]
+    seen: Counter[tuple[str, str]] = Counter()
+    for ticket, name, text in rows:
+        yield Line(ticket=ticket, name=name, number=seen[ticket, name]), text
+        seen[ticket, name] += 1
 
 
 def _written(value: str) -> str:
