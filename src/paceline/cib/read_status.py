@@ -54,6 +54,7 @@ def _read_node(element: Element, name: NodeName, kind: NodeKind | None, order: i
     is_member, member_since = _moment_ms(element.get("in_ccm"))
     is_online, online_since = _moment_ms(element.get("crmd"))
     join = element.get("join", "")
+    is_expected = element.get("expected") == "member"
     cib_id = element.get("id", "")
     is_remote = parse_flag(element.get("remote_node"), False)
     history: list[HistoryEntry] = []
@@ -63,6 +64,8 @@ def _read_node(element: Element, name: NodeName, kind: NodeKind | None, order: i
         since_s = number_or(resource.get("shutdown-lock"), 0)
         if since_s > 0:
             locks.append((ResourceId(resource.get("id", "")), since_s * 1000))
+    attributes = _transient(element)
+    is_leaving = dict(attributes).get("shutdown", "0") != "0"
     return NodeStatus(
         name=name,
         node_id=NodeId(number_or(cib_id, 0)),
@@ -71,16 +74,18 @@ def _read_node(element: Element, name: NodeName, kind: NodeKind | None, order: i
         kind=kind or (NodeKind.REMOTE if is_remote else NodeKind.MEMBER),
         is_member=is_member,
         is_online=is_online,
-        is_expected=element.get("expected") == "member",
-        is_seen=True,
+        is_expected=is_expected,
+        # An entry that says nothing of membership was made for a node that never came.
+        is_seen=is_remote or is_leaving or "in_ccm" in element.attrib,
         is_pending=join != "member",
-        is_left_banned=join in ("banned", "nack"),
+        # A daemon that should have joined, and of whose joining nothing is known, was not let in.
+        is_left_banned=join in ("banned", "nack") or (is_expected and is_online and not join),
         is_fenced=_moment_ms(element.get("node_fenced"))[0]
         or element.get("node_fenced", "0") not in ("0", "false", ""),
         in_maintenance=element.get("node_in_maintenance", "0") not in ("0", "false", ""),
         member_since_ms=member_since,
         online_since_ms=online_since,
-        attributes=_transient(element),
+        attributes=attributes,
         history=tuple(history),
         shutdown_locks=tuple(locks),
     )

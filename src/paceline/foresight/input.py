@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_root
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import Element, parse_cib
 from paceline.cib.validate import validate
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report, Severity
@@ -20,17 +20,27 @@ def snapshot_of_input(document: bytes, now_ms: int, *, is_now_given: bool = Fals
     Raises InvalidRequestError with all that is wrong: what is not valid has no decision.
     """
     root = parse_cib(document)
-    errors = [
-        each
-        for each in validate(root)
-        if each.severity is Severity.ERROR and each.code not in READ_AS_DEFAULT
-    ]
+    errors = _errors(root)
     if errors:
         raise InvalidRequestError(*(_with_place(each) for each in errors))
     snapshot = snapshot_of_root(root, now_ms)
     if is_now_given:
         return replace(snapshot, status=replace(snapshot.status, now_ms=now_ms))
     return snapshot
+
+
+def _errors(root: Element) -> list[Report]:
+    """Return what leaves no decision. The kinds of orders are for the scheduler to judge."""
+    orders = root.findall("configuration/constraints/rsc_order[@kind]")
+    kinds = [each.attrib.pop("kind", "") for each in orders]
+    reports = validate(root)
+    for order, kind in zip(orders, kinds, strict=True):
+        order.set("kind", kind)
+    return [
+        each
+        for each in reports
+        if each.severity is Severity.ERROR and each.code not in READ_AS_DEFAULT
+    ]
 
 
 def problems_text(problem: InvalidRequestError) -> str:

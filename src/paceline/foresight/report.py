@@ -71,6 +71,13 @@ def simulation_text(simulation: Simulation, asked: Asked) -> str:
     return _joined(blocks)
 
 
+def warnings_text(simulation: Simulation) -> str:
+    """Return, for standard error, which constraints were not taken as they are written."""
+    findings = simulation.decision.plan.findings if simulation.decision is not None else ()
+    codes = ("unknown-order-kind", "colocation-of-templates")
+    return "\n".join(f"warning: {each.message}" for each in findings if each.code in codes)
+
+
 def _clock_lines(simulation: Simulation, asked: Asked) -> list[str]:
     """Return which moment is meant, where it is not now."""
     if asked.clock:

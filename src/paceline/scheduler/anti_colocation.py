@@ -4,12 +4,14 @@ A colocation of minus INFINITY decides where they go (`colocation`). It says not
 in between, when one has not left yet and the other could already come: that is tied here.
 """
 
+import itertools
+
 from paceline.model.scores import MINUS_INFINITY
 from paceline.scheduler.actions import tie
 from paceline.scheduler.work import Action, Kind, Resource, Role, Tie, Work
 
-_ENTERS = {Role.PROMOTED: "promote", Role.UNPROMOTED: "demote"}
-_LEAVES = {Role.PROMOTED: "demote", Role.UNPROMOTED: "promote"}
+_ENTERS = {Role.PROMOTED: ("promote",), Role.UNPROMOTED: ("start", "demote")}
+_LEAVES = {Role.PROMOTED: ("demote",), Role.UNPROMOTED: ("stop", "promote")}
 """The actions by which an instance comes to a role, and leaves it; else start and stop."""
 _LEFT = {"stop": "stopped", "demote": "demoted", "promote": "promoted"}
 """What a collective's actions end with."""
@@ -23,19 +25,14 @@ def order_anti_colocations(work: Work) -> None:
     """
     for c in work.colocations:
         if c.score <= MINUS_INFINITY:
-            dependent_role = _role_to_meet(c.dependent, c.dependent_role)
-            primary_role = _role_to_meet(c.primary, c.primary_role)
-            _leave_before_coming(c.dependent, dependent_role, c.primary, primary_role)
-            _leave_before_coming(c.primary, primary_role, c.dependent, dependent_role)
+            sides = ((c.dependent, c.dependent_role), (c.primary, c.primary_role))
+            for (one, one_role), (other, other_role) in itertools.permutations(sides):
+                for leave in _LEAVES.get(one_role, ("stop",)):
+                    for enter in _ENTERS.get(other_role, ("start",)):
+                        _leave_before_coming(one, leave, other, enter)
 
 
-def _role_to_meet(rsc: Resource, role: Role) -> Role:
-    """Return the role that is unwanted; what is never promoted is met by running at all."""
-    return role if rsc.is_promotable else Role.UNKNOWN
-
-
-def _leave_before_coming(one: Resource, one_role: Role, other: Resource, other_role: Role) -> None:
-    enter, leave = _ENTERS.get(other_role, "start"), _LEAVES.get(one_role, "stop")
+def _leave_before_coming(one: Resource, leave: str, other: Resource, enter: str) -> None:
     comings = [
         action
         for coming in other.primitives()
@@ -44,16 +41,15 @@ def _leave_before_coming(one: Resource, one_role: Role, other: Resource, other_r
     ]
     begin = other.find_action(enter) if other.kind is not Kind.PRIMITIVE else None
     # Where the parts of a collective are is not looked at: all have left before the other comes,
-    # and it begins when it is known where a primitive runs.
+    # and it begins when it is known where a primitive runs, and that has stopped.
     left = one.find_action(_LEFT[leave]) if one.kind is not Kind.PRIMITIVE else None
     whole = [left] if left is not None else []
-    if begin is not None and one.kind is Kind.PRIMITIVE:
-        whole = one.actions_of("monitor")
+    if begin is not None and one.kind is Kind.PRIMITIVE and leave == "stop":
+        whole = [*one.actions_of("monitor"), *one.actions_of("stop")]
     for action in whole:
         for come in [begin] if begin is not None else comings:
             tie(action, come, Tie.ORDER)
-    has_roles = one_role is not Role.UNKNOWN or other_role is not Role.UNKNOWN
-    is_plain = one.kind is Kind.PRIMITIVE and other.kind is Kind.PRIMITIVE and not has_roles
+    is_plain = one.kind is Kind.PRIMITIVE and other.kind is Kind.PRIMITIVE and leave == "stop"
     _leave_nodes_before_coming(one, leave, comings, is_known_first=is_plain)
 
 

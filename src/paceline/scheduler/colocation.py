@@ -226,8 +226,8 @@ def _apply_clone(work: Work, dependent: Resource, primary: Resource, c: Colocati
             here = attribute_value(work.node_by_name[name], c.node_attribute)
             if here not in allowed:
                 _change(work, dependent, name, MINUS_INFINITY, c, c.id)
-        if has_role and c.primary_role is Role.PROMOTED:
-            # With several promoted the dependent prefers the better one.
+        if has_role:
+            # With several in that role the dependent prefers the better one.
             for child in instances:
                 target = _last(child)
                 if target.assigned is not None and target.assigned.name in dependent.scores:

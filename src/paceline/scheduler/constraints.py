@@ -205,10 +205,17 @@ def _use_scores(
 
 def read_colocations(work: Work) -> None:
     """Enter every colocation constraint, sets taken apart, with the resources it names."""
+    templates = work.snapshot.configuration.templates
     for each in work.snapshot.configuration.constraints:
         if not isinstance(each, ColocationConstraint):
             continue
-        if each.sets:
+        if len(each.sets) == 2 and all(side.id in templates for side in each.sets):
+            work.note(
+                "error",
+                "colocation-of-templates",
+                f"Colocation {each.id} is ignored: only one of rsc and with-rsc may be a template",
+            )
+        elif each.sets:
             _colocation_sets(work, each)
         else:
             _colocate(
@@ -303,11 +310,22 @@ def _between_sets(
 # Orders
 
 
-def order_kind(constraint: OrderConstraint) -> str:
-    """Return mandatory, optional or serialize; a score of 0 means optional."""
+def order_kind(work: Work, constraint: OrderConstraint) -> str:
+    """Return mandatory, optional or serialize; without a kind a score of 0 means optional.
+
+    A kind that means nothing is reported, and taken for the default.
+    """
     word = constraint.kind.lower()
     if word in ("mandatory", "optional", "serialize"):
         return word
+    if word:
+        work.note(
+            "error",
+            "unknown-order-kind",
+            f"Order {constraint.id} counts as Mandatory: kind='{constraint.kind}' means nothing;"
+            " use Optional, Mandatory or Serialize",
+        )
+        return "mandatory"
     if constraint.score:
         return "optional" if score_or(constraint.score, 0) == 0 else "mandatory"
     return "mandatory"

@@ -308,14 +308,15 @@ class HistoryReader:
         found.pending_task = ""
         is_timeout = entry.outcome is OperationOutcome.TIMED_OUT
         is_answer = entry.outcome is not OperationOutcome.NOT_INSTALLED
-        if is_ignored and is_answer and not (is_probe and not is_timeout and rc in HARD):
+        is_absent = is_probe and rc in (INVALID, NOT_INSTALLED)
+        if is_ignored and is_answer and (is_timeout or not is_absent):
             # The failure does not count: the operation is taken as done. Not so where there was
             # no agent to ask.
             found.is_failure_ignored = True
             self._success(found, rsc, node, entry, _expected(entry), [])
             found.is_failed = False
             return
-        if is_probe and rc in (INVALID, NOT_INSTALLED):
+        if is_absent:
             # What cannot even be asked for does not run.
             found.role = Role.STOPPED
             self._ban(rsc, node, "probe-failed", entry)

@@ -70,6 +70,9 @@ def _settle_offline(work: Work, rsc: Resource, node: Node) -> bool:
         if not work.options.fencing_enabled:
             # Behind a lost connection it runs on, and nobody will end that.
             return node.is_unclean or (connection is not None and connection.failed)
+        if connection is not None and not connection.is_managed:
+            # Whoever took the connection over looks after the node too.
+            return True
         if connection is not None and not connection.failed:
             # Taken back if the connection is placed: then it can be stopped in the usual way.
             node.is_unseen = True

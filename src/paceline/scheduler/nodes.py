@@ -29,7 +29,7 @@ def natural_key(name: str) -> tuple[tuple[int, int], ...]:
     """Return a key that sorts node2 before node10, and 2nodes before node: as characters stand."""
     return tuple(
         (ord("0"), int(part)) if part.isdecimal() else (ord(part), 0)
-        for part in re.findall(r"\d+|\D", name.lower())
+        for part in re.findall(r"\d{1,100}|\D", name.lower())
     )
 
 

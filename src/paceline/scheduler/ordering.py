@@ -170,7 +170,7 @@ def apply_orders(work: Work) -> None:
     for each in work.snapshot.configuration.constraints:
         if not isinstance(each, OrderConstraint):
             continue
-        kind = order_kind(each)
+        kind = order_kind(work, each)
         symmetrical = is_symmetrical(each, kind)
         if each.sets:
             _order_sets(work, each, kind, symmetrical)
@@ -179,6 +179,10 @@ def apply_orders(work: Work) -> None:
         if first is None or then is None:
             continue
         first_task = each.first_action or "start"
+        if kind == "optional" and first.clone_min and first_task == "start":
+            # So many instances must run for whoever comes after the clone, by whatever order.
+            then_task = each.then_action or first_task
+            _order(work, first, first_task, then, then_task, Tie.ORDER | Tie.BLOCKS, True)
         order_pair(
             work,
             first,

@@ -60,7 +60,7 @@ def make_plan(work: Work) -> Plan:
         recheck_at_ms=work.moment.recheck_ms,
         blocked=work.is_blocked or any(_is_stuck(action) for action in work.actions),
         has_more=any(_is_stopped(rsc) for rsc in work.to_forget)
-        or any(_lets_others_go(rsc) for rsc in work.primitives()),
+        or any(_lets_others_go(rsc) or _reloads_later(rsc) for rsc in work.primitives()),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
         stonith_timeout_ms=work.options.fencing_timeout_ms,
@@ -69,6 +69,10 @@ def make_plan(work: Work) -> Plan:
 
 def _is_stopped(rsc: Resource) -> bool:
     return any(stop.in_graph for stop in rsc.actions_of("stop"))
+
+
+def _reloads_later(rsc: Resource) -> bool:
+    return rsc.reload_on is not None and bool(rsc.dangling_on) and _is_stopped(rsc)
 
 
 def _lets_others_go(rsc: Resource) -> bool:

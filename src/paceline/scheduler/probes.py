@@ -94,12 +94,14 @@ def _order_container_probe(probe: Action, container: Resource) -> None:
         begin = child.find_action("start") if child.kind is Kind.CLONE else None
         if begin is not None:
             tie(probe, begin, Tie.ORDER)
-    if bundle.is_unique:
-        return
-    for replica in bundle.replicas:
-        start = replica.container.find_action("start", probe.node)
-        if start is not None and replica.container is not container:
+    for sibling in (each for each in bundle.replicas if each.container is not container):
+        start = sibling.container.find_action("start", probe.node)
+        if start is not None and not bundle.is_unique:
             tie(probe, start, Tie.ORDER)
+        if sibling.instance is not None and sibling.container.assigned is not None:
+            # The answer may move the sibling: what would restart with it stops only then.
+            for stop in sibling.instance.actions_of("stop"):
+                tie(probe, stop, Tie.ORDER | Tie.PROBE)
 
 
 def _probe_clone(work: Work, clone: Resource, nodes: list[Node]) -> None:

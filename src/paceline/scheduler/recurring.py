@@ -393,6 +393,9 @@ def reload_agents(work: Work) -> None:
             continue
         if (stop is not None and not stop.is_optional) or start is None or not start.is_optional:
             continue
+        if rsc.dangling_on:
+            # Its migration is brought to an end first; the next plan reloads.
+            continue
         action = get_action(work, rsc, "reload-agent", node)
         action.require("parameters changed")
         for probe in rsc.actions_of("monitor"):

@@ -36,7 +36,8 @@ def make_unfence_actions(work: Work) -> None:
                 asking.setdefault(action.node.name, []).append(action)
             elif action.task == "stop" and not rsc.is_fence_device:
                 stops.setdefault(action.node.name, []).append(action)
-    changed = [rsc.changed_on for rsc in work.primitives() if rsc.is_fence_device]
+    changed = _nodes_of_changed_devices(work)
+    is_required = any(rsc.requires == "unfencing" for rsc in work.primitives())
     for node in work.nodes:
         # What is left unmanaged on a node that is down asks for nothing.
         # A member without its daemon cannot let itself in, and may just have been shut out.
@@ -46,10 +47,14 @@ def make_unfence_actions(work: Work) -> None:
         if node.reach not in (None, Reach.HELD):
             continue  # A remote node that was shut out may still run what it had.
         actions = asking.get(node.name, [])
-        is_asked = any(each.task == "start" or not each.is_optional for each in actions)
+        is_asked = node in changed or any(
+            each.task == "start" or not each.is_optional for each in actions
+        )
+        # Pacemaker's marks count where something requires unfencing, ours always.
+        is_watched = is_required or UNFENCED_BY_ATTRIBUTE in node.attributes
         if node.attributes.get(UNFENCED_ATTRIBUTE, "0") in ("", "0"):
             lack = Lack.DEVICE if is_asked else Lack.NOTHING
-        elif is_asked or node.is_online:
+        elif is_asked or (node.is_online and is_watched):
             # Even if nothing runs there: only who is let in can shut others out.
             lack = _find_lack(work, node, has_changed_device=node in changed)
         else:
@@ -58,6 +63,13 @@ def make_unfence_actions(work: Work) -> None:
             unfence = _unfence(work, node, actions)
             if lack is Lack.DEVICE:
                 _restart_around(unfence, actions, stops.get(node.name, []))
+
+
+def _nodes_of_changed_devices(work: Work) -> list[Node | None]:
+    """Return the nodes that know a fence device with other parameters, or with another agent."""
+    devices = [rsc for rsc in work.primitives() if rsc.is_fence_device and not rsc.is_removed]
+    replaced = [each.node for rsc in devices for each in rsc.actions_of("delete")]
+    return [*replaced, *(rsc.changed_on for rsc in devices)]
 
 
 def _find_lack(work: Work, node: Node, *, has_changed_device: bool) -> Lack:

@@ -16,7 +16,7 @@ from paceline.commands.tools.options import parse_options as parse
 from paceline.foresight.events import BadEventError, Events, parse_result
 from paceline.foresight.graph import dot_text, graph_xml
 from paceline.foresight.input import problems_text, snapshot_of_input
-from paceline.foresight.report import Asked, simulation_text
+from paceline.foresight.report import Asked, simulation_text, warnings_text
 from paceline.foresight.simulation import Simulation, simulate
 from paceline.model.errors import InvalidRequestError
 from paceline.model.snapshot import Snapshot
@@ -91,8 +91,10 @@ def crm_simulate(words: Sequence[str], ports: ToolPorts) -> Said:
         from paceline.foresight.report_xml import simulation_xml
 
         request = " ".join(quoted(word) for word in ("crm_simulate", *words))
-        return Said(simulation_xml(simulation, request=request, asked=asked_of(given)))
-    return Said(simulation_text(simulation, asked_of(given)))
+        text = simulation_xml(simulation, request=request, asked=asked_of(given))
+    else:
+        text = simulation_text(simulation, asked_of(given))
+    return Said(text, err=warnings_text(simulation))
 
 
 def asked_of(given: Given) -> Asked:

@@ -23,7 +23,7 @@ from paceline.commands.tools.options import parse_options as parse
 from paceline.display.reasons.explanation import is_worth_telling, node_text, why_text
 from paceline.display.reasons.scores import score_blocks
 from paceline.foresight.input import problems_text, snapshot_of_input
-from paceline.foresight.report import simulation_text
+from paceline.foresight.report import simulation_text, warnings_text
 from paceline.foresight.simulation import Simulation
 from paceline.model.errors import InvalidRequestError
 from paceline.model.snapshot import Snapshot
@@ -43,7 +43,7 @@ Show what the cluster would do, and what it would be then. Without FILE: the run
   --why                 say why, for every resource that something happens to
   --scores              every node's score for every resource, and what it is made of
   --now TIME            decide as at this time: seconds since 1970, or a date
-  --json                the decision as JSON; with --batch for every IN_DIR/NAME.xml
+  --json                the decision as JSON; with --batch for every XML or packed file in IN_DIR
   --times FILE          lines of NAME, tab, time: the time of single files
   --node-up/--node-down/--node-fail NODE
   --ticket-grant/--ticket-revoke/--ticket-standby/--ticket-activate TICKET
@@ -74,7 +74,7 @@ def paceline_simulate(
         blocks.extend(_reasons(simulation))
     if given.has("scores"):
         blocks.extend(score_blocks(score_tables(simulation.snapshot)))
-    return Said("\n\n".join(block for block in blocks if block))
+    return Said("\n\n".join(block for block in blocks if block), err=warnings_text(simulation))
 
 
 def _snapshot(given: Given, ports: ToolPorts, now_ms: int) -> Snapshot:
