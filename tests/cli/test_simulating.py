@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from paceline.adapters.packed_files import pack
 from paceline.cli.simulating import main as simulate
 from paceline.cli.simulating_json import main as simulate_json
 
@@ -102,3 +103,34 @@ def test_all_that_is_wrong_is_told_when_the_configuration_is_not_valid(
     assert "not valid" in told
     assert "<nodes>" in told
     assert "<resources>" in told
+
+
+def test_packed_files_are_answered_alone_and_in_a_batch(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for name, packer in (("pe-input-7.bz2", "bzip2"), ("a.xml.gz", "gzip"), ("b.xml.xz", "xz")):
+        (tmp_path / name).write_bytes(pack(CIB.encode(), packer))
+    (tmp_path / "cut.bz2").write_bytes(pack(CIB.encode())[:-9])
+    (tmp_path / "report.tar.xz").write_bytes(pack(b"no configuration", "xz"))
+    assert main(["--json", str(tmp_path / "pe-input-7.bz2")]) == 0
+    assert json.loads(capsys.readouterr().out)["case"] == "pe-input-7"
+    assert main(["--json", "--batch", str(tmp_path), str(tmp_path / "out")]) == 1
+    assert sorted(path.stem for path in (tmp_path / "out").iterdir()) == ["a", "b", "pe-input-7"]
+    (complaint,) = capsys.readouterr().err.splitlines()
+    assert complaint.endswith("cut.bz2: it is packed with bzip2, and its end is missing")
+
+
+@pytest.mark.parametrize(
+    ("case", "warning"),
+    [
+        ("order-of-unknown-kind", "counts as Mandatory: kind='Sometimes' means nothing"),
+        ("colocation-of-two-templates", "is ignored: only one of rsc and with-rsc"),
+    ],
+)
+def test_a_constraint_that_is_bent_gives_a_decision_and_a_warning(
+    case: str, warning: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main([str(Path(__file__).parents[1] / "scheduler/cases" / case / "cib.xml")]) == 0
+    said = capsys.readouterr()
+    assert "Transition Summary" in said.out
+    assert warning in said.err

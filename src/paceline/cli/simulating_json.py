@@ -9,12 +9,14 @@ Nothing is loaded of what shows decisions to people: that is a third of a small 
 import sys
 import time
 
+from paceline.adapters.local_files import read_bytes
 from paceline.commands.tools.exit_statuses import EXIT_USAGE
 from paceline.commands.tools.moments import moment_ms
 from paceline.commands.tools.options import Given, HelpAsked, Option, ToolError, parse_options
 from paceline.foresight.conformance import conformance_json
 from paceline.foresight.input import problems_text, snapshot_of_input
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.file_text import unpacked_name
 from paceline.model.snapshot import Snapshot
 
 OPTIONS = (
@@ -58,14 +60,23 @@ def _decide(given: Given, now_ms: int) -> str:
     if not given.words:
         return conformance_json("live", _running(now_ms))
     (path,) = given.words
+    snapshot = snapshot_of_input(_read(path), now_ms, is_now_given=given.has("now"))
+    return conformance_json(_case_name(path.rpartition("/")[2]), snapshot)
+
+
+def _read(path: str) -> bytes:
+    """Return a file, unpacked. Raises ToolError."""
     try:
-        with open(path, "rb") as file:
-            document = file.read()
+        return read_bytes(path)
     except OSError as problem:
         raise ToolError(f"cannot read {path}: {problem.strerror}") from problem
-    name = path.rpartition("/")[2].removesuffix(".xml")
-    snapshot = snapshot_of_input(document, now_ms, is_now_given=given.has("now"))
-    return conformance_json(name, snapshot)
+    except ValueError as problem:
+        raise ToolError(f"cannot read {path}: {problem}") from problem
+
+
+def _case_name(file_name: str) -> str:
+    """Return a file's name without the endings that say how it is written and packed."""
+    return unpacked_name(file_name).removesuffix(".xml")
 
 
 def _running(now_ms: int) -> Snapshot:
@@ -80,7 +91,7 @@ def _running(now_ms: int) -> Snapshot:
 
 
 def _decide_all(given: Given, now_ms: int) -> int:
-    """Write OUT_DIR/NAME.json for every IN_DIR/NAME.xml; 1 if a file could not be answered."""
+    """Write OUT_DIR/NAME.json for every XML or packed file in IN_DIR; 1 if one has no answer."""
     from pathlib import Path  # slow to load, and one file needs none of it
 
     if len(given.words) != 2:
@@ -91,22 +102,39 @@ def _decide_all(given: Given, now_ms: int) -> int:
     status = 0
     try:
         times = _times(Path(given.get("times")).read_text()) if given.has("times") else {}
+        cases = _cases([path.name for path in source.iterdir()])
         target.mkdir(parents=True, exist_ok=True)
-        for path in sorted(source.glob("*.xml")):
-            name = path.stem
+        for name, file_name in cases.items():
             moment = times.get(name, now_ms)
             is_now_given = name in times or given.has("now")
             try:
-                snapshot = snapshot_of_input(path.read_bytes(), moment, is_now_given=is_now_given)
+                document = _read(str(source / file_name))
+                snapshot = snapshot_of_input(document, moment, is_now_given=is_now_given)
             except InvalidRequestError as problem:
-                sys.stderr.write(f"{path.name}: {problems_text(problem)}\n")
+                sys.stderr.write(f"{file_name}: {problems_text(problem)}\n")
                 status = 1
-                continue
-            text = conformance_json(name, snapshot)
-            (target / f"{name}.json").write_text(text, encoding="utf-8")
+            except ToolError as problem:
+                sys.stderr.write(f"{problem}\n")
+                status = 1
+            else:
+                text = conformance_json(name, snapshot)
+                (target / f"{name}.json").write_text(text, encoding="utf-8")
     except (OSError, UnicodeDecodeError) as problem:
         raise ToolError(str(problem)) from problem
     return status
+
+
+def _cases(file_names: list[str]) -> dict[str, str]:
+    """Return the files to answer by their cases' names; NAME.xml goes before a packed copy.
+
+    Of packed files those count that are named as XML, or have no other ending: pe-input-7.bz2.
+    """
+    cases: dict[str, str] = {}
+    for each in sorted(file_names, key=lambda name: (not name.endswith(".xml"), name)):
+        inner = unpacked_name(each)
+        if inner.endswith(".xml") or (inner != each and "." not in inner):
+            cases.setdefault(_case_name(each), each)
+    return cases
 
 
 def _times(text: str) -> dict[str, int]:

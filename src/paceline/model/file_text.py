@@ -25,3 +25,9 @@ def text_of(content: bytes) -> str:
     except UnicodeDecodeError as problem:
         line = content.count(b"\n", 0, problem.start) + 1
         raise ValueError(f"line {line} is no {encoding} text; save the file as UTF-8") from problem
+
+
+def unpacked_name(path: str) -> str:
+    """Return a file's name without the ending that packing gave it."""
+    stem, dot, ending = path.rpartition(".")
+    return stem if dot and ending.lower() in ("bz2", "gz", "xz") else path

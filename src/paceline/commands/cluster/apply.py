@@ -1,6 +1,5 @@
 """`cluster plan`, `apply`, `export`: a cluster described in files, and made what they describe."""
 
-import re
 import shlex
 from collections.abc import Sequence
 
@@ -29,6 +28,7 @@ from paceline.commands.request.waiting import (
 )
 from paceline.commands.resource.meta import set_meta
 from paceline.model.errors import refusal
+from paceline.model.file_text import unpacked_name
 from paceline.model.rights import Right
 
 YAML_ENDINGS = (".yaml", ".yml")
@@ -47,7 +47,8 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
     for path in _paths(ports, request.arguments[0]):
         try:
             text = ports.files.read(path)
-            is_named = _unpacked_name(path).endswith((*YAML_ENDINGS, ".json"))  # JSON is YAML
+            name = unpacked_name(path.lower())
+            is_named = name.endswith((*YAML_ENDINGS, ".json"))  # JSON is YAML
             is_yaml = is_named and not begins_with_command(text)
             found = _described(text) if is_yaml else read_commands(text)
         except OSError as problem:
@@ -68,11 +69,6 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
         message = f"'{request.arguments[0]}' describes nothing"
         raise refusal("file-empty", message)
     return commands
-
-
-def _unpacked_name(path: str) -> str:
-    """Return a file's name in lower case, without the ending of a packer."""
-    return re.sub(r"\.(bz2|gz|xz)$", "", path.lower())
 
 
 def _described(text: str) -> list[list[str]]:
