@@ -48,3 +48,12 @@ def test_properties_are_described_in_both_forms() -> None:
     defined = json.loads(pcs.ok("property get_cluster_properties_definition"))
     assert "freeze" in defined["no-quorum-policy"]["enum"]
     assert pcs("property describe --output-format=cmd")[0] == 1
+
+
+def test_an_operation_is_listed_with_its_own_sets_and_empty_fields() -> None:
+    own = '<meta_attributes id="m"><nvpair id="p" name="timeout" value="9"/></meta_attributes>'
+    pcs = CommandLine(OLD.replace('role="Master"/>', f">{own}</op>"))
+    record = json.loads(pcs.ok("resource config --output-format=json"))
+    (operation,) = record["primitives"][0]["operations"]
+    assert operation["meta_attributes"][0]["nvpairs"][0]["value"] == "9"
+    assert (operation["timeout"], operation["instance_attributes"]) == (None, [])

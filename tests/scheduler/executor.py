@@ -73,7 +73,7 @@ def _cluster_action(node: NodeStatus, action: PlannedAction) -> NodeStatus:
 def _reloaded(history: list[HistoryEntry], action: PlannedAction) -> tuple[HistoryEntry, ...]:
     return tuple(
         replace(each, digest=action.digest, restart_digest="")
-        if each.resource == action.resource and each.task == "start"
+        if each.resource == action.resource and each.task in ("start", "migrate_from")
         else each
         for each in history
     )
