@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline import PACEMAKER_RELEASE
 from paceline.adapters.durable_files import replace_file
 from paceline.model.errors import refusal
 
@@ -47,9 +48,19 @@ FOLDERS = (
 FOLDERS_OF_OTHERS = (
     ("etc/pacemaker", 0o755),
     ("var/lib/pacemaker/cib", 0o750),
+    ("var/lib/pacemaker/pengine", 0o750),
     ("var/lib/pcsd", 0o700),
 )
-"""Programs that set up clusters put keys and settings there, and fail where they are missing."""
+"""Programs that set up clusters or report on them use these, and fail where they are missing."""
+
+CONTROLLER = "usr/local/lib/pacemaker/pacemaker-controld"
+"""crmsh makes no report without such a program. It finds that of a real Pacemaker first."""
+CONTROLLER_SCRIPT = f"""\
+#!/bin/sh
+# Written by Paceline: crmsh looks for this program, and asks it which Pacemaker it speaks to.
+[ "$1" = version ] || {{ echo "Paceline runs here: systemctl status paceline" >&2; exit 1; }}
+echo "CRM Version: {PACEMAKER_RELEASE} (Paceline)"
+"""
 
 DAEMON_UNIT = """\
 [Unit]
@@ -198,6 +209,7 @@ class Installation:
             lines = [
                 *self._accounts(), *self._folders(), *self._units(has_stand_in), *self._pam(),
                 *self._links(is_beside=is_beside), *self._manual(), *self._completion(),
+                *self._write(CONTROLLER, CONTROLLER_SCRIPT, 0o755),
             ]  # fmt: skip
         finally:
             self._write_manifest()
