@@ -11,6 +11,7 @@
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
     ./dev bench crowd                    calls while others want all of a node
+    ./dev bench monitoring               what 100 health checks a second cost a node
     ./dev bench false_alarms             hours under load and loss, with each step of timers
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
@@ -43,6 +44,7 @@ PROGRAMS = (
     "cli",
     "spawning",
     "crowd",
+    "monitoring",
     "false_alarms",
 )
 """Benchmarks of their own, each with its own words."""

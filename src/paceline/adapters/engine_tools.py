@@ -58,6 +58,14 @@ class QuorumTool:
         done = run_bounded((self._program, "-p", "-s"), {"LC_ALL": "C"}, ASK_MS_MAX)
         return (done.out or done.err).decode(errors="replace")
 
+    def links_text(self) -> str:
+        """Run `corosync-cfgtool -s`. Raises UnreachableError."""
+        found = shutil.which(RELOAD_PROGRAM, path=self._path)
+        out = run_bounded((found, "-s"), {"LC_ALL": "C"}, ASK_MS_MAX).out if found else b""
+        if not out:
+            raise UnreachableError(f"{RELOAD_PROGRAM} says nothing of links")
+        return out.decode(errors="replace")
+
     def reload(self) -> None:
         """Run `corosync-cfgtool -R`. Raises UnreachableError with its words where it fails."""
         found = shutil.which(RELOAD_PROGRAM, path=self._path)

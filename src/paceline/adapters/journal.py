@@ -11,6 +11,7 @@ to a new file with what follows.
 import asyncio
 import contextlib
 import os
+import time
 from collections import deque
 from collections.abc import Callable
 from pathlib import Path
@@ -36,6 +37,7 @@ from paceline.adapters.journal_format import (
 )
 from paceline.adapters.ready_threads import start_threads
 from paceline.model.errors import InvariantError
+from paceline.model.histogram import Histogram
 from paceline.ports.journal import JournalEventHandler
 from paceline.replica.effects import KeepCib, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten
@@ -74,6 +76,8 @@ class FileJournal:
         self._idle.set()
         self._last_error = ""
         self._is_closing = False
+        self._writes = Histogram()
+        self._began_s, self._bytes, self._failures = 0.0, 0, 0
 
     def read(self) -> Stored:
         """Return what is on the disk and open the journal for writing; once, at the start.
@@ -122,6 +126,14 @@ class FileJournal:
         self._thread.shutdown(wait=True)
         self._file.close()
 
+    def internals(self) -> dict[str, str]:
+        """Return how long writes took, how much they were, and how many the disk refused."""
+        return {
+            "journal-writes-ms": self._writes.in_words(),
+            "journal-bytes": str(self._bytes),
+            "journal-failures": str(self._failures),
+        }
+
     def _begin(self) -> None:
         """Write all that waits as one batch."""
         batch = tuple(self._queue)
@@ -129,6 +141,7 @@ class FileJournal:
         self._queue_bytes = 0
         self._is_writing = True
         self._idle.clear()
+        self._began_s = time.monotonic()
         writing = self._loop.run_in_executor(self._thread, self._file.append, batch)
         writing.add_done_callback(lambda done: self._written(batch, done))
 
@@ -136,6 +149,8 @@ class FileJournal:
         error = done.exception()
         self._is_writing = False
         if error is None:
+            self._writes.add(round((time.monotonic() - self._began_s) * 1000))
+            self._bytes += sum(map(_bytes_of, batch))
             self._last_error = ""
             self._handler(JournalWritten(sequence=batch[-1].sequence))
             if self._queue:
@@ -145,6 +160,7 @@ class FileJournal:
             return
         if not isinstance(error, OSError):
             raise error
+        self._failures += 1
         self._put_back(batch)
         if str(error) != self._last_error:
             self._last_error = str(error)

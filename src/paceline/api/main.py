@@ -21,6 +21,7 @@ from paceline.adapters.free_memory import return_large_blocks
 from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.api.command_server import serve_commands
+from paceline.api.monitoring.wiring import make_monitoring
 from paceline.api.node_actions import perform
 from paceline.api.node_calls import NodeCalls
 from paceline.api.page.site import make_page
@@ -118,6 +119,9 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     node = make_node(environment)
     server = _make_server(node, tls, environment)
     server.serve_site(make_page(node, environment))
+    monitoring, alerts = make_monitoring(environment)
+    server.serve_site(monitoring)
+    watching = asyncio.create_task(alerts.run())
     ended = asyncio.Event()
     status = 0
     loop = asyncio.get_running_loop()
@@ -137,6 +141,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     _tell_ready(environment)
     LOG.info("serving port %d", PORT)
     await ended.wait()
+    watching.cancel()
     loop.remove_reader(child_handle)
     os.close(child_handle)
     await server.stop()

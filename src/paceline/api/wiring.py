@@ -23,7 +23,9 @@ from paceline.ports.waits import SILENT, Waits
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.api.client import NodePeers
     from paceline.ports.agents import AgentRunner
+    from paceline.ports.alerts import Alerts
     from paceline.ports.checkpoints import Checkpoints
+    from paceline.ports.drbd import Drbd
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.managers import Managers
@@ -62,6 +64,8 @@ def make_ports(places: Places) -> Ports:
         open_node=lambda: make_node(session.environment, session.waits),
         open_peers=lambda: make_peers(session.environment, session.waits),
         open_engine_tools=lambda: make_engine_tools(session.environment),
+        open_alerts=make_alerts,
+        open_drbd=lambda: make_drbd(session.environment),
         open_report_files=lambda: make_report_files(session.environment),
         open_checkpoints=lambda: make_checkpoints(session.environment),
         open_past=lambda: make_past(session.environment),
@@ -161,6 +165,20 @@ def make_engine_tools(environment: Mapping[str, str]) -> "EngineTools":
     from paceline.adapters.engine_tools import QuorumTool
 
     return QuorumTool(environment)
+
+
+def make_alerts() -> "Alerts":
+    """Return what tells people."""
+    from paceline.adapters.alert_sending import LocalAlerts
+
+    return LocalAlerts()
+
+
+def make_drbd(environment: Mapping[str, str]) -> "Drbd":
+    """Return DRBD on this machine."""
+    from paceline.adapters.drbd_tools import DrbdProgram
+
+    return DrbdProgram(environment)
 
 
 def make_report_files(environment: Mapping[str, str]) -> "ReportFiles":

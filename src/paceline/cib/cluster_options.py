@@ -63,6 +63,8 @@ WATCHDOG_TIMEOUT_HELP = (
 NO_EFFECT = "Kept for old files; no effect."
 FORMAT = "paceline-format"
 """The newest format that a person allowed to be written; without it the first one is."""
+MONITORING_FROM, MONITORING_TOKENS = "paceline-monitoring-from", "paceline-monitoring-tokens"
+"""Who may read figures from another host (`paceline.cib.monitoring`)."""
 HOLD = "paceline-adopt"
 """It is there while the cluster moves from or to Pacemaker (`paceline.cib.hold`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (

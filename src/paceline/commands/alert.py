@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from paceline.cib.names import check_id_form, check_id_free, check_new_id
 from paceline.cib.nvsets import update_first_set
+from paceline.cib.ready_alerts import find_fault, receivers_of
 from paceline.cib.tree import (
     Element,
     add_element,
@@ -29,6 +30,7 @@ from paceline.commands.request.output_format import as_json, output_format
 from paceline.display.configuration.commands import alert_commands
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import set_lines
+from paceline.model.errors import refusal
 from paceline.model.json import Json
 from paceline.model.rights import Right
 
@@ -38,7 +40,8 @@ RECIPIENT = "alert recipient"
 """What messages call a recipient."""
 
 
-def _alerts(root: Element) -> list[Element]:
+def all_alerts(root: Element) -> list[Element]:
+    """Return the alerts, in order."""
     section = find_section(root, "alerts")
     return [] if section is None else section.findall("alert")
 
@@ -51,8 +54,9 @@ def _report_unknown(request: Request, root: Element, kind: str, wanted: str) -> 
     request.findings.error("id-unknown", message)
 
 
-def _get_alert(request: Request, root: Element, wanted: str) -> Element:
-    for alert in _alerts(root):
+def get_alert(request: Request, root: Element, wanted: str) -> Element:
+    """Return an alert. Raises InvalidRequestError where there is none of that id."""
+    for alert in all_alerts(root):
         if alert.get("id") == wanted:
             return alert
     _report_unknown(request, root, "alert", wanted)
@@ -61,7 +65,7 @@ def _get_alert(request: Request, root: Element, wanted: str) -> Element:
 
 
 def _recipients(root: Element) -> list[Element]:
-    return [one for alert in _alerts(root) for one in alert.iterfind("recipient")]
+    return [one for alert in all_alerts(root) for one in alert.iterfind("recipient")]
 
 
 def config(request: Request, ports: Ports) -> Outcome:
@@ -80,7 +84,7 @@ def config(request: Request, ports: Ports) -> Outcome:
 
 def records(root: Element, now_ms: int) -> list[Json]:
     """Return all alerts, for programs."""
-    return [_record(one, now_ms) for one in _alerts(root)]
+    return [_record(one, now_ms) for one in all_alerts(root)]
 
 
 def _record(alert: Element, now_ms: int) -> Json:
@@ -107,7 +111,7 @@ def _record(alert: Element, now_ms: int) -> Json:
 
 def listing(root: Element) -> list[str]:
     """Return the lines of all alerts."""
-    return [line for alert in _alerts(root) for line in _alert_lines(alert)]
+    return [line for alert in all_alerts(root) for line in _alert_lines(alert)]
 
 
 def _alert_lines(alert: Element) -> list[str]:
@@ -174,6 +178,14 @@ def _set_sets(root: Element, element: Element, sets: Mapping[str, Mapping[str, s
         if pairs:
             pairs = dict(sorted(pairs.items()))
             update_first_set(root, element, tag, pairs, position=0)
+    check_ready(next(element.iterancestors("alert"), element))
+
+
+def check_ready(alert: Element) -> None:
+    """Raise InvalidRequestError for a mail or webhook alert that could send nothing."""
+    for receiver in receivers_of(alert):
+        if fault := find_fault(receiver):
+            raise refusal("alert-invalid", fault)
 
 
 def create(request: Request, ports: Ports) -> Outcome:
@@ -210,7 +222,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     _refuse_unexpected(own, ("path", "description"))
 
     def change(root: Element) -> str:
-        alert = _get_alert(request, root, alert_id)
+        alert = get_alert(request, root, alert_id)
         if own.get("path"):
             alert.set("path", own["path"])
         _set_attributes(alert, own, ("description",))
@@ -223,7 +235,7 @@ def update(request: Request, ports: Ports) -> Outcome:
 
 def delete(request: Request, ports: Ports) -> Outcome:
     """Remove alerts: `alert delete ID...`."""
-    return _delete(request, ports, "alert", _alerts)
+    return _delete(request, ports, "alert", all_alerts)
 
 
 def recipient_add(request: Request, ports: Ports) -> Outcome:
@@ -238,7 +250,7 @@ def recipient_add(request: Request, ports: Ports) -> Outcome:
         findings = request.findings
         findings.extend(check_required(_given(own), ("value",)))
         findings.stop_if_errors()
-        alert = _get_alert(request, root, alert_id)
+        alert = get_alert(request, root, alert_id)
         if "id" in own:
             taken = check_id_free(root, own["id"])
             findings.extend(taken or check_id_form(own["id"], "recipient-id"))

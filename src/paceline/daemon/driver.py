@@ -358,6 +358,7 @@ class Driver:
             "loop-stalls": str(self._meter.count),
             "loop-longest-work-ms": str(self._meter.longest_work_ms),
             "loop-longest-turns": "; ".join(turn.in_words() for turn in self._meter.turns),
+            "loop-turns-ms": self._meter.lengths.in_words(),
             "inbox": str(len(self._inbox)),
             "outbox": str(len(self._outbox)),
             "timers": ", ".join(sorted(self._timers)),

@@ -17,6 +17,7 @@ from contextvars import Context
 from typing import TYPE_CHECKING, NamedTuple, TypeVarTuple
 
 from paceline.adapters.loop_turns import LoopTurns
+from paceline.model.histogram import Histogram
 from paceline.ports.clock import Clock
 
 if TYPE_CHECKING:
@@ -79,6 +80,7 @@ class StallMeter:
         self.longest_ms = 0
         self.longest_work_ms = 0
         self.count = 0
+        self.lengths = Histogram()
         self.turns: tuple[LongTurn, ...] = ()
         """The longest turns, longest first."""
         self.on_stall: Callable[[int], None] | None = None
@@ -86,7 +88,7 @@ class StallMeter:
     def begin_anew(self) -> None:
         """Forget what was measured: what was done before the node takes part stalls nobody."""
         self.longest_ms = self.longest_work_ms = self.count = 0
-        self.turns = ()
+        self.turns, self.lengths = (), Histogram()
 
     # Turns
 
@@ -96,6 +98,7 @@ class StallMeter:
         worked_ms = (time.thread_time_ns() - self._woke_worked_ns) // NS_PER_MS
         self.longest_work_ms = max(self.longest_work_ms, worked_ms)
         took_ms = now_ms - self._woke_ms
+        self.lengths.add(took_ms)
         if self._is_among_longest(took_ms):
             self._keep(LongTurn(took_ms, worked_ms, now_ms, self._parts_in_words()))
         self._note(took_ms)

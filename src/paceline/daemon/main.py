@@ -20,6 +20,7 @@ from pathlib import Path
 from msgspec import structs
 
 from paceline import __version__
+from paceline.adapters.alert_programs import AlertSender
 from paceline.adapters.clock import DaemonLife, SystemClock, read_boot_id
 from paceline.adapters.corosync.engine import CorosyncEngine
 from paceline.adapters.durable_files import make_folder
@@ -40,7 +41,6 @@ from paceline.adapters.stopped_cib import StoppedCib
 from paceline.adapters.urgency import Urgency, go_first, is_engine_urgent
 from paceline.adapters.watchdog_device import can_be_disarmed
 from paceline.adapters.watchdog_feeder import WatchdogFeeder
-from paceline.daemon.alerts import AlertSender
 from paceline.daemon.answers import Answerer
 from paceline.daemon.checking import check_configuration
 from paceline.daemon.driver import Driver
@@ -199,7 +199,13 @@ class Daemon:
             def figures() -> dict[str, str]:
                 agents = executor.internals() if executor is not None else {}
                 past = {"history-not-kept": recorder.problem if recorder is not None else ""}
-                return {**engine.internals(), **agents, **past, **planner.internals()}
+                return {
+                    **engine.internals(),
+                    **agents,
+                    **past,
+                    **planner.internals(),
+                    **journal.internals(),
+                }
 
             return await self._serve(driver, identity, inlet, figures, edit)
         finally:

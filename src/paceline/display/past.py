@@ -4,7 +4,10 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
+from msgspec import to_builtins
+
 from paceline.display.dates import length_text
+from paceline.model.json import JsonRecord
 from paceline.model.past import DECIDE, NOTICE, PROBE, Episode, Outage, PastEvent, Step
 from paceline.model.plain_text import one_line
 
@@ -165,3 +168,14 @@ def outage_text(outage: Outage) -> str:
         return f"{outage.service} away"
     text = f"{outage.service} away, then serves on {outage.node}"
     return "; ".join(filter(None, (text, _expected(outage))))
+
+
+def events_record(events: Sequence[PastEvent], after: int, limit: int) -> JsonRecord:
+    """Return the events that follow a number, for a program: it goes on after `last`."""
+    last = events[-1].number if events else after
+    return {
+        "events": list(to_builtins(events)),
+        "last": last,
+        "lost": last - after - len(events),
+        "has_more": len(events) == limit,
+    }

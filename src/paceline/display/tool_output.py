@@ -27,11 +27,10 @@ class Member(NamedTuple):
 
 
 class Link(NamedTuple):
-    """A link of this node, and to how many other nodes it is up and down."""
+    """A link of this node, and to how many other nodes it is down."""
 
     number: int
     address: str
-    connected: int
     disconnected: int
     is_faulty: bool
 
@@ -84,7 +83,6 @@ def read_links(text: str) -> list[Link]:
         Link(
             number=int(number),
             address="".join(re.findall(r"addr\s*= (\S+)", block)),
-            connected=len(re.findall(r"\bconnected\b", block)),
             disconnected=block.count("disconnected"),
             is_faulty="FAULTY" in block,
         )

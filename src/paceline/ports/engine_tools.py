@@ -14,6 +14,10 @@ class EngineTools(Protocol):
         """Return quorum, votes and members. Raises UnreachableError."""
         ...
 
+    def links_text(self) -> str:
+        """Return this node's links, and whom each reaches. Raises UnreachableError."""
+        ...
+
     def reload(self) -> None:
         """Let Corosync on all nodes read corosync.conf again. Raises UnreachableError."""
         ...

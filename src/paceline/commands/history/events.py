@@ -7,7 +7,7 @@ from msgspec import to_builtins
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.display.past import event_line
+from paceline.display.past import event_line, events_record
 from paceline.model.errors import refusal
 from paceline.model.past import PastEvent
 from paceline.model.rights import Right
@@ -25,14 +25,7 @@ def show_events(request: Request, ports: Ports) -> Outcome:
     is_json, past = wants_json(request), ports.open_past()
     after = _get_after(request, past)
     if is_json and not request.has("follow"):
-        events = _next_events(request, past, after)
-        last = events[-1].number if events else after
-        return as_json({
-            "events": list(to_builtins(events)),
-            "last": last,
-            "lost": last - after - len(events),
-            "has_more": len(events) == RECORDS_MAX,
-        })  # fmt: skip
+        return as_json(events_record(_next_events(request, past, after), after, RECORDS_MAX))
     while True:
         if past.events(after=after, limit=RECORDS_MAX):
             past = ports.open_past()  # Who follows for days has the rights of each day.

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 
 from paceline.model.errors import InvariantError, PacelineError, refusal
 from paceline.model.findings import Findings
@@ -16,7 +16,9 @@ from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.agents import AgentRunner
+    from paceline.ports.alerts import Alerts
     from paceline.ports.checkpoints import Checkpoints
+    from paceline.ports.drbd import Drbd
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.managers import Managers
@@ -118,6 +120,10 @@ class Outcome:
     status: int | None = None
 
 
+def _no_machine() -> NoReturn:
+    raise InvariantError("there is no machine behind these ports")
+
+
 def _no_agents() -> "AgentRunner":
     raise InvariantError("no agents can be run here")
 
@@ -157,6 +163,8 @@ class Ports:
     open_peers: Callable[[], "Peers"]
     open_engine_tools: Callable[[], "EngineTools"]
     open_report_files: Callable[[], "ReportFiles"]
+    open_alerts: Callable[[], "Alerts"] = _no_machine
+    open_drbd: Callable[[], "Drbd"] = _no_machine
     open_agent_runner: Callable[[], "AgentRunner"] = _no_agents
     open_checkpoints: Callable[[], "Checkpoints"] = _no_checkpoints
     open_past: Callable[[], "Past"] = _no_past

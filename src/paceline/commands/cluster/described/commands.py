@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from paceline.cib.cluster_options import CLUSTER_OPTIONS
+from paceline.cib.cluster_options import CLUSTER_OPTIONS, MONITORING_FROM, MONITORING_TOKENS
 from paceline.cib.comparing import Thing, things_of
 from paceline.cib.constraints import BY_HAND, LOCATION, iterate_constraints
 from paceline.cib.tree import (
@@ -46,7 +46,9 @@ GROUPS: dict[str, tuple[str, ...]] = {
 """First words of commands, and the sections that a file speaks of when it has such a command."""
 NODE_STATES = ("standby", "maintenance")
 """What people switch at a node; no description of a cluster changes it."""
-MANAGED = frozenset(option.name for option in CLUSTER_OPTIONS if option.is_managed)
+MANAGED = frozenset(
+    (*(one.name for one in CLUSTER_OPTIONS if one.is_managed), MONITORING_FROM, MONITORING_TOKENS)
+)
 
 
 @dataclass(slots=True)

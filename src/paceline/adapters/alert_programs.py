@@ -17,6 +17,7 @@ from paceline.adapters.accounts import CLUSTER_USER
 from paceline.adapters.as_user import ids_of, words_as_user
 from paceline.adapters.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.cib.read_attributes import Element
+from paceline.cib.ready_alerts import MAIL, WEBHOOK
 from paceline.cib.tree import parse_cib
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError
@@ -39,6 +40,7 @@ class Recipient(Struct, frozen=True, kw_only=True):
     """One program and whom it is to tell. `kinds` is empty for the usual ones."""
 
     path: str
+    alert_id: str = ""
     value: str = ""
     timeout_ms: int = TIMEOUT_MS_DEFAULT
     timestamp: str = TIMESTAMP_DEFAULT
@@ -63,6 +65,8 @@ def read_recipients(configuration: bytes) -> tuple[Recipient, ...]:
         return ()
     found: list[Recipient] = []
     for alert in root.iterfind("configuration/alerts/alert"):
+        if alert.get("path") in (MAIL, WEBHOOK):  # the node service sends those
+            continue
         recipients = alert.findall("recipient") or [alert]
         found.extend(_recipient(alert, each) for each in recipients)
     return tuple(found)
@@ -88,6 +92,7 @@ def _recipient(alert: Element, recipient: Element) -> Recipient:
         )
     return Recipient(
         path=alert.get("path", ""),
+        alert_id=alert.get("id", ""),
         value=recipient.get("value", ""),
         timeout_ms=_timeout_ms(meta.get("timeout", "")),
         timestamp=meta.get("timestamp-format", TIMESTAMP_DEFAULT),
@@ -149,6 +154,19 @@ def _named_facts(alert: RaiseAlert) -> dict[str, str]:
     return facts
 
 
+def run_program(recipient: Recipient, environment: dict[str, str], user: str = CLUSTER_USER) -> str:
+    """Run it once, to its end; return what went wrong, or ""."""
+    ids = ids_of(user)
+    if ids is None:
+        done = Completed(rc=RC_NOT_STARTED, err=f"there is no user '{user}'".encode())
+    else:
+        done = run_bounded(words_as_user((recipient.path,), ids), environment, recipient.timeout_ms)
+    if done.has_timed_out:
+        return f"{recipient.path} did not end within {recipient.timeout_ms} ms"
+    words = done.err.decode(errors="replace").strip()[:200]
+    return f"{recipient.path} ended with {done.rc}: {words}" if done.rc else ""
+
+
 class AlertSender:
     """Runs alert programs in threads beside the loop."""
 
@@ -190,19 +208,11 @@ class AlertSender:
         self._threads.submit(self._run, recipient, environment)
 
     def _run(self, recipient: Recipient, environment: dict[str, str]) -> None:
-        ids = ids_of(self._user)
-        if ids is None:
-            done = Completed(rc=RC_NOT_STARTED, err=f"there is no user '{self._user}'".encode())
-        else:
-            command = words_as_user((recipient.path,), ids)
-            done = run_bounded(command, environment, recipient.timeout_ms)
+        problem = run_program(recipient, environment, self._user)
         with self._lock:
             self._waiting -= 1
-        if done.has_timed_out:
-            self._on_problem(f"{recipient.path} did not end within {recipient.timeout_ms} ms")
-        elif done.rc != 0:
-            words = done.err.decode(errors="replace").strip()[:200]
-            self._on_problem(f"{recipient.path} ended with {done.rc}: {words}")
+        if problem:
+            self._on_problem(problem)
 
     def close(self) -> None:
         """Start no more; what runs is let finish."""

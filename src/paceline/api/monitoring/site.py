@@ -1,0 +1,115 @@
+"""`/metrics`, `/health`, `/resource/NAME`, `/promoted/NAME`, `/events`: they only read.
+
+This host may ask; another one by `pcs monitoring allow`, or with a token of `pcs monitoring token`.
+"""
+
+import asyncio
+import logging
+import re
+import time
+from http import HTTPStatus
+from ipaddress import ip_address
+
+from aiohttp import web
+
+from paceline.api.monitoring.answers import HEADERS, plain
+from paceline.api.monitoring.events import EventStream
+from paceline.api.monitoring.settings import SettingsReader
+from paceline.api.monitoring.sharing import Followed, Shared
+from paceline.api.onlooker import Run
+from paceline.api.sites import Visit
+from paceline.display.metrics.families import CONTENT_TYPE
+from paceline.display.status.health import NO_DAEMON, Health
+from paceline.ports.daemon import Daemon
+
+LOG = logging.getLogger("paceline.api")
+
+HEALTH_KEEP_S = 0.05
+METRICS_KEEP_S = 1.0
+ANSWER_S_MAX = 30.0
+REFUSALS_LOGGED_S = 10.0
+"""A load balancer that is not allowed yet does not fill the log."""
+METHODS = ("GET", "HEAD", "OPTIONS")
+"""HAProxy asks by OPTIONS unless it is told otherwise."""
+_PATH = re.compile("/(metrics|health|events)|/(resource|promoted)/([^/]+)")
+
+
+class MonitoringSite:
+    """The paths, and who may ask."""
+
+    def __init__(
+        self, run: Run, daemon: Daemon, settings: SettingsReader, events: EventStream
+    ) -> None:
+        """Run commands by `run`; nothing is done until somebody asks."""
+        health = Followed(run, daemon, ("monitoring", "health"), Health)
+        self._health = Shared(health.look, keep_s=HEALTH_KEEP_S)
+        self._settings = Shared(settings.running, keep_s=HEALTH_KEEP_S)
+        self._metrics = Shared(lambda: _scrape(run), keep_s=METRICS_KEEP_S)
+        self._events = events
+        self._logged_s = -REFUSALS_LOGGED_S
+
+    async def answer(self, visit: Visit) -> web.StreamResponse | None:
+        """Return the answer; None where the path is not ours."""
+        request, path = visit.request, _PATH.fullmatch(visit.request.path)
+        if path is None:
+            return None
+        what = path[1] or path[2]
+        if request.method not in METHODS:
+            return plain(HTTPStatus.METHOD_NOT_ALLOWED, "ask by GET", {"Allow": ", ".join(METHODS)})
+        if not await self._lets_in(request, what):
+            return self._refuse(request, what)
+        if what == "events":
+            return await self._events.answer(visit, lambda: self._lets_in(request, what))
+        try:
+            async with asyncio.timeout(ANSWER_S_MAX):
+                if what != "metrics":
+                    return _verdict(await self._health.get(), what, path[3])
+                if text := await self._metrics.get():
+                    return web.Response(
+                        body=text, headers={**HEADERS, "Content-Type": CONTENT_TYPE}
+                    )
+        except TimeoutError:
+            LOG.warning("/%s had no answer within %d s", what, ANSWER_S_MAX)
+        return plain(HTTPStatus.SERVICE_UNAVAILABLE, "no answer can be made: see the node's log")
+
+    async def _lets_in(self, request: web.BaseRequest, what: str) -> bool:
+        address, own = request.remote, request.get_extra_info("sockname")
+        if not address or not own:  # it went away
+            return False
+        is_here = address == own[0] or ip_address(address).is_loopback
+        if is_here and what not in ("metrics", "events"):
+            return True
+        settings = await self._settings.get()
+        scheme, _, token = request.headers.get("Authorization", "").partition(" ")
+        is_reader = settings.readers.lets_in(address, token if scheme.lower() == "bearer" else "")
+        return is_reader or (is_here and not settings.has_acls)
+
+    def _refuse(self, request: web.BaseRequest, what: str) -> web.Response:
+        if time.monotonic() - self._logged_s >= REFUSALS_LOGGED_S:
+            self._logged_s = time.monotonic()
+            LOG.info("%s: refused: /%s without a token that is known", request.remote, what)
+        text = (
+            f"not allowed. On a node:  pcs monitoring allow {request.remote};  or send a token of"
+            "  pcs monitoring token create NAME  as 'Authorization: Bearer TOKEN'"
+        )
+        return plain(HTTPStatus.UNAUTHORIZED, text, {"WWW-Authenticate": "Bearer"})
+
+
+def _scrape(run: Run) -> bytes:
+    said = run(("monitoring", "metrics"))
+    if not said.is_ok:
+        LOG.warning("there are no metrics: %s", " ".join(said.lines))
+    return "".join(said.out).encode()
+
+
+def _verdict(health: Health | None, what: str, name: str | None) -> web.Response:
+    health = health or Health(problem=NO_DAEMON)
+    if what == "health":
+        is_so, text = not health.problem, "well"
+    elif what == "resource":
+        is_so, text = name in health.running, "running here"
+    else:
+        is_so, text = name in health.promoted, "promoted here"
+    if is_so:
+        return plain(HTTPStatus.OK, text)
+    return plain(HTTPStatus.SERVICE_UNAVAILABLE, health.problem or f"not {text}")

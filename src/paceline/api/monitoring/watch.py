@@ -1,0 +1,111 @@
+"""Looks at the cluster once a second where there are ready alerts, and sends what they say.
+
+It is here and not in the daemon, which must never wait for a mail server. Each receiver has a queue
+of its own; a message that is not taken is tried again.
+"""
+
+import asyncio
+import logging
+import time
+from collections import deque
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from paceline.api.monitoring.sharing import Shared
+from paceline.cib.ready_alerts import Receiver, find_fault
+from paceline.display.alerts.alarm import Alarm
+from paceline.display.alerts.troubles import Troubles
+from paceline.model.alert_message import AlertMessage
+
+LOG = logging.getLogger("paceline.api")
+
+LOOK_S = 1.0
+PAUSES_S = (2, 5, 15, 30, *(60,) * 60)
+"""Between the tries of one message: about an hour."""
+WAITING_MAX = 20
+"""Messages for one receiver; the oldest give way."""
+
+Send = Callable[[Receiver, AlertMessage], str]
+
+
+class Outbox:
+    """The messages for one receiver, in order."""
+
+    def __init__(
+        self, receiver: Receiver, send: Send, pauses_s: Sequence[float] = PAUSES_S
+    ) -> None:
+        """`receiver` may be replaced: the next try has its new options."""
+        self.receiver, self._send, self._pauses_s = receiver, send, pauses_s
+        self._thread = ThreadPoolExecutor(1, thread_name_prefix="alert")
+        self._waiting: deque[AlertMessage] = deque(maxlen=WAITING_MAX)
+        self._task: asyncio.Task[None] | None = None
+
+    def put(self, message: AlertMessage) -> None:
+        """Send it after those before."""
+        self._waiting.append(message)
+        if self._task is None or self._task.done():
+            self._task = asyncio.create_task(self._send_all())
+
+    def clear(self) -> None:
+        """Try nothing of it again."""
+        self._waiting.clear()
+        if self._task is not None:
+            self._task.cancel()
+
+    async def _send_all(self) -> None:
+        while self._waiting:
+            message = self._waiting.popleft()
+            outcome = "sent" if await self._try_hard(message) else "given up"
+            LOG.info("alert %s: %s: %s", self.receiver.id, outcome, message.title)
+
+    async def _try_hard(self, message: AlertMessage) -> bool:
+        loop = asyncio.get_running_loop()
+        for pause_s in (0, *self._pauses_s):
+            await asyncio.sleep(pause_s)
+            problem = await loop.run_in_executor(self._thread, self._send, self.receiver, message)
+            if not problem:
+                return True
+            LOG.warning("alert %s: not sent: %s", self.receiver.id, problem)
+        return False
+
+
+class AlertWatch:
+    """An alarm and an outbox for each receiver."""
+
+    def __init__(
+        self,
+        read_receivers: Callable[[], tuple[Receiver, ...]],
+        look: Callable[[], Troubles | None],
+        send: Send,
+    ) -> None:
+        """All three may block."""
+        self._receivers, self._look = Shared(read_receivers, keep_s=0), Shared(look, keep_s=0)
+        self._send = send
+        self._known: dict[str, tuple[Alarm, Outbox]] = {}
+
+    async def run(self) -> None:
+        """Watch until it is cancelled."""
+        while True:
+            try:
+                receivers = await self._receivers.get()
+                look = await self._look.get() if receivers else None
+                self._handle(receivers, look, int(time.monotonic() * 1000))
+            except Exception:
+                LOG.exception("the look for alerts failed")
+            await asyncio.sleep(LOOK_S)
+
+    def _handle(self, receivers: tuple[Receiver, ...], look: Troubles | None, now_ms: int) -> None:
+        for name in self._known.keys() - {each.id for each in receivers}:
+            self._known.pop(name)[1].clear()
+        for each in receivers:
+            if each.id not in self._known:
+                self._known[each.id] = Alarm(now_ms), Outbox(each, self._send)
+                LOG.info("alert %s: %s", each.id, find_fault(each) or "the cluster is watched")
+            alarm, outbox = self._known[each.id]
+            outbox.receiver = each
+            if look is None:
+                alarm.pause(now_ms)
+                continue
+            quiet_ms = 0 if find_fault(each) else each.quiet_ms
+            if message := alarm.handle(look, quiet_ms=quiet_ms, now_ms=now_ms):
+                outbox.put(message)

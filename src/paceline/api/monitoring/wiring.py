@@ -1,0 +1,30 @@
+"""The site and the watch of this node, put together."""
+
+from collections.abc import Mapping
+from functools import partial
+
+from paceline.adapters.cib_on_disk import CIB_NAME
+from paceline.adapters.daemon_client import DaemonClient
+from paceline.adapters.node_paths import node_paths
+from paceline.api.monitoring.events import EventStream
+from paceline.api.monitoring.settings import SettingsReader
+from paceline.api.monitoring.sharing import Followed
+from paceline.api.monitoring.site import MonitoringSite
+from paceline.api.monitoring.watch import AlertWatch
+from paceline.api.onlooker import run_in_service
+from paceline.api.wiring import make_alerts, make_past
+from paceline.display.alerts.troubles import Troubles
+
+
+def make_monitoring(environment: Mapping[str, str]) -> tuple[MonitoringSite, AlertWatch]:
+    """Return what is to be served, and what is to be run."""
+    daemon, run = DaemonClient(environment), partial(run_in_service, environment, "")
+    cib_file = node_paths(environment).state / CIB_NAME
+    events = EventStream(partial(make_past, environment))
+    settings = SettingsReader(daemon, cib_file)
+    watch = AlertWatch(
+        lambda: settings.stored().receivers,
+        Followed(run, daemon, ("monitoring", "troubles"), Troubles).look,
+        make_alerts().send,
+    )
+    return MonitoringSite(run, daemon, SettingsReader(daemon, cib_file), events), watch

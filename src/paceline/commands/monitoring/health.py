@@ -1,0 +1,69 @@
+"""`monitoring health`, `monitoring troubles`: what load balancers and ready alerts go by."""
+
+from msgspec import to_builtins
+
+from paceline.commands.request.contract import (
+    Command,
+    Needs,
+    Outcome,
+    Ports,
+    Request,
+    UsageError,
+)
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.snapshots import cluster_of
+from paceline.display.alerts.troubles import troubles_of
+from paceline.display.status.health import NO_DAEMON, Health, health_of
+from paceline.display.status.view import view_of
+from paceline.model.errors import UnreachableError
+from paceline.model.rights import Right
+
+
+def health(request: Request, ports: Ports) -> Outcome:
+    """Show whether this node is well, and what serves here; fail where it is not well."""
+    if request.arguments:
+        raise UsageError
+    try:
+        whole = cluster_of(ports.cib.read(), ports.now_ms())
+        found = health_of(view_of(whole, updated_ms=ports.now_ms()), whole.status.local_node)
+    except UnreachableError:
+        found = Health(problem=NO_DAEMON)
+    status = 1 if found.problem else 0
+    if wants_json(request):
+        return as_json(to_builtins(found), status=status)
+    lines = (
+        f"Not well: {found.problem}" if found.problem else "This node is well",
+        " ".join(("Running here:", *found.running)),
+        " ".join(("Promoted here:", *found.promoted)),
+    )
+    return Outcome(text="\n".join(lines), status=status)
+
+
+def troubles(request: Request, ports: Ports) -> Outcome:
+    """Show what a ready alert would tell of now."""
+    if request.arguments:
+        raise UsageError
+    found = troubles_of(cluster_of(ports.cib.read(), ports.now_ms()))
+    if wants_json(request):
+        return as_json(to_builtins(found))
+    return Outcome(text="\n".join(found.broken.values()) or "Nothing is broken")
+
+
+COMMANDS = (
+    Command(
+        words="monitoring health",
+        handler=health,
+        needs=Needs.CIB_LIVE,
+        right=Right.READ,
+        options=(JSON,),
+        help="Show what /health, /resource/NAME and /promoted/NAME answer on this node.",
+    ),
+    Command(
+        words="monitoring troubles",
+        handler=troubles,
+        needs=Needs.CIB,
+        right=Right.READ,
+        options=(JSON,),
+        help="Show what is broken, as mail and webhook alerts tell it.",
+    ),
+)

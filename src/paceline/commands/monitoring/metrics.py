@@ -1,0 +1,126 @@
+"""`monitoring metrics`: what `/metrics` answers. A collector that fails costs only its figures."""
+
+import time
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import cache
+
+from paceline import __version__
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.request.contract import (
+    Command,
+    Needs,
+    Outcome,
+    Ports,
+    Request,
+    UsageError,
+)
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.stonith.sbd_settings import devices_in, parse
+from paceline.display.metrics.drbd import drbd_families
+from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
+from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
+from paceline.display.metrics.own import daemon_families, fail_over_families, fencing_family
+from paceline.display.status.view import view_of
+from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.rights import Right
+from paceline.model.status import ClusterStatus, last_real_fencings
+from paceline.ports.cib_store import CibSnapshot
+from paceline.ports.node_calls import FileName
+
+EPISODES_MAX = 200
+"""So far back the last fail-over is looked for."""
+
+
+def metrics(request: Request, ports: Ports) -> Outcome:
+    """Show all figures of this node, also where no cluster runs."""
+    if request.arguments:
+        raise UsageError
+    is_json = wants_json(request)
+    families: list[Family] = []
+    successes, durations = [], []
+    internals = _read_internals(ports)
+    for name, collect in _collectors(ports, internals):
+        began_s, is_done = time.monotonic(), True
+        try:
+            families += tuple(collect())
+        except (UnreachableError, InvalidRequestError, OSError, ValueError) as problem:
+            request.findings.warn("collector-failed", f"no figures of {name}: {problem}")
+            is_done = False
+        successes.append(({"collector": name}, is_done))
+        durations.append(({"collector": name}, round(time.monotonic() - began_s, 6)))
+    families += [
+        gauge("ha_cluster_scrape_success", "1 where a collector got its figures.", successes),
+        gauge("ha_cluster_scrape_duration_seconds", "How long a collector took.", durations),
+        gauge("paceline_build_info", "The release.", [({"version": __version__}, 1)]),
+        gauge("paceline_daemon_up", "1 where this node's daemon answers.", bool(internals)),
+    ]
+    if is_json:
+        return as_json({"metrics": metric_records(families)})
+    return Outcome(text="\n".join(metric_lines(families)))
+
+
+def _read_internals(ports: Ports) -> dict[str, str]:
+    """Return the daemon's figures; none where it hangs, before Prometheus gives up."""
+    try:
+        found = ports.daemon.ask({"do": "internals"}, timeout_ms=0).get("internals")
+    except UnreachableError:
+        return {}
+    return found if isinstance(found, dict) else {}
+
+
+def _collectors(
+    ports: Ports, internals: dict[str, str]
+) -> Iterator[tuple[str, Callable[[], Iterable[Family]]]]:
+    """Yield those that there is something to collect for."""
+    engine, drbd = ports.open_engine_tools(), ports.open_drbd()
+
+    @cache
+    def read() -> CibSnapshot:
+        if not internals:
+            raise UnreachableError("no daemon answers on this node")
+        return ports.cib.read()
+
+    yield "pacemaker", lambda: _of_cluster(read(), internals, ports.now_ms())
+    yield "corosync", lambda: corosync_families(engine.quorum_text(), engine.links_text())
+    yield "history", lambda: _of_history(ports, read().status if internals else None)
+    if settings := ports.open_node().files.read(FileName.SBD_CONFIG):
+        yield "sbd", lambda: _of_sbd(ports, settings.decode(errors="replace"))
+    if drbd.is_loaded():
+        yield "drbd", lambda: drbd_families(drbd.status(), drbd.split_brains())
+
+
+def _of_cluster(read: CibSnapshot, internals: dict[str, str], now_ms: int) -> Iterator[Family]:
+    whole = cluster_of(read, now_ms)
+    yield from pacemaker_families(view_of(whole, updated_ms=now_ms), whole.configuration)
+    yield from daemon_families(internals)
+
+
+def _of_history(ports: Ports, status: ClusterStatus | None) -> Iterator[Family]:
+    past, nodes = ports.open_past(), tuple[str, ...]()
+    with suppress(InvalidRequestError):  # this host is in no cluster
+        nodes = cluster_names(ports)
+    yield from fail_over_families(past.episodes(limit=EPISODES_MAX))
+    fenced_ms = last_real_fencings(status.fencing if status else (), past.last_fenced())
+    yield fencing_family(fenced_ms, nodes, ports.now_ms())
+
+
+def _of_sbd(ports: Ports, settings: str) -> Iterator[Family]:
+    headers = dict.fromkeys(devices_in(parse(settings)), "")
+    for device in headers:
+        with suppress(UnreachableError):
+            headers[device] = ports.open_node().sbd.header(device)
+    return sbd_families(headers)
+
+
+COMMANDS = (
+    Command(
+        words="monitoring metrics",
+        handler=metrics,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=(JSON,),
+        help="Show what https://NODE:2224/metrics answers, and why figures are missing.",
+    ),
+)

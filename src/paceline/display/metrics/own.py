@@ -1,0 +1,74 @@
+"""What only Paceline knows: of its daemon's loop and disk, of fail-overs and fencings."""
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+
+from paceline.display.metrics.families import Family, counter, gauge, histogram
+from paceline.model.histogram import read_histogram
+from paceline.model.past import Episode
+
+HISTOGRAMS = (
+    ("loop-turns-ms", "loop_turn_seconds", "How long the turns of the daemon's loop took."),
+    ("journal-writes-ms", "journal_write_seconds", "How long until a write was on the disk."),
+)
+COUNTERS = (
+    ("loop-stalls", "loop_stalls_total", "Times in which the loop stood still for 50 ms or more."),
+    ("journal-bytes", "journal_written_bytes_total", "Bytes of records written to the journal."),
+    ("journal-failures", "journal_failures_total", "Writes that the disk refused."),
+    ("scheduler-restarts", "scheduler_restarts_total", "New starts of the scheduler's process."),
+    ("send-retries", "send_retries_total", "Times that Corosync took no message at once."),
+)
+GAUGES = (
+    ("inbox", "events_waiting", "Events that the daemon has not handled yet."),
+    ("operations-running", "operations_running", "Agents that run now."),
+)
+"""The name in `status --internals`, that of the metric, what it is."""
+
+
+def daemon_families(internals: Mapping[str, str]) -> Iterator[Family]:
+    """Yield the daemon's figures, as far as its release has them. Raises ValueError."""
+    for key, name, text in HISTOGRAMS:
+        if key in internals:
+            yield histogram(f"paceline_{name}", text, read_histogram(internals[key]))
+    for make, table in ((counter, COUNTERS), (gauge, GAUGES)):
+        for key, name, text in table:
+            if key in internals:
+                yield make(f"paceline_{name}", text, int(internals[key]))
+
+
+def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
+    """Yield, for each kind of cause, the newest episode in which a service came back."""
+    name = "paceline_last_failover"
+    last = {
+        each.kind: each
+        for each in episodes
+        if each.ended_ms and not each.is_cut and any(one.ended_ms for one in each.outages)
+    }.values()
+    ends = (({"cause": each.kind}, each.ended_ms / 1000) for each in last)
+    yield gauge(f"{name}_timestamp_seconds", "When it ended.", ends)
+    lengths = (({"cause": each.kind}, (each.ended_ms - each.began_ms) / 1000) for each in last)
+    yield gauge(f"{name}_duration_seconds", "From its cause until all was at rest.", lengths)
+    steps = (
+        ({"cause": each.kind, "step": step}, took_ms / 1000)
+        for each in last
+        for step, took_ms in each.phases
+    )
+    yield gauge(f"{name}_step_seconds", "How long each of its steps took.", steps)
+    outages = (
+        (
+            {"resource": one.resource, "role": "promoted" if one.is_promotion else "started"},
+            (one.ended_ms - one.began_ms) / 1000,
+        )
+        for each in reversed(episodes)
+        for one in reversed(each.outages)
+        if one.ended_ms
+    )
+    yield gauge("paceline_last_outage_seconds", "How long a resource was away last.", outages)
+
+
+def fencing_family(fenced_ms: Mapping[str, int], nodes: Sequence[str], now_ms: int) -> Family:
+    """Return how long ago fencing was seen to work for each node."""
+    ages = {node: max(0, now_ms - at_ms) / 1000 for node, at_ms in fenced_ms.items()}
+    series = (({"node": node}, ages.get(node, math.inf)) for node in (*nodes, *ages))
+    text = "Since a device or its watchdog has fenced the node; +Inf for never."
+    return gauge("paceline_last_fencing_age_seconds", text, series)

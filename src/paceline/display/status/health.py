@@ -1,0 +1,78 @@
+"""What a load balancer asks of one node: is it well, and does this run here?"""
+
+from collections.abc import Iterator, Set
+
+from msgspec import Struct
+
+from paceline.display.status.view import StatusView, places, primitives
+from paceline.model.state import ResourceState
+
+NO_DAEMON = "no Paceline daemon answers on this node"
+_RUNS = frozenset({"Started", "Unpromoted", "Promoted"})
+_IN_BETWEEN = ("Starting", "Stopping", "Migrating")
+
+
+class Health(Struct, frozen=True, kw_only=True):
+    """`problem` is empty where the node is well; the rest are ids of what serves here."""
+
+    problem: str = ""
+    running: tuple[str, ...] = ()
+    promoted: tuple[str, ...] = ()
+
+
+def health_of(view: StatusView, name: str) -> Health:
+    """Return how the node is. Nothing serves where the others may take over at any moment."""
+    node = view.node(name)
+    if node is None or not node.is_online or node.is_pending:
+        return Health(problem="this node has not joined the cluster")
+    if node.is_unclean:
+        return Health(problem="this node is to be fenced")
+    policy = "ignore" if view.is_quorate else view.option("no-quorum-policy", default="stop")
+    problems = (
+        (policy != "ignore", "there is no quorum"),
+        (view.is_engine_blocked, "Corosync takes no messages"),
+        (node.is_shutting_down, "this node leaves the cluster"),
+        (node.is_standby or node.is_standby_by_failure, "this node is in standby"),
+    )
+    hosted = {each.id for each in primitives(view.resources) if _serves(each, {name}, False)}
+    inside = (
+        one.name for one in view.nodes if one.name in view.replicas and one.container in hosted
+    )
+    here = {name, *inside}
+
+    def serving(*policies: str, is_promoted: bool) -> tuple[str, ...]:
+        found = _serving(view.resources, here, is_promoted) if policy in policies else ()
+        return tuple(sorted(set(found)))
+
+    return Health(
+        problem=next((text for is_so, text in problems if is_so), ""),
+        running=serving("ignore", "freeze", "demote", is_promoted=False),
+        promoted=serving("ignore", "freeze", is_promoted=True),
+    )
+
+
+def _serving(
+    resources: tuple[ResourceState, ...], here: Set[str], is_promoted: bool
+) -> Iterator[str]:
+    for each in resources:
+        if _serves(each, here, is_promoted):
+            yield each.id.partition(":")[0]
+            if each.is_unique:
+                yield each.id
+        yield from _serving(each.children, here, is_promoted)
+
+
+def _serves(resource: ResourceState, here: Set[str], is_promoted: bool) -> bool:
+    """Say whether it does: a clone or bundle by one instance, a group or replica by all parts."""
+    parts = resource.children
+    if resource.kind in ("clone", "bundle"):
+        return any(_serves(each, here, is_promoted) for each in parts)
+    if resource.kind != "primitive":
+        is_whole = all(_serves(each, here, False) for each in parts if not each.is_internal)
+        return is_whole and any(_serves(each, here, is_promoted) for each in parts)
+    if resource.is_failed or resource.pending_task in _IN_BETWEEN:
+        return False
+    if is_promoted and resource.pending_task in ("Promoting", "Demoting"):
+        return False
+    roles = {"Promoted"} if is_promoted else _RUNS
+    return any(on.node in here and on.role in roles for on in places(resource))

@@ -1,0 +1,19 @@
+"""What a ready alert says."""
+
+from msgspec import Struct
+
+
+class AlertMessage(Struct, frozen=True, kw_only=True):
+    """An alarm, or that it is over. On-call services pair them by their `key`."""
+
+    key: str
+    cluster: str
+    node: str
+    is_over: bool
+    title: str
+    lines: tuple[str, ...]
+
+    @property
+    def text(self) -> str:
+        """All of it, for people."""
+        return "\n".join((self.title, *self.lines))

@@ -1,0 +1,133 @@
+"""Mail and webhooks, from the line that sets them up to a server on loopback."""
+
+import asyncio
+import email.policy
+import ssl
+from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from msgspec.structs import replace
+from tests.alert_servers import Hook, Smtp, serving
+from tests.commands.command_line import CommandLine
+
+from paceline.adapters.alert_programs import read_recipients
+from paceline.adapters.alert_sending import LocalAlerts
+from paceline.adapters.alert_worker import deliver
+from paceline.api.monitoring.watch import Outbox
+from paceline.cib.ready_alerts import Receiver, read_receivers
+from paceline.cib.tree import parse_cib
+from paceline.model.alert_message import AlertMessage
+
+ALARM = AlertMessage(key="k", cluster="shop", node="a", is_over=False, title="Web", lines=("<ö>",))
+OVER = replace(ALARM, is_over=True)
+Tls = tuple[ssl.SSLContext, str]
+
+
+def receiver(line: str) -> Receiver:
+    pcs = CommandLine()
+    pcs.ok(f"alert {line}")
+    assert not read_recipients(pcs.cib.document), "the daemon runs no program for it"
+    return read_receivers(parse_cib(pcs.cib.document))[0]
+
+
+@pytest.fixture(scope="module")
+def tls(tmp_path_factory: pytest.TempPathFactory) -> Tls:
+    """A server's context, and the file that makes a client believe it."""
+    key, now, day = Ed25519PrivateKey.generate(), datetime.now(UTC), timedelta(days=1)
+    name = x509.Name.from_rfc4514_string("CN=here")
+    names = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
+    builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day)
+    public = builder.add_extension(names, False).sign(key, None).public_bytes(Encoding.PEM)
+    file = tmp_path_factory.mktemp("tls") / "both.pem"
+    file.write_bytes(public + key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(file)
+    return context, str(file)
+
+
+@pytest.mark.parametrize(
+    ("form", "alarm", "over"),
+    [
+        ("json", '/h Bearer K {"status": "firing"', '"status": "resolved"'),
+        ("text", "K Web\n<ö>", "Web"),
+        ("slack", r'{"text": "Web\n&lt;\u00f6&gt;"}', "Web"),
+        ("discord", '{"content": "Web', '"parse": []'),
+        ("teams", '{"type": "TextBlock", "text": "Web"', '"type": "AdaptiveCard"'),
+        ("pagerduty", '"K", "dedup_key": "k", "event_action": "trigger"', '"resolve"'),
+        ("opsgenie", '/h GenieKey K {"alias": "k"', "/h/k/close?identifierType=alias GenieKey K"),
+    ],
+)
+def test_each_form_begins_and_ends(tls: Tls, form: str, alarm: str, over: str) -> None:
+    with serving(Hook, tls[0], is_wrapped=True) as (host, got):
+        to = receiver(f"webhook https://{host}/h format={form} key=K ca-file={tls[1]}")
+        assert (deliver(to, ALARM), deliver(to, OVER)) == ("", "")
+    first, second = (" ".join(map(str, each)) for each in got)
+    assert alarm in first and over in second
+
+
+def test_nothing_goes_to_a_server_that_is_not_believed(tls: Tls) -> None:
+    with serving(Hook, tls[0], is_wrapped=True) as (host, got):
+        assert "VERIFY_FAILED" in deliver(receiver(f"webhook https://{host}/"), ALARM)
+    assert not got
+
+
+def test_redirection_is_not_followed_and_the_url_is_not_told() -> None:
+    with serving(Hook) as (host, got):
+        problem = LocalAlerts().send(receiver(f"webhook http://{host}/secret/307"), ALARM)
+    assert (problem, len(got)) == (f"{host}: it answers 307 Temporary Redirect", 1)
+
+
+def test_proxy_is_used() -> None:
+    with serving(Hook) as (host, got), serving(Hook) as (proxy, passed):
+        assert not deliver(receiver(f"webhook http://{host}/h proxy=http://{proxy}"), ALARM)
+    assert (got, passed[0][0]) == ([], f"http://{host}/h")
+
+
+@pytest.mark.parametrize("options", ["", "user=u password=p", "tls=implicit"])
+def test_mail_arrives(tls: Tls, options: str) -> None:
+    with serving(Smtp, tls[0], is_wrapped="implicit" in options) as (host, got):
+        to = receiver(f"mail ops@example.org from=ha server={host} ca-file={tls[1]} {options}")
+        assert not deliver(to, ALARM)
+    mail = email.message_from_bytes(got[-2], policy=email.policy.default)
+    assert (mail["To"], mail["Subject"], mail.get_content()) == (to.address, "Web", "<ö>\r\n")
+    assert (b"STARTTLS\r\n" in got) == (b"AUTH PLAIN AHUAcA==\r\n" in got) == ("user" in options)
+
+
+def test_mail_is_sent_by_a_process_of_its_own() -> None:
+    with serving(Smtp) as (host, got):
+        to = receiver(f"mail ops@example.org from=ha server={host}")
+        assert LocalAlerts().send(to, replace(ALARM, title="ö\nBcc: x")) == ""
+    assert b"\nBcc" not in got[-2] and b"<=C3=B6>" in got[-2]
+
+
+def test_mail_that_is_refused_is_told_and_no_password_goes_in_clear() -> None:
+    with serving(Smtp) as (host, got):
+        line = f"mail nobody from=ha server={host}"
+        assert "550" in deliver(receiver(line), ALARM)
+        assert "STARTTLS" in deliver(receiver(f"{line} user=u password=p"), ALARM)
+    assert b"AUTH" not in b"".join(got)
+
+
+def test_message_is_tried_again_before_the_next() -> None:
+    tried: list[bool] = []
+
+    async def play() -> None:
+        loop, done = asyncio.get_running_loop(), asyncio.Event()
+
+        def send(_: Receiver, message: AlertMessage) -> str:
+            tried.append(message.is_over)
+            if message.is_over:
+                loop.call_soon_threadsafe(done.set)
+            return "not now" if len(tried) < 3 else ""
+
+        outbox = Outbox(receiver("mail ops"), send, pauses_s=(0, 0, 0))
+        outbox.put(ALARM)
+        outbox.put(OVER)
+        await asyncio.wait_for(done.wait(), 60)
+
+    asyncio.run(play())
+    assert tried == [False, False, False, True]
