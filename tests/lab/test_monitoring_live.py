@@ -32,6 +32,10 @@ pcs constraint location Shop prefers worker1
 pcs resource create Db ocf:lab:Stateful promotable
 pcs alert webhook http://127.0.0.1:8099/hook --wait=60
 """
+OLD_LINKS = r"""#!/bin/sh
+corosync-cfgtool -s | sed 's/LINK/Link/; s/ udp$//; s/addr/addr /; s/status:/status = OK/'
+"""
+"""The exporter finds no link in what Corosync 3.1 prints: it gets the layout that it knows."""
 DRBD = """[{"name": "r-0", "role": "Primary",
  "devices": [{"volume": 1, "disk-state": "UpToDate", "quorum": true, "read": 2, "written": 3,
    "al-writes": 4, "bm-writes": 5, "upper-pending": 6, "lower-pending": 7}],
@@ -196,6 +200,7 @@ def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> 
 def test_every_series_is_that_of_the_real_exporter(lab: Lab) -> None:
     need_programs("/usr/bin/ha_cluster_exporter", "/usr/sbin/sbd")
     one = lab.nodes[0]
+    one.run(["tee", "/root/links"], text=OLD_LINKS).check()
     run(one, f"""set -e
         pcs node attribute worker1 rack=1
         pcs resource create Off ocf:lab:Witness clone --disabled
@@ -209,8 +214,6 @@ def test_every_series_is_that_of_the_real_exporter(lab: Lab) -> None:
         echo 'SBD_DEVICE="/dev/vdb;/dev/gone"' >/etc/default/sbd
         echo '{DRBD}' >/root/drbd.json
         printf '#!/bin/sh\\ncat /root/drbd.json' >/root/drbdsetup; chmod +x /root/drbdsetup
-        # The exporter finds no link where Corosync 3.1 names its transport.
-        printf '#!/bin/sh\\ncorosync-cfgtool -s | sed "s/ udp$//"' >/root/links
         chmod +x /root/links
         mkdir -p /run/drbd/splitbrain; : >/run/drbd/splitbrain/drbd-split-brain-detected-r-0-1
     """)  # fmt: skip

@@ -1,12 +1,16 @@
 """Who waits for the cluster is told for what, when it takes long."""
 
+import pytest
+from msgspec.structs import replace
 from tests.commands.command_line import NOW_MS, CommandLine
 from tests.commands.status_cib import CIB
 
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.reasons.obstacles import obstacles
+from paceline.model.identifiers import NodeName
 from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
+from paceline.model.status import FencingRecord
 from paceline.ports.cib_store import CibSnapshot
 
 STOP_FAILED = CIB.decode().replace(
@@ -57,3 +61,20 @@ def test_wait_ends_when_its_time_is_over() -> None:
 
 def test_who_need_not_wait_is_told_nothing() -> None:
     assert _wait(SlowDaemon(1), "status wait") == (0, "", "")
+
+
+@pytest.mark.parametrize(
+    ("ages_ms", "is_endless"), [((9,), False), ((9, 5), True), ((10**9, 5), False)]
+)
+def test_fencing_is_endless_when_it_fails_again(ages_ms: tuple[int, ...], is_endless: bool) -> None:
+    document = CIB.replace(b'expected="down"', b'expected="member"').replace(
+        b"stonith-enabled", b"x"
+    )
+    device = b'<resources><primitive id="F" class="stonith" type="fence_lab"/>'
+    whole = cluster_of(CibSnapshot(document.replace(b"<resources>", device), "1"), NOW_MS)
+    failed = FencingRecord(
+        target=NodeName("web2"), action="off", executor="", origin="", client="", state="failed"
+    )
+    tries = tuple(replace(failed, completed_ms=NOW_MS - age_ms) for age_ms in ages_ms)
+    first = obstacles(replace(whole, status=replace(whole.status, fencing=tries)))[0]
+    assert "web2" in str(first) and ("pcs stonith confirm web2" in str(first)) == is_endless

@@ -9,6 +9,7 @@ import re
 import time
 from http import HTTPStatus
 from ipaddress import ip_address
+from pathlib import Path
 
 from aiohttp import web
 
@@ -27,6 +28,8 @@ LOG = logging.getLogger("paceline.api")
 HEALTH_KEEP_S = 0.05
 METRICS_KEEP_S = 1.0
 ANSWER_S_MAX = 30.0
+SETTINGS_S_MAX = 1.0
+"""Of a daemon that hangs Prometheus has to hear within its 10 s."""
 REFUSALS_LOGGED_S = 10.0
 """A load balancer that is not allowed yet does not fill the log."""
 METHODS = ("GET", "HEAD", "OPTIONS")
@@ -37,13 +40,12 @@ _PATH = re.compile("/(metrics|health|events)|/(resource|promoted)/([^/]+)")
 class MonitoringSite:
     """The paths, and who may ask."""
 
-    def __init__(
-        self, run: Run, daemon: Daemon, settings: SettingsReader, events: EventStream
-    ) -> None:
+    def __init__(self, run: Run, daemon: Daemon, cib_file: Path, events: EventStream) -> None:
         """Run commands by `run`; nothing is done until somebody asks."""
         health = Followed(run, daemon, ("monitoring", "health"), Health)
         self._health = Shared(health.look, keep_s=HEALTH_KEEP_S)
-        self._settings = Shared(settings.running, keep_s=HEALTH_KEEP_S)
+        self._settings = Shared(SettingsReader(daemon, cib_file).running, keep_s=HEALTH_KEEP_S)
+        self._stored = Shared(SettingsReader(daemon, cib_file).stored, keep_s=HEALTH_KEEP_S)
         self._metrics = Shared(lambda: _scrape(run), keep_s=METRICS_KEEP_S)
         self._events = events
         self._logged_s = -REFUSALS_LOGGED_S
@@ -79,7 +81,11 @@ class MonitoringSite:
         is_here = address == own[0] or ip_address(address).is_loopback
         if is_here and what not in ("metrics", "events"):
             return True
-        settings = await self._settings.get()
+        try:
+            async with asyncio.timeout(SETTINGS_S_MAX):
+                settings = await self._settings.get()
+        except TimeoutError:
+            settings = await self._stored.get()
         scheme, _, token = request.headers.get("Authorization", "").partition(" ")
         is_reader = settings.readers.lets_in(address, token if scheme.lower() == "bearer" else "")
         return is_reader or (is_here and not settings.has_acls)

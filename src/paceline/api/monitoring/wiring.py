@@ -27,4 +27,4 @@ def make_monitoring(environment: Mapping[str, str]) -> tuple[MonitoringSite, Ale
         Followed(run, daemon, ("monitoring", "troubles"), Troubles).look,
         make_alerts().send,
     )
-    return MonitoringSite(run, daemon, SettingsReader(daemon, cib_file), events), watch
+    return MonitoringSite(run, daemon, cib_file, events), watch

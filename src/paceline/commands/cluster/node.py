@@ -204,16 +204,17 @@ def _check_in_step(request: Request, ports: Ports, names: Sequence[str], wait_ms
     """
     deadline = time.monotonic() + wait_ms / 1000
     again = [*request.arguments, *(["--skip-offline"] if request.has("skip-offline") else [])]
-    while behind := _nodes_behind(ports, names):
-        if time.monotonic() >= deadline:
-            raise refusal(
-                "node-behind",
-                f"{', '.join(behind)} may lack the newest changes of the configuration, and would "
-                "count for more without the others; nothing is changed on the nodes that stay. "
-                "Wait until  pcs status  shows all of them online, and repeat:  "
-                f"pcs cluster node remove {' '.join(again)}",
-            )
-        time.sleep(POLL_MS / 1000)
+    with request.waits.saying("Not all nodes that stay have the newest configuration yet."):
+        while behind := _nodes_behind(ports, names):
+            if time.monotonic() >= deadline:
+                raise refusal(
+                    "node-behind",
+                    f"{', '.join(behind)} may lack the newest changes of the configuration, and "
+                    "would count for more without the others; nothing is changed on the nodes that "
+                    "stay. Wait until  pcs status  shows all of them online, and repeat:  "
+                    f"pcs cluster node remove {' '.join(again)}",
+                )
+            time.sleep(POLL_MS / 1000)
 
 
 def _nodes_behind(ports: Ports, names: Sequence[str]) -> list[str]:
@@ -236,7 +237,8 @@ def _forget(request: Request, ports: Ports, names: Sequence[str], *, off: Sequen
         try:
             # First from the configuration: a node that is in it and unknown counts as unclean.
             edit_cib(request, ports, partial(_drop_node, name))
-            problem = forget_in_daemon(ports, name, is_off=name in off)
+            with request.waits.saying(f"The cluster still counts {name} as one of its nodes."):
+                problem = forget_in_daemon(ports, name, is_off=name in off)
         except UnreachableError:
             return
         if problem:

@@ -4,12 +4,11 @@ from collections.abc import Iterator, Set
 
 from paceline.display.reasons.causes import cause_text
 from paceline.display.reasons.explanation import node_text
-from paceline.display.reasons.fencing import record_line
 from paceline.display.status.history import task_text
 from paceline.model.explanation import Explanation, NodeExplanation
 from paceline.model.reports import Report
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import ClusterStatus, NodeKind, OperationOutcome
+from paceline.model.status import ClusterStatus, FencingRecord, NodeKind, OperationOutcome
 from paceline.scheduler.explain import explanations
 from paceline.scheduler.node_causes import node_explanations
 from paceline.scheduler.run import run
@@ -19,6 +18,8 @@ OBSTACLES = (
     "no-quorum", "waits-for-fencing",
 )  # fmt: skip
 """Causes for which something that is wanted does not happen."""
+RECENT_MS = 15 * 60_000
+"""A fencing that failed before that says nothing of the device as it is now."""
 UNBLOCKING = {"blocked": "cleanup", "blocked-several": "refresh"}
 """Causes that keep a node from leaving for ever, and the command that ends each."""
 
@@ -63,17 +64,21 @@ def _of_node(node: NodeExplanation, status: ClusterStatus, leaving: Set[str]) ->
     confirm = f"switch it off, then:  pcs stonith confirm {node.node}"
     if not node.task:
         return _endless(node_text(node), confirm) if leaving else node_text(node)
-    ended = [one for one in status.fencing if one.target == node.node and one.state != "pending"]
-    if node.task != "on" and ended and ended[-1].state == "failed":
-        advice = f"mend the device ( pcs why {node.node}  has its words), or {confirm}"
-        return _endless(f"{node_text(node)} The last try has failed.", advice)
-    return node_text(node)
+    tries = [one for one in status.fencing if one.target == node.node]
+    recent = [one.state for one in tries if status.now_ms - one.completed_ms < RECENT_MS]
+    if node.task != "on" and recent[-2:] == ["failed", "failed"]:
+        advice = f"mend the device (`pcs why {node.node}` has its words), or {confirm}"
+        return _endless(f"{node.node} has to be fenced, and that fails again and again.", advice)
+    return next((_fencing(one) for one in tries if one.state == "pending"), node_text(node))
+
+
+def _fencing(record: FencingRecord) -> str:
+    by = record.delegate or "the cluster"
+    return f"{record.target}: its fencing ({record.action}) by {by} is under way."
 
 
 def _under_way(status: ClusterStatus) -> Iterator[str]:
-    for record in status.fencing:
-        if record.state == "pending":
-            yield f"{record_line(record)}."
+    yield from (_fencing(one) for one in status.fencing if one.state == "pending")
     for node in status.nodes:
         for entry in node.history:
             if entry.outcome is OperationOutcome.PENDING:
