@@ -2,11 +2,14 @@
 
 import threading
 
+import pytest
 from tests.commands.command_line import TerminalInMemory
 
-from paceline.api.speaking import ERASE, SpeakingTerminal, WaitText
+from paceline.api.speaking import ERASE, AwaitedDaemon, SpeakingTerminal, WaitText
 from paceline.model.errors import UnreachableError
+from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
+from paceline.ports.waits import SILENT
 
 
 def test_terminal_has_one_line_that_fits() -> None:
@@ -52,3 +55,14 @@ def test_inner_wait_is_told_where_the_outer_knows_nothing_and_gives_way_to_outpu
         terminal.out("done\n")
     assert f"A starts.{ERASE}done\n" in heard.screen
     assert heard.shown_out == "done\n" and heard.shown_err.endswith(ERASE)
+
+
+@pytest.mark.parametrize(("limit_ms", "first_ms"), [(None, 60_000), (0, 60_000), (1000, 1000)])
+def test_limit_shortens_only_readings_before_a_change(limit_ms: int | None, first_ms: int) -> None:
+    class Echo:
+        def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
+            return {"ms": timeout_ms}
+
+    daemon = AwaitedDaemon(Echo(), SILENT, limit_ms)
+    given = [daemon.ask({"do": kind})["ms"] for kind in ("state", "configure", "state")]
+    assert given == [first_ms, 60_000, 60_000]

@@ -82,7 +82,8 @@ def run_in_service(environment: Mapping[str, str], user: str, words: Sequence[st
             link.sendall(msgspec.json.encode({"words": words, "user": user}) + b"\n")
             for piece in (msgspec.json.decode(line, type=_Piece) for line in answers):
                 out += filter(None, [piece.out])
-                err += filter(None, [piece.err])
+                if piece.err and not piece.err.startswith(f"{PREFIX} ("):  # old by the end
+                    err.append(piece.err)
                 if piece.ask is not None:
                     link.sendall(b"{}\n")
                 if piece.exit is not None:

@@ -185,13 +185,18 @@ class AwaitedDaemon:
     """The daemon, for a command: it is told where an answer takes long."""
 
     def __init__(self, daemon: Daemon, waits: Waits, limit_ms: int | None) -> None:
-        """No reading goes on after the command has taken `limit_ms`; a change is never given up."""
+        """A reading is given up some seconds (the client's slack) after `limit_ms` of the command.
+
+        Not so once something was changed: the command may have to take that back.
+        """
         self._daemon, self._waits, self._limit_ms = daemon, waits, limit_ms
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 60_000) -> JsonRecord:
         """Send one request, and return the answer. Raises as the daemon."""
         kind = str(request.get("do"))
-        if kind == "state" and self._limit_ms is not None:
+        if kind == "configure":
+            self._limit_ms = None
+        if kind == "state" and self._limit_ms:
             timeout_ms = min(timeout_ms, max(0, self._limit_ms - self._waits.spent_ms()))
         with self._waits.saying("" if kind == "watch" else OF_DAEMON.get(kind, OF_DAEMON_ELSE)):
             return self._daemon.ask(request, timeout_ms=timeout_ms)
