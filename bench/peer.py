@@ -3,12 +3,15 @@
 import json
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any
 
-from scenarios import Row
+from scenarios import PAGE, Row
+
+from paceline.model.ring_timers import Timers
 
 FOLDER_DEFAULT = Path(__file__).resolve().parents[2] / "shared" / "peer-lab"
 """Where the peer-lab is, beside a checkout; an option gives another place."""
@@ -30,6 +33,8 @@ def why_absent(folder: Path) -> str:
         return f"there is no peer-lab in {folder}"
     if not Path("/usr/sbin/pacemakerd").exists():
         return "Pacemaker is not installed"
+    if not Path("/etc/apache2/apache2.conf").exists():
+        return "the peer-lab needs the package apache2"
     return "" if os.geteuid() == 0 else "the peer-lab needs root"
 
 
@@ -38,31 +43,59 @@ class PeerCluster:
 
     name = "pacemaker"
 
-    def __init__(self, folder: Path, session: str, monitor: str) -> None:
+    def __init__(
+        self,
+        folder: Path,
+        session: str,
+        monitor: str,
+        timers: Timers | None = None,
+        *,
+        is_fenced: bool = False,
+    ) -> None:
         """Make it; takes half a minute."""
         self._folder = folder
+        self._controllers: list[subprocess.Popen[bytes]] = []
         self._state = tempfile.mkdtemp(prefix="paceline-bench-peer-")
         self._environment = {
             **os.environ,
             "PEERLAB_STATE": self._state,
-            "PEERLAB_TOKEN": str(TOKEN_MS),
+            "PEERLAB_TOKEN": str(timers.token_ms if timers else TOKEN_MS),
+            "PEERLAB_CONSENSUS": str(timers.consensus_ms) if timers else "",
             "PEERLAB_SESSION": session,
             "PEERLAB_APACHE_MONITOR": monitor,
         }
         try:
             self._run("up")
             self._run("session")
+            if is_fenced:
+                self._add_fencing()
         except BaseException:
             self.close()
             raise
 
+    def _add_fencing(self) -> None:
+        from peer_power import prepare
+
+        for node, port in (("worker1", 9001), ("worker2", 9002)):
+            simulator, device = prepare(Path(self._state, f"power-{node}"), node, port)
+            words = [str(self._folder / "peerlab"), "run", "client", *simulator]
+            self._controllers.append(
+                subprocess.Popen(words, env=self._environment, start_new_session=True)
+            )
+            self._run("run", "worker1", *device)
+        self._run("run", "worker1", "pcs", "property", "set", "stonith-enabled=true")
+
     def close(self) -> None:
         """Remove it."""
+        for controller in self._controllers:
+            os.killpg(controller.pid, signal.SIGKILL)
+            controller.wait()
         self._run("down")
         shutil.rmtree(self._state, ignore_errors=True)
 
     def measure(self, act: str) -> Row:
         """Do one thing to the cluster, measure it, and bring everything back."""
+        active = self._run("run", "client", "curl", "-s", PAGE).strip() if act == "crash" else ""
         row = json.loads(self._measure(_MEASURES[act]).strip().splitlines()[-1])
         found: dict[str, float] = {}
         if act == "coldstart":
@@ -70,6 +103,7 @@ class PeerCluster:
         else:
             found["outage"] = row["http_outage"]
         if act == "crash":
+            found[active] = found["outage"]
             found["membership"] = row["coro_membership"]
             found["decided"] = row["pcmk_vip_start"] - row["coro_membership"]
         return found

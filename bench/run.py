@@ -2,7 +2,7 @@
 
     ./dev bench                          list them
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
-    ./dev bench failover crash stop      only these
+    ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
     ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
     ./dev bench ring                     entries, writes and a cluster at rest
@@ -31,6 +31,9 @@ from peer import FOLDER_DEFAULT, PeerCluster, why_absent
 from results import SIDES, Measured, table, write
 from scenarios import SCENARIOS, Row, Scenario, find_scenario
 from whole_report import rewrite_report
+
+from paceline.model.corosync_conf import Section
+from paceline.model.ring_timers import read_timers
 
 HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 10
@@ -75,6 +78,7 @@ def main(words: list[str]) -> int:
     unknown = [name for name in wanted if find_scenario(name) is None]
     if unknown:
         parser.error(f"there is no {', '.join(unknown)}; there is\n{listing()}")
+    wanted = list(dict.fromkeys(each for name in wanted for each in (name, f"{name}-tuned")))
     chosen = [find_scenario(name) for name in wanted] if wanted else list(SCENARIOS)
     absent = "left out by --without-peer" if given.without_peer else why_absent(given.peer_lab)
     if absent:
@@ -96,7 +100,7 @@ def listing() -> str:
     lines = ["failover: all of these, beside the real Pacemaker where it is installed"]
     for scenario in SCENARIOS:
         titles = "; ".join(figure.title for figure in scenario.figures)
-        lines.append(f"  {scenario.name:10} {titles}")
+        lines.append(f"  {scenario.name:19} {titles}")
     lines.append(f"{', '.join(PROGRAMS)}: each has a --help of its own")
     return "\n".join(lines)
 
@@ -109,9 +113,12 @@ def measure(scenario: Scenario, pairs: int, peer_lab: Path | None) -> dict[str, 
     clusters: dict[str, OurCluster | PeerCluster] = {}
     rows: dict[str, list[Row]] = {side: [] for side in SIDES}
     try:
-        clusters["paceline"] = OurCluster(scenario.session, scenario.monitor)
+        ours = clusters["paceline"] = OurCluster(scenario)
         if peer_lab is not None:
-            clusters["pacemaker"] = PeerCluster(peer_lab, scenario.session, scenario.monitor)
+            timers = read_timers(Section()) if scenario.timers == "default" else ours.timers()
+            clusters["pacemaker"] = PeerCluster(
+                peer_lab, scenario.session, scenario.monitor, timers, is_fenced=scenario.is_fenced
+            )
         for number in range(pairs):
             order = list(clusters) if number % 2 else list(reversed(clusters))
             for side in order:

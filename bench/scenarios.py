@@ -29,6 +29,9 @@ class Scenario:
 
     `full`: the address and the web server. `vip`: the address alone, while a web server that the
     cluster does not know runs on every node, so that the outage is the address's alone.
+
+    `timers`: `token` is 1000 ms on both sides; `default` what each side's `cluster setup` leaves;
+    `tuned` what `paceline tune` sets, and the same token and consensus for the peer.
     """
 
     name: str
@@ -36,6 +39,20 @@ class Scenario:
     act: str
     monitor: str
     figures: tuple[Figure, ...]
+    timers: str = "token"
+    is_fenced: bool = False
+
+
+def _crash(name: str, timers: str, *figures: Figure, is_fenced: bool = False) -> Scenario:
+    return Scenario(
+        name=name,
+        session="full",
+        act="crash",
+        monitor="1min",
+        figures=figures,
+        timers=timers,
+        is_fenced=is_fenced,
+    )
 
 
 SCENARIOS = (
@@ -72,6 +89,28 @@ SCENARIOS = (
                 goal="detection + agents + 0.03 s",
             ),
         ),
+    ),
+    _crash(
+        "crash-default", "default", Figure(key="outage", title="crash, timers as set up", bar_s=1.8)
+    ),
+    _crash(
+        "crash-default-tuned",
+        "tuned",
+        Figure(key="outage", title="crash, after `tune`", bar_s=0.9, goal="0.4"),
+    ),
+    _crash(
+        "crash-fenced",
+        "default",
+        Figure(key="worker2", title="hang, `fence_ipmilan`, timers as set up"),
+        Figure(key="worker1", title="the same, where the node that waits takes over"),
+        is_fenced=True,
+    ),
+    _crash(
+        "crash-fenced-tuned",
+        "tuned",
+        Figure(key="worker2", title="hang, `fence_ipmilan`, after `tune`", bar_s=1.5, goal="0.7"),
+        Figure(key="worker1", title="the same, where the node that waits takes over", bar_s=2.5),
+        is_fenced=True,
     ),
     Scenario(
         name="stop-vip",
@@ -135,4 +174,4 @@ def find_scenario(name: str) -> Scenario | None:
 
 
 Row = Mapping[str, float]
-"""One measurement: figures by key, in seconds."""
+"""One measurement: figures by key, in seconds; a crash's outage also by the node it hit."""

@@ -17,6 +17,7 @@ from paceline.lab.wire import Request
 USER = "admin"
 PASSWORD = "secret"
 _FOLDER = Path("/run/ipmi")
+_PORT = 623
 _SWITCH_TIMEOUT_S = 30.0
 _VERBS = {("power", "0"): "off", ("power", "1"): "on", ("reset", "1"): "reboot"}
 
@@ -24,12 +25,12 @@ _SETTINGS = """\
 name "{node}"
 set_working_mc 0x20
 startlan 1
-  addr 0.0.0.0 623
+  addr 0.0.0.0 {port}
   priv_limit admin
   allowed_auths_admin md5
   guid {number:032x}
 endlan
-chassis_control "/usr/sbin/paceline-lab-power {node}"
+chassis_control "{power}"
 user 2 true "{user}" "{password}" admin 10 md5
 """
 _COMMANDS = """\
@@ -50,13 +51,23 @@ def fence_options(node: str) -> tuple[str, ...]:
 
 def start(member: str, environment: Mapping[str, str]) -> None:
     """Start the simulator in the member that is a controller. Raises OSError."""
-    node, number = layout.controlled_by(member), layout.host_number(member)
+    node = layout.controlled_by(member)
     _FOLDER.mkdir()
-    settings, commands = _FOLDER / "lan.conf", _FOLDER / "commands"
-    settings.write_text(_SETTINGS.format(node=node, number=number, user=USER, password=PASSWORD))
-    commands.write_text(_COMMANDS)
-    words = ["ipmi_sim", "-n", "-c", str(settings), "-f", str(commands), "-s", str(_FOLDER)]
+    words = prepare(_FOLDER, node, power=f"/usr/sbin/paceline-lab-power {node}")
     spawn(words, environment=environment, files=(0, 1, 2))
+
+
+def prepare(folder: Path, node: str, *, power: str, port: int = _PORT) -> list[str]:
+    """Write a simulator's files; return the words that run it. `power` is what it calls."""
+    number = layout.host_number(layout.controller_of(node))
+    settings, commands = folder / "lan.conf", folder / "commands"
+    settings.write_text(
+        _SETTINGS.format(
+            node=node, number=number, port=port, power=power, user=USER, password=PASSWORD
+        )
+    )
+    commands.write_text(_COMMANDS)
+    return ["ipmi_sim", "-n", "-c", str(settings), "-f", str(commands), "-s", str(folder)]
 
 
 def main() -> int:
