@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
+from paceline.model.plan import Plan
 from paceline.model.status import Reach
 from paceline.scheduler import schedule
 
@@ -10,7 +11,12 @@ DUMMY = 'class="ocf" provider="heartbeat" type="Dummy"'
 CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'
 REMOTE = f'<primitive id="far" {CONNECTION}/>'
 NO_PARAMETERS = "f2317cad3d54cec5d7d7aa7d0bf35cf8"
-RESULTS = {"runs": ("start", 0, 0), "stopped": ("stop", 0, 0), "failed": ("monitor", 30_000, 1)}
+RESULTS = {
+    "sent": ("migrate_to", 0, 0),
+    "runs": ("start", 0, 0),
+    "stopped": ("stop", 0, 0),
+    "failed": ("monitor", 30_000, 1),
+}
 
 
 def guest(**meta: str) -> str:
@@ -30,14 +36,13 @@ def history(**resources: str) -> str:
         rows += f"""<lrm_resource id="{name}" {CONNECTION if name == "far" else DUMMY}>
             <lrm_rsc_op id="{name}_last_0" operation="{task}" interval="{interval}" call-id="1"
             rc-code="{rc}" op-status="0" op-digest="{NO_PARAMETERS}"
-            transition-key="1:1:0:k"/></lrm_resource>"""
+            transition-key="1:1:0:k" migrate_source="near" migrate_target="far"
+            /></lrm_resource>"""
     return f"<lrm><lrm_resources>{rows}</lrm_resources></lrm>"
 
 
-def waits(
-    node: str, reach: Reach, *, near: str, far: str = "", wish: str = ""
-) -> dict[str, set[str]]:
-    """Return each action of the plan with all that comes before it; `app` likes the member."""
+def plan_of(node: str, reach: Reach, *, near: str, far: str = "", wish: str = "") -> Plan:
+    """Return the plan; `app` likes the member."""
     document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/>
         <nodes><node id="1" uname="near"/></nodes><resources>{node}<primitive id="app" {DUMMY}/>
         <primitive id="power" class="stonith" type="fence_ipmilan"/></resources><constraints>
@@ -49,7 +54,12 @@ def waits(
     snapshot = snapshot_of_file(document.encode(), 0)
     status = snapshot.status
     nodes = tuple(replace(n, reach=reach) if n.name == "far" else n for n in status.nodes)
-    plan = schedule(replace(snapshot, status=replace(status, nodes=nodes)))
+    return schedule(replace(snapshot, status=replace(status, nodes=nodes)))
+
+
+def waits(node: str, reach: Reach, **given: str) -> dict[str, set[str]]:
+    """Return each action of the plan with all that comes before it."""
+    plan = plan_of(node, reach, **given)
     words = {a.id: f"{a.task} {a.resource or a.node}" for a in plan.actions if not a.interval_ms}
     found: dict[str, set[str]] = {word: set() for word in words.values()}
     for action in [each for each in plan.actions if each.id in words] * len(words):
@@ -75,6 +85,12 @@ def test_no_service_elsewhere_waits_for_a_guest_that_boots() -> None:
     near = history(vm="runs", far="stopped", app="stopped")
     assert waits(guest(), Reach.DOWN, near=near)["start app"] == set()
     assert "start far" in waits(guest(), Reach.UNSEEN, near=near)["start app"]
+
+
+def test_what_was_sent_to_a_remote_node_is_stopped_there_before_it_starts_anew() -> None:
+    near, far = history(far="runs", app="sent"), history(app="stopped")
+    plan = plan_of(REMOTE, Reach.HELD, near=near, far=far)
+    assert ("stop", "app", "far") in [(a.task, a.resource, a.node) for a in plan.actions]
 
 
 def test_a_guest_that_lacks_only_its_connection_is_dialled_and_not_recovered() -> None:

@@ -220,6 +220,8 @@ def _begin_after_fence(top: Resource, fence: Action) -> None:
 
 
 def _wait_for_fence(work: Work, rsc: Resource, action: Action, node: Node, fence: Action) -> None:
+    if rsc.is_remote_connection and node.reach is not None and rsc is not node.remote_resource:
+        return  # It never runs there, and the fencing may wait for what lies behind it.
     # What needs only quorum waits where the target may run it and was never asked.
     is_unknown_there = (
         rsc.requires == "quorum"

@@ -6,7 +6,7 @@ there) unless something newer was recorded. Only the first done: the migration i
 be gone on with. The second failed: it may run on both.
 """
 
-from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.status import HistoryEntry, OperationOutcome, Reach
 from paceline.scheduler.history_effects import Found, add_running
 from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
@@ -44,7 +44,7 @@ class Migrations:
         later = [e for e in entries if e.call_id > entry.call_id and e.task != "migrate_to"]
         there = self._entries(rsc, target)
         if any(e.task in ("stop", "start", "migrate_from") for e in later):
-            is_over = any(e.task != "stop" for e in later) or not there or not target.is_online
+            is_over = any(e.task != "stop" for e in later) or not there or not _is_there(target)
             has_arrived = any(e.task == "migrate_from" and not _is_before(e, entry) for e in there)
             if not is_over and not has_arrived and not _state_after(there, entry, None):
                 # It was sent there and nothing is known of it since: it must begin anew.
@@ -73,10 +73,10 @@ class Migrations:
                 found.is_dangling = True
             return
         found.role = Role.STARTED
-        if has_ended and not newer and target.is_online:
+        if has_ended and not newer and _is_there(target):
             # The target's own history says that it failed there, and what follows from that.
             return
-        if newer or not target.is_online:
+        if newer or not _is_there(target):
             # It left, and did not arrive: nothing can be gone on with, only recovered.
             found.is_failed = True
             found.on_fail = max(found.on_fail, OnFail.RESTART)
@@ -89,7 +89,7 @@ class Migrations:
         What the cluster's order of events shows to be known there since is known.
         """
         target = self._work.node_by_name.get(entry.migrate_target)
-        if node.is_online or target is None or not target.is_online:
+        if node.is_online or target is None or not _is_there(target):
             return
         there = self._entries(rsc, target)
         if any(each.position > entry.position for each in there):
@@ -101,7 +101,7 @@ class Migrations:
         if entry.task == "migrate_to":
             found.role = max(found.role, Role.STARTED)
             target = self._work.node_by_name.get(entry.migrate_target)
-            if target is not None and target.is_online:
+            if target is not None and _is_there(target):
                 there = self._entries(rsc, target)
                 has_ended = any(
                     e.task == "migrate_from" and not _is_before(e, entry) for e in there
@@ -111,7 +111,7 @@ class Migrations:
             return
         found.role = max(found.role, Role.STARTED)
         source = self._work.node_by_name.get(entry.migrate_source)
-        if source is not None and source.is_online:
+        if source is not None and _is_there(source):
             here = self._entries(rsc, source)
             departure = next((e for e in reversed(here) if e.task == "migrate_to"), None)
             later = [
@@ -123,6 +123,11 @@ class Migrations:
             ]
             if departure is not None and not later:
                 found.also_on.append(source)
+
+
+def _is_there(node: Node) -> bool:
+    """Say whether the other end is online; a remote node is settled only after the members."""
+    return node.is_online or node.reach in (Reach.HELD, Reach.IDLE)
 
 
 def _is_before(one: HistoryEntry, other: HistoryEntry) -> bool:

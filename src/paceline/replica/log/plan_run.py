@@ -62,6 +62,11 @@ def executor_of(action: PlannedAction) -> NodeName:
     return action.router or action.node
 
 
+def is_sent_to(state: State, node: NodeName) -> bool:
+    """Say whether a resource is on its way to a node, whose history does not show it yet."""
+    return any(flight.action.migrate_target == node for flight in state.flights.values())
+
+
 def is_same_work(left: PlannedAction, right: PlannedAction) -> bool:
     """Say whether an action in flight is what a new plan asks for, so that it is carried over."""
     return (
@@ -215,6 +220,8 @@ class PlanRun:
 
     def _leaves_early(self, action: PlannedAction) -> bool:
         """Say whether a node would be let go while something else is in flight there."""
+        if action.task == "stop" and NodeName(action.resource) in self._state.remotes:
+            return is_sent_to(self._state, NodeName(action.resource))
         return action.task == SHUTDOWN_TASK and any(
             _is_there(flight.action, action.node)
             and not any(is_same_work(flight.action, other) for other in self.actions.values())
