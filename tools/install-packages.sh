@@ -44,6 +44,16 @@ missing_remoted() {
         say pacemaker-remote - "Pacemaker's service for remote nodes, unpacked in $unpacked"
 }
 
+# What `./dev test` looks at the page with (`--browser`). Ubuntu has it as a snap only, which tests cannot steer.
+missing_browser() {
+    case $(command -v chromium || true) in "" | /snap/*) ;; *) return 0 ;; esac
+    if ! have chromium && grep -qsx ID=debian /etc/os-release; then
+        say chromium - "the page is tested in a real browser"
+    else
+        say "The page's tests in a browser are skipped: they need chromium, and not as a snap." >&2
+    fi
+}
+
 # What `./dev test --all` tries Paceline with, in the same form.
 missing_large() {
     missing_remoted
@@ -222,7 +232,7 @@ main() {
 
 case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
-    *) case ${1:-} in --large | --machines | --more-machines) main; wanted=missing_$(say "${1#--}" | tr - _); shift ;; esac
+    *) case ${1:-} in --browser | --large | --machines | --more-machines) main; wanted=missing_$(say "${1#--}" | tr - _); shift ;; esac
        main "$@"
        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
            fail "Python 3.11 or later is needed, this machine's python3 is older" \

@@ -124,8 +124,8 @@ class Browser:
         """Keep what is seen, where PACELINE_PICTURES names a folder."""
         if folder := os.environ.get("PACELINE_PICTURES"):
             self.value("scrollTo(0, 0)")
-            taken = self.call("Page.captureScreenshot", format="png")["data"]
-            Path(folder, f"{name}.png").write_bytes(base64.b64decode(taken))
+            taken = self.call("Page.captureScreenshot", format="webp", quality=75)["data"]
+            Path(folder, f"{name}.webp").write_bytes(base64.b64decode(taken))
 
 
 def _finder(selector: str, pattern: str) -> str:

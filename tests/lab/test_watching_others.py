@@ -1,0 +1,74 @@
+"""The page in labs of their own: during the demo, and on a host that knows a second cluster."""
+
+import os
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from browser import Browser
+from lab_needs import need_lab
+
+from paceline.lab import cluster
+from paceline.lab.demo import story
+from paceline.lab.demo.main import make_scene
+from paceline.lab.demo.scene import PASSWORD
+from paceline.lab.demo.troubles import find_active, other_node
+from paceline.lab.lab import Lab
+from paceline.lab.page import PageDoors
+
+pytestmark = [pytest.mark.lab, pytest.mark.long]
+
+
+@pytest.fixture
+def page(tmp_path: Path) -> Iterator[Browser]:
+    need_lab()
+    with closing(Browser(tmp_path)) as opened:
+        yield opened
+        assert not opened.faults
+
+
+def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
+    with Lab(f"shown-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
+        scene = make_scene(lab)
+        *before, fail_over = story.CHAPTERS
+        for chapter in before:
+            chapter(scene)
+        lost = find_active(scene)
+        left = other_node(lost)
+        page.call("Page.navigate", url=doors.urls[left])
+        page.sign_in("hacluster", PASSWORD)
+        page.sees(f"#nodes [aria-label={lost}]", "WebService.*started")
+        fail_over(scene)
+        page.sees(f"#nodes [aria-label={left}]", "WebService.*started")
+        page.sees("#verdict", "All is well.*fencing on")
+        page.sees(".happening", f"{lost} was lost.*fenced")
+        page.picture("demo")
+        page.look_like(1200, 800, "dark")
+        page.click(".happening", f"{lost} was lost.*fenced")
+        page.sees("#detail", f"fence {lost}.*start WebService on {left}.*WHY.*It leaves {lost}")
+        page.picture("episode")
+        page.press("Escape")
+        page.click("#happenings summary")
+        page.sees(".happening", "WebService failed to start")
+        # Of its own power cut this node knows from the other.
+        page.click(".happening", f"{left} was lost.*WebService")
+        page.sees("#detail", f"start WebService on {lost}")
+
+
+def test_clusters_stand_side_by_side(page: Browser) -> None:
+    with Lab(f"sides-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
+        cluster.set_password(lab)
+        auth = f"pcs host auth -u hacluster -p {cluster.PASSWORD}"
+        lab.shell_everywhere(
+            f"{auth} $HOSTNAME && pcs cluster setup of-$HOSTNAME $HOSTNAME --start --wait"
+            " && pcs property set stonith-enabled=false"
+            " && pcs resource create Job-$HOSTNAME ocf:heartbeat:Dummy --wait"
+        )
+        lab.nodes[0].shell(f"{auth} worker2").check()
+        page.call("Page.navigate", url=doors.urls["worker1"])
+        page.sign_in("hacluster", cluster.PASSWORD)
+        page.sees("#others", "of-worker1.*All is well.*of-worker2.*All is well.*Job-worker2")
+        page.picture("clusters")
+        lab.crash("worker2")
+        assert "Job-worker2" not in page.sees("#others", "Unable to communicate with worker2")
