@@ -61,7 +61,8 @@ def change_timers(
         f"Trying token {wanted.token_ms} ms for {watch_ms // 1000} s; meanwhile no node is lost "
         "sooner than before..."
     )
-    trouble = _watch(ports, trial, wanted, before, watch_ms=watch_ms, days=days)
+    with request.waits.saying("The ring holds so far."):
+        trouble = _watch(ports, trial, wanted, before, watch_ms=watch_ms, days=days)
     if trouble:
         request.progress(f"Going back: {trouble}")
     last = old if trouble else new
