@@ -6,8 +6,8 @@ import socket
 import ssl
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 
 from paceline.adapters.remote.frames import (
     AT_MEMBER,
@@ -18,21 +18,25 @@ from paceline.adapters.remote.frames import (
     read_frame,
     write_frame,
 )
+from paceline.adapters.remoted.line import serve_line
+from paceline.adapters.remoted.psk import HandshakeError
+from paceline.adapters.remoted.tools import Tools
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import Dial, HangUp, Say
 from paceline.replica.events import LineClosed, LineHeard
-from paceline.replica.remote.messages import ToNode
+from paceline.replica.remote.messages import ToMember, ToNode
 
 THREADS = 4
 """For keys and names; not the daemon's own, which a silent name server must not use up."""
+_Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 @dataclass(slots=True)
 class _Line:
-    """One line: what was said before it was open, and the tasks that end with it."""
+    """One line: what was said and no writer has taken, and the tasks that end with it."""
 
     writer: asyncio.StreamWriter | None = None
-    unsent: list[ToNode] = field(default_factory=list)
+    unsent: asyncio.Queue[ToNode] = field(default_factory=asyncio.Queue)
     tasks: set[asyncio.Task[None]] = field(default_factory=set)
 
     def keep(self, task: asyncio.Task[None]) -> None:
@@ -65,7 +69,7 @@ class Dialer:
             for task in self._lines.pop(effect.line).tasks:
                 task.cancel()
         elif (line := self._lines[effect.line]).writer is None:
-            line.unsent.append(effect.message)
+            line.unsent.put_nowait(effect.message)
         else:
             write_frame(line.writer, effect.message)
 
@@ -79,34 +83,50 @@ class Dialer:
 
     async def _serve(self, dial: Dial, line: _Line) -> None:
         try:
-            reader, line.writer = await self._open(dial)
-            if line.writer.get_extra_info("ssl_object").selected_alpn_protocol() is None:
-                raise ConnectionError("its release and this one share no format: upgrade the older")
-            for unsent in line.unsent:
-                write_frame(line.writer, unsent)
-            while True:
-                message = await read_frame(reader, AT_MEMBER, TO_MEMBER_BYTES_MAX)
-                if not isinstance(message, Question):
-                    self._handler(LineHeard(line=dial.line, node=dial.node, message=message))
-                elif len(line.tasks) > 2 * QUESTIONS_MAX:
-                    raise ConnectionError("it asks too much at once")
-                else:
-                    line.keep(asyncio.ensure_future(self._respond(dial.node, message, line.writer)))
+            loop = asyncio.get_running_loop()
+            key, context, addresses = await loop.run_in_executor(self._threads, self._prepare, dial)
+            address, streams = await _open(addresses, dial.port, context)
+            if streams is None:
+                await self._serve_pacemakers(dial, line, address, key)
+            else:
+                await self._serve_ours(dial, line, streams)
         except (OSError, ValueError, OverflowError) as problem:
             self._handler(LineClosed(line=dial.line, why=_in_words(problem)))
         finally:
             if line.writer is not None:
                 line.writer.transport.abort()
 
-    async def _open(self, dial: Dial) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        loop = asyncio.get_running_loop()
-        context, addresses = await loop.run_in_executor(self._threads, self._prepare, dial)
-        for address in addresses[:-1]:
-            with suppress(OSError):
-                return await asyncio.open_connection(address, dial.port, ssl=context)
-        return await asyncio.open_connection(addresses[-1], dial.port, ssl=context)
+    async def _serve_ours(self, dial: Dial, line: _Line, streams: _Streams) -> None:
+        reader, line.writer = streams
+        if line.writer.get_extra_info("ssl_object").selected_alpn_protocol() is None:
+            raise ConnectionError("its release and this one share no format: upgrade the older")
+        while not line.unsent.empty():
+            write_frame(line.writer, line.unsent.get_nowait())
+        while True:
+            message = await read_frame(reader, AT_MEMBER, TO_MEMBER_BYTES_MAX)
+            if not isinstance(message, Question):
+                self._hear(dial, message)
+            elif len(line.tasks) > 2 * QUESTIONS_MAX:
+                raise ConnectionError("it asks too much at once")
+            else:
+                line.keep(asyncio.ensure_future(self._respond(dial.node, message, line.writer)))
 
-    def _prepare(self, dial: Dial) -> tuple[ssl.SSLContext, list[str]]:
+    async def _serve_pacemakers(self, dial: Dial, line: _Line, address: str, key: bytes) -> None:
+        def ask(request: bytes) -> Awaitable[bytes]:
+            return self._answer(dial.node, Question(name=os.urandom(12).hex(), request=request))
+
+        await serve_line(
+            (address, dial.port),
+            key,
+            next_order=line.unsent.get,
+            on_message=partial(self._hear, dial),
+            tools=Tools(dial.node, ask),
+        )
+
+    def _hear(self, dial: Dial, message: ToMember) -> None:
+        self._handler(LineHeard(line=dial.line, node=dial.node, message=message))
+
+    def _prepare(self, dial: Dial) -> tuple[bytes, ssl.SSLContext, list[str]]:
         # It brings `cryptography`, which a cluster without remote nodes need not load.
         from paceline.adapters.remote.tls import member_context
 
@@ -114,7 +134,7 @@ class Dialer:
         if key is None:
             raise ValueError("this member has no key for remote nodes (/etc/pacemaker/authkey)")
         found = socket.getaddrinfo(dial.address, None, type=socket.SOCK_STREAM)
-        return member_context(key, dial.node), [str(each[4][0]) for each in found]
+        return key, member_context(key, dial.node), [str(each[4][0]) for each in found]
 
     async def _respond(
         self, node: NodeName, question: Question, writer: asyncio.StreamWriter
@@ -122,11 +142,30 @@ class Dialer:
         write_frame(writer, Response(name=question.name, answer=await self._answer(node, question)))
 
 
+async def _open(
+    addresses: list[str], port: int, context: ssl.SSLContext
+) -> tuple[str, _Streams | None]:
+    """Return the first address that answers; no streams where that knows no certificates."""
+    address, *others = addresses
+    try:
+        return address, await asyncio.open_connection(address, port, ssl=context)
+    except OSError as problem:
+        is_turned_down = isinstance(problem, ssl.SSLError | ConnectionResetError)
+        if is_turned_down and not isinstance(problem, ssl.SSLCertVerificationError):
+            return address, None
+        if not others:
+            raise
+    return await _open(others, port, context)
+
+
 def _in_words(problem: Exception) -> str:
     if isinstance(problem, ssl.SSLCertVerificationError):
         return "its /etc/pacemaker/authkey is not this cluster's key for it"
-    if isinstance(problem, ssl.SSLError) or not str(problem):
-        return "no TLS session came about: is it paceline-remote that listens there?"
+    if isinstance(problem, ssl.SSLError | HandshakeError) or not str(problem):
+        return (
+            "no TLS session came about: is it paceline-remote or pacemaker-remoted that listens "
+            "there, with this cluster's /etc/pacemaker/authkey?"
+        )
     if isinstance(problem, OSError) and problem.errno and problem.errno > 0:
         return os.strerror(problem.errno)
     return str(problem)
