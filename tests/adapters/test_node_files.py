@@ -129,3 +129,24 @@ def test_keys_that_others_could_read_are_closed_and_named(paths: NodePaths) -> N
     (paths.corosync / "authkey").chmod(0o444)
     assert files.close_secrets() == (paths.corosync / "authkey",)
     assert files.close_secrets() == ()
+
+
+def test_the_remote_key_is_linked_for_bundles_while_there_is_a_cluster(paths: NodePaths) -> None:
+    files = LocalNodeFiles(paths)
+    files.write(FileName.REMOTE_AUTHKEY, b"ours")
+    files.link_remote_key()
+    files.link_remote_key()
+    assert paths.pacemaker_authkey.read_bytes() == b"ours"
+    files.remove_cluster()
+    files.link_remote_key()
+    assert not paths.pacemaker_authkey.is_symlink()
+
+
+def test_another_key_in_the_links_place_is_named_and_kept(paths: NodePaths) -> None:
+    files = LocalNodeFiles(paths)
+    files.write(FileName.REMOTE_AUTHKEY, b"ours")
+    files.write(FileName.PACEMAKER_AUTHKEY, b"theirs")
+    with pytest.raises(ValueError, match="authkey is not the cluster's key:  ln -sf"):
+        files.link_remote_key()
+    files.remove_cluster()
+    assert paths.pacemaker_authkey.read_bytes() == b"theirs"

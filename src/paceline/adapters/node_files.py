@@ -146,6 +146,18 @@ class LocalNodeFiles:
                     found.append(path)
         return tuple(found)
 
+    def link_remote_key(self) -> None:
+        """Show the key for remote nodes where bundles mount it from, and people copy it from.
+
+        Raises ValueError where another key is there, which is left alone; OSError.
+        """
+        key, link = self._places[FileName.REMOTE_AUTHKEY].path, self._paths.pacemaker_authkey
+        if key.exists() and not os.path.lexists(link):
+            link.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+            link.symlink_to(key)
+        if self.read(FileName.PACEMAKER_AUTHKEY) != self.read(FileName.REMOTE_AUTHKEY):
+            raise ValueError(f"{link} is not the cluster's key:  ln -sf {key} {link}")
+
     def has_cluster_state(self) -> bool:
         """Say whether a cluster's corosync.conf or anything of its state is here."""
         conf = self.read(FileName.COROSYNC_CONF)
@@ -161,6 +173,9 @@ class LocalNodeFiles:
         with contextlib.suppress(FileNotFoundError):
             sync_folder(self._paths.corosync)
         StoppedCib(self._paths).clear()
+        link = self._paths.pacemaker_authkey
+        if link.is_symlink() and link.readlink() == self._places[FileName.REMOTE_AUTHKEY].path:
+            link.unlink()
         for path in tuple(self._cluster_state()):
             if path.is_dir() and not path.is_symlink():
                 shutil.rmtree(path)

@@ -48,6 +48,7 @@ from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.loop import StallMeter, make_loop
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.notify import ServiceNotifier
+from paceline.daemon.remote.first_process import leave_reaper_behind
 from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.tool_links import link_tools
@@ -220,6 +221,12 @@ class Daemon:
                 await recorder.close()
             self._notes.close()
 
+    def _link_remote_key(self) -> None:
+        try:
+            LocalNodeFiles(node_paths(os.environ)).link_remote_key()
+        except (OSError, ValueError) as problem:
+            self._notes.say("warning", "no-key-for-bundles", str(problem))
+
     def _note_stored(self, stored: Stored) -> None:
         level = "warning" if stored.was_damaged else "info"
         detail = stored.detail or f"{len(stored.records)} records since the checkpoint"
@@ -375,6 +382,7 @@ class Daemon:
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         await server.open()
+        self._link_remote_key()
         dialer = Dialer(inlet, _read_remote_key, answerer.answer_remote)
         secrets = node_paths(os.environ).secrets
         driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
@@ -475,14 +483,16 @@ def _read_remote_key() -> bytes | None:
 def main() -> int:
     """Run the daemon of this node, or with `--remote` the service of a remote node.
 
+    It is that too by the name `pacemaker-remoted`, which bundles run in their containers.
     Both take the same lock: no machine is both. Returns the exit status.
     """
     settings = read_settings(os.environ)
     try:
+        leave_reaper_behind()
         boot_id = read_boot_id()
         make_folder(settings.state_dir)
         life = DaemonLife(settings.runtime_dir, boot_id)
-        if "--remote" in sys.argv[1:]:
+        if "--remote" in sys.argv[1:] or Path(sys.argv[0]).name == "pacemaker-remoted":
             from paceline.daemon.remote.service import serve  # a member needs none of it
 
             asyncio.run(serve(settings, _folders(settings), boot_id, life.incarnation))
