@@ -1,6 +1,7 @@
 """Two members and Debian's unchanged pacemaker-remoted: the tests go on from one another."""
 
 import os
+import sys
 from collections.abc import Iterator
 
 import pytest
@@ -25,13 +26,23 @@ case $1 in
 meta-data) echo '<resource-agent name="Noted"><version>1.0</version></resource-agent>';;
 start) while [ -e $state.slow ]; do sleep 0.1; done
     [ -z "$OCF_RESKEY_fails" ] || { echo "ocf-exit-reason:$OCF_RESKEY_fails" >&2; exit 1; }
-    echo 0 > $state
+    printf 'no text: \\377\\001'; echo 0 > $state
     [ -z "$OCF_RESKEY_CRM_meta_clone" ] || crm_master -l reboot -v $(crm_node -n | tr -d a-z)0;;
 promote) echo 8 > $state;;
 demote) echo 0 > $state;;
 stop) rm -f $state;;
 monitor) env > $state.new; mv $state.new $state.env; exit $(cat $state || echo 7);;
 esac
+"""
+ANOTHER_TAKES = f"""
+import asyncio, os
+from paceline.adapters.remoted.line import serve_line
+from paceline.replica.remote.messages import Beat, Hold, Take
+orders = asyncio.Queue()
+orders.put_nowait(Take(hold=Hold(epoch=0, position=0, member="another", node="{FAR}")))
+orders.put_nowait(Beat())
+asyncio.run(serve_line(("192.168.222.33", 3121), open("{KEY}", "rb").read(), tools=None,
+    next_order=orders.get, on_message=lambda heard: isinstance(heard, Beat) and os._exit(0)))
 """
 SETUP = (
     "pcs host auth worker1 worker2 -u hacluster -p paceline",
@@ -106,6 +117,12 @@ def test_it_starts_monitors_promotes_and_notifies(lab: Lab) -> None:
     assert given <= set(run(lab.node(FAR), "cat /run/noted.A.env").splitlines())
 
 
+def test_an_agent_gets_its_secret(lab: Lab) -> None:
+    _create_on_far(lab, "S", "ocf:lab:Noted op monitor interval=1s")
+    _do(lab, "cibsecret set S word sesame")
+    _wait_for(lab, FAR, "cat /run/noted.S.env", "OCF_RESKEY_word=sesame")
+
+
 @pytest.mark.parametrize(
     ("name", "words", "why"),
     [
@@ -137,7 +154,8 @@ def test_a_failed_start_says_why(lab: Lab, name: str, words: str, why: str) -> N
         ("crm_mon --output-as=xml", '<status code="0"'),
         ("crm_resource --locate -r A", f"running on: {FAR}"),
         (f"crm_resource --refresh -r A -N {FAR}", "got reply"),
-        ("crm_failcount -r A -G", "value=0"),
+        (f"crm_resource --fail -r S -N {FAR}; crm_failcount -r S -G", "value=1"),
+        (f"crm_resource --cleanup -r S -N {FAR}; crm_failcount -r S -G", "value=0"),
         ("for n in $(seq 20); do crm_node -n & done | wc -l", "20"),
     ],
 )
@@ -169,6 +187,16 @@ def test_services_are_untouched_when_the_connection_moves(lab: Lab) -> None:
         _do(lab, "pcs constraint delete far")
     assert _tasks(lab, "A") == ["start"]
     assert "demote" not in _tasks(lab, "P")
+
+
+def test_a_member_lets_go_when_another_has_taken_the_node(lab: Lab) -> None:
+    _do(lab, f"pcs constraint location add far {FAR} worker2 100")
+    _do(lab, f"{sys.executable} -c '{ANOTHER_TAKES}'")
+    _wait_for(lab, "worker2", f"cat {LOG}", "ends: another is connected to it")
+    _wait_for(lab, FAR, THEIRS + "crm_node -n", FAR)
+    _wait_until_on(lab, FAR, "worker2")
+    _do(lab, "pcs constraint delete far")
+    assert _tasks(lab, "A") == ["start"]
 
 
 def test_a_start_whose_end_was_not_heard_is_run_again(lab: Lab) -> None:

@@ -8,6 +8,8 @@ that nobody knows how it ended.
 import asyncio
 from collections.abc import Awaitable, Callable
 
+from msgspec.structs import replace
+
 from paceline.adapters.clock import SystemClock
 from paceline.adapters.executor.executor import SLOTS_MIN
 from paceline.adapters.executor.recurring import Recurring, RecurringKey, wait_ms
@@ -19,7 +21,7 @@ from paceline.adapters.remoted.tool_sessions import ToolSessions
 from paceline.adapters.remoted.tools import Tools
 from paceline.adapters.remoted.wire import TLS_USER, Wire
 from paceline.cib.tree import Element
-from paceline.model.operation import Operation, OperationResult
+from paceline.model.operation import OperationResult
 from paceline.model.status import OperationOutcome
 from paceline.replica.remote.messages import Beat, Cancel, Deed, Hold, Run, Take, ToMember, ToNode
 from paceline.replica.remote.outpost import Outpost
@@ -76,8 +78,12 @@ class _Hands:
         self._tasks.create_task(self._wire.listen(self._hear))
         await self._wire.sign_on(f"paceline-{take.hold.member}")
         life, deeds = await self._memory.read_life(), await self._memory.read_deeds()
-        if take.is_resumed:
-            deeds = [d for d in deeds if d.result.entry.outcome is not OperationOutcome.UNKNOWN]
+        unheard = {
+            deed.result.operation_id
+            for deed in deeds
+            if take.is_resumed and deed.result.entry.outcome is OperationOutcome.UNKNOWN
+        }
+        deeds = [deed for deed in deeds if deed.result.operation_id not in unheard]
         self._hold = await self._memory.read_hold()
         self._outpost = Outpost(self, life, self._hold, deeds)
         order: ToNode = take
@@ -88,6 +94,8 @@ class _Hands:
             order = await next_order()
             if isinstance(order, Beat | Run):
                 await self._check_hold()
+            if isinstance(order, Run) and order.operation.operation_id in unheard:
+                order = replace(order, only_if_begun=False)
 
     async def _check_hold(self) -> None:
         """It obeys all who have the key: we have to look ourselves. The answer shows it lives."""
@@ -135,21 +143,22 @@ class _Hands:
         told = Recurring(operation)
         await asyncio.sleep((action.start_delay_ms + operation.first_after_ms) / 1000)
         while True:
-            result = await self._run_once(operation, run.at_once or SLOTS_MIN)
+            result = await self._run_once(run)
             if told.take(result.entry.outcome, result.entry.rc, run_ms=result.entry.last_run_ms):
                 self._outpost.finished(result)
             if not action.interval_ms:
                 return
             await asyncio.sleep(wait_ms(told.key, self._clock.now_ms()) / 1000)
 
-    async def _run_once(self, operation: Operation, at_once: int) -> OperationResult:
+    async def _run_once(self, run: Run) -> OperationResult:
         """Monitors have slots of their own: those that hang keep no stop waiting."""
+        operation, at_once = run.operation, run.at_once or SLOTS_MIN
         asked_ms, is_recurring = self._clock.now_ms(), bool(operation.action.interval_ms)
         async with self._slots.setdefault((is_recurring, at_once), asyncio.Semaphore(at_once)):
             queue_ms, began_ms = self._clock.now_ms() - asked_ms, self._clock.wall_ms()
             if not is_recurring:
                 await self._check_hold()
-            answer = await self._operations.run(operation)
+            answer = await self._operations.run(operation, run.secrets)
         return operation_result(
             operation, answer, last_run_ms=began_ms, last_rc_change_ms=began_ms, queue_ms=queue_ms
         )

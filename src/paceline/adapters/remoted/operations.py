@@ -12,6 +12,7 @@ from paceline.adapters.executor.results import (
     not_runnable_here,
 )
 from paceline.adapters.remoted.wire import Wire, element, is_refusal
+from paceline.adapters.secret_values import Pairs
 from paceline.cib.read_attributes import number_or
 from paceline.cib.read_status import STATUS_CODES
 from paceline.cib.tree import Element
@@ -33,13 +34,13 @@ class Operations:
         self._agents: dict[str, Agent] = {}
         self._awaited: dict[str, asyncio.Future[Element]] = {}
 
-    async def run(self, operation: Operation) -> Answer:
+    async def run(self, operation: Operation, secrets: Pairs) -> Answer:
         """Run it once, also a recurring one: then none outlives the member that wanted it."""
         action, agent = operation.action, operation.action.agent
         if agent is None:
             return not_run("the operation names no agent")
         parameters = element("attributes")
-        for parameter, value in _parameters(operation).items():
+        for parameter, value in (_parameters(operation) | dict(secrets)).items():
             try:
                 parameters.set(parameter, value)
             except ValueError:

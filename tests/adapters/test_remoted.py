@@ -1,0 +1,78 @@
+"""What a working pacemaker-remoted never sends; `tests/lab` has the real one."""
+
+import asyncio
+import errno
+import struct
+
+import pytest
+from lxml import etree
+
+from paceline.adapters.remoted.cib_calls import CibCallError, change_cib
+from paceline.adapters.remoted.psk import PskStream
+from paceline.adapters.remoted.tools import Tools
+from paceline.adapters.remoted.wire import BODY_BYTES_MAX, Wire
+
+CIB = '<cib><configuration><nodes><node id="far" uname="far"/></nodes></configuration></cib>'
+
+
+class Recorded(PskStream):
+    """Gives these bytes, then ends."""
+
+    def __init__(self, content: bytes) -> None:
+        self._content = content
+
+    async def read(self, count: int) -> bytes:
+        if count > len(self._content):
+            raise ConnectionError("at its end")
+        found, self._content = self._content[:count], self._content[count:]
+        return found
+
+
+def _message(body: bytes, length: int = 0) -> bytes:
+    length = length or len(body)
+    return struct.pack("<IIQQIIII", 0xBADADBBD, 1, 1, 0, 40 + length, 40, 0, length) + body
+
+
+@pytest.mark.parametrize(
+    ("sent", "why"),
+    [
+        (b"x" * 40, "head of a message"),
+        (_message(b"", BODY_BYTES_MAX + 1), "too large"),
+        (_message(b"<a\0"), "not understood"),
+        (_message(b'<!DOCTYPE a [<!ENTITY b "c">]><a/>\0'), "document type"),
+        (_message(b'<a lrmd_remote_msg_type="reply" lrmd_remote_msg_id="9"/>\0'), "at its end"),
+    ],
+)
+def test_a_garbled_message_ends_the_line_with_a_reason(sent: bytes, why: str) -> None:
+    with pytest.raises(ConnectionError, match=why):
+        asyncio.run(Wire(Recorded(sent)).listen(lambda _: pytest.fail("no notice was sent")))
+
+
+@pytest.mark.parametrize(
+    "request_text",
+    [
+        '<r t="pacemakerd"/>',
+        '<r t="attrd" task="update" attr_regex=".*"/>',
+        '<r t="attrd" task="update" attr_name="a" attr_dampening="soon"/>',
+        '<r t="crmd" crm_task="lrm_delete"/>',
+        '<r t="stonith-ng" st_op="st_fence"/>',
+    ],
+)
+def test_what_is_not_served_never_reaches_the_daemon(request_text: str) -> None:
+    tools = Tools("far", lambda asked: pytest.fail(asked.decode()))
+    assert asyncio.run(tools.answer(etree.fromstring(request_text))) is None
+
+
+@pytest.mark.parametrize(
+    ("words", "number"),
+    [
+        ('cib_op="cib_replace"', errno.EOPNOTSUPP),
+        ('cib_op="cib_modify" cib_callopt="512"', errno.EOPNOTSUPP),
+        ('cib_op="cib_modify" cib_section="["', errno.ENXIO),
+    ],
+)
+def test_a_change_that_is_not_known_is_refused(words: str, number: int) -> None:
+    call = etree.fromstring(f'<c {words}><cib_calldata><node id="far"/></cib_calldata></c>')
+    with pytest.raises(CibCallError) as caught:
+        change_cib(CIB, call)
+    assert caught.value.number == number
