@@ -33,6 +33,7 @@ STORIES = (
     ("migration-dangles", "vm", "A migration away from a1 arrived and was not finished there."),
     # Nodes that are not possible.
     ("asymmetric-cluster", "web", "Not a1: no constraint allows it there"),
+    ("bundle-host-dies", "A:0", "Not n1: it is not its container."),
     ("pending-node", "web", "Not a2: it has not joined completely yet."),
     ("maintenance-of-a-node", "r2", "Not a1: it is in maintenance."),
     ("silent-daemon-is-left-alone", "new", "Not a1: it is not heard: its Paceline daemon does"),

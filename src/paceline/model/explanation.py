@@ -49,7 +49,7 @@ class NodeVerdict(Struct, frozen=True, gc=False, kw_only=True):
     """One node for one resource: may it run there, with which score, made of what.
 
     `refusal` is empty where the node was possible; else why not (offline, unclean, standby,
-    maintenance, silent, shutting-down, pending, closed, banned, not-allowed).
+    maintenance, silent, shutting-down, pending, closed, banned, outside, not-allowed).
     """
 
     node: NodeName

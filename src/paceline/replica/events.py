@@ -117,6 +117,8 @@ class LineClosed(Struct, frozen=True, gc=False, kw_only=True):
 
     line: int
     why: str
+    is_refused: bool = False
+    """The machine answers, and nothing listens on the port."""
 
 
 class FenceDelayOver(Struct, frozen=True, gc=False, kw_only=True):

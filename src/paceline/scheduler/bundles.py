@@ -301,4 +301,14 @@ def _connection(
     return connection
 
 
-# Placement
+def host_meta(node: Node, task: str) -> dict[str, str]:
+    """Return the CRM_meta_* by which tools in a container keep attributes at its host.
+
+    Source: Pacemaker Explained, "Bundle Node Attributes".
+    """
+    container = node.remote_resource.container if node.remote_resource is not None else None
+    if node.bundle is None or container is None:
+        return {}
+    is_before_move = task in ("demote", "stop") and bool(container.running_on)
+    host = container.running_on[0] if is_before_move else node.host
+    return {"container_attribute_target": "host", "physical_host": host.name}

@@ -204,7 +204,7 @@ def refusal(work: Work, rsc: Resource, node: Node) -> str:
     if node.is_pending:
         return "pending"
     if node.name not in rsc.scores:
-        return "not-allowed"
+        return "outside" if rsc.bundle is not None and rsc.clone is not None else "not-allowed"
     if rsc.scores[node.name] < 0:
         return "banned"
     return ""

@@ -8,6 +8,7 @@ must know: parameters, time limit, expected result. Where everything will be the
 from paceline.cib.fence_devices import order_fencers
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Placement, Plan, PlannedAction
+from paceline.scheduler.bundles import host_meta
 from paceline.scheduler.digests import digest_of, only, without
 from paceline.scheduler.failures import find_operation, on_fail_of, operation_meta
 from paceline.scheduler.parameters import (
@@ -341,6 +342,10 @@ def agent_meta(
     if action.target_rc:
         values["op_target_rc"] = str(action.target_rc)
     values.update(action.notify_meta)
+    if rsc.bundle is not None:
+        values["bundle"] = rsc.bundle.id
+    if node is not None and rsc.meta.get("container-attribute-target") == "host":
+        values.update(host_meta(node, values.get("notify_operation", action.task)))
     return values
 
 

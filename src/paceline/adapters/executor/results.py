@@ -59,6 +59,19 @@ def answer_of_process(ended: Ended, *, task: str, timeout_ms: int, is_lsb: bool)
     )
 
 
+def with_last_error(answer: Answer) -> Answer:
+    """Return a failure with the last error that its agent logged, behind the reason it gave.
+
+    The agents of a bundle's parts give none, or one that names no folder, port or interface.
+    """
+    _, mark, rest = answer.output.rpartition("ERROR: ")
+    error = rest.partition("\n")[0].strip().removeprefix("Error: ")
+    if answer.rc == 0 or not mark or error in answer.exit_reason:
+        return answer
+    reason = f"{answer.exit_reason}: {error}" if answer.exit_reason else error
+    return msgspec.structs.replace(answer, exit_reason=reason[:EXIT_REASON_CHARACTERS_MAX])
+
+
 def answer_of_fence_agent(ended: Ended, *, timeout_ms: int) -> Answer:
     """Return a fence agent's answer; its last words are its reason."""
     answer = answer_of_process(ended, task="", timeout_ms=timeout_ms, is_lsb=False)

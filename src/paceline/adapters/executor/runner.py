@@ -37,6 +37,7 @@ from paceline.adapters.executor.results import (
     not_run,
     not_runnable_here,
     not_supported,
+    with_last_error,
 )
 from paceline.adapters.executor.service import resolve_service, script_path
 from paceline.adapters.executor.started import StartedBook
@@ -272,7 +273,9 @@ class AgentRunner:
         task, timeout_ms = operation.action.task, operation.action.timeout_ms
 
         def ended(how: Ended) -> None:
-            on_answer(answer_of_process(how, task=task, timeout_ms=timeout_ms, is_lsb=is_lsb))
+            answer = answer_of_process(how, task=task, timeout_ms=timeout_ms, is_lsb=is_lsb)
+            is_bundles_start = task == "start" and "bundle" in dict(operation.action.meta)
+            on_answer(with_last_error(answer) if is_bundles_start else answer)
 
         self._start(operation.operation_id, task, command, ended, on_answer)
 

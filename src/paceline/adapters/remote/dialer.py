@@ -91,7 +91,8 @@ class Dialer:
             else:
                 await self._serve_ours(dial, line, streams)
         except (OSError, ValueError, OverflowError) as problem:
-            self._handler(LineClosed(line=dial.line, why=_in_words(problem)))
+            is_refused = isinstance(problem, ConnectionRefusedError)
+            self._handler(LineClosed(line=dial.line, why=_in_words(problem), is_refused=is_refused))
         finally:
             if line.writer is not None:
                 line.writer.transport.abort()

@@ -116,6 +116,7 @@ _LEAVES = {
     "pending": "has not joined completely yet",
     "closed": "cannot be reached: its connection is, or will be, closed",
     "banned": "bans it",
+    "outside": "is not its container",
     "not-allowed": "is named by no constraint, and the cluster is asymmetric",
 }
 """What a node does or is that a resource cannot stay there."""

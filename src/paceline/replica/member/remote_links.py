@@ -63,6 +63,7 @@ class Link:
     port: int
     patience_ms: int
     taking: Operation | None
+    is_of_bundle: bool = False
     releasing: Operation | None = None
     monitors: dict[int, Operation] = field(default_factory=dict)
     runs: dict[OperationId, Run] = field(default_factory=dict)
@@ -141,6 +142,7 @@ class RemoteLinks:
             port=number_or(parameters.get("port"), PORT),
             patience_ms=action.timeout_ms,
             taking=operation,
+            is_of_bundle="bundle" in dict(action.meta),
         )
         self._new.append(link)
         self._dial(link)
@@ -246,7 +248,12 @@ class RemoteLinks:
     def closed(self, event: LineClosed) -> None:
         """A line ended, or never came about: the next tick dials again."""
         link = self._lines.get(event.line)
-        if link is not None:
+        if link is None:
+            return
+        if event.is_refused and link.is_of_bundle and link.taking is None:
+            # A container ends with its service: nothing will come back that is worth the wait.
+            self._give_up(link, f"{link.address} port {link.port}: {event.why}", is_failure=True)
+        else:
             self._hang_up(link, event.why)
 
     def _tick(self) -> None:
