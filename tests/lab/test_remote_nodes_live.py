@@ -79,7 +79,7 @@ def _shots(lab: Lab) -> int:
 @pytest.mark.parametrize(
     ("words", "why"),
     [
-        (f"{FAR} worker2", "does not answer at the address"),
+        (f"{FAR.upper()} worker2", "does not answer at the address"),
         (f"{FAR} port=70000", "not a valid port"),
         ("worker2", "already exists"),
     ],
@@ -187,6 +187,18 @@ def test_a_node_that_stays_silent_is_fenced_before_recovery(lab: Lab) -> None:
     _wait_until_on(lab, "A", FAR)
 
 
+def test_it_is_unfenced_once(lab: Lab) -> None:
+    def count() -> int:
+        settle(lab.node("worker1"))
+        return sum(each.plug == FAR and each.verb == "on" for each in lab.ledger())
+
+    before = count()
+    _do(lab, "pcs stonith create disk fence_lab meta provides=unfencing")
+    assert count() == before + 1
+    _do(lab, f"pcs resource ban {FAR} --wait && pcs resource clear {FAR}")
+    assert count() == before + 1
+
+
 def test_a_removed_node_keeps_nothing(lab: Lab) -> None:
     lab.wait_for_node_services()
     _do(lab, f"pcs cluster node remove-remote {FAR} --wait")
@@ -194,3 +206,14 @@ def test_a_removed_node_keeps_nothing(lab: Lab) -> None:
     assert run(far, "test ! -e /run/told.A && ls /etc/pacemaker") == ""
     assert far.shell("systemctl is-active paceline-remote").out.strip() == "inactive"
     assert f'uname="{FAR}"' not in _do(lab, "cibadmin -Q")
+
+
+def test_a_resource_becomes_a_guest_node_and_is_emptied_when_it_is_none_again(lab: Lab) -> None:
+    shots = _shots(lab)
+    _do(lab, "pcs resource create vm ocf:lab:Told --force")
+    _do(lab, f"pcs cluster node add-guest {FAR} vm && pcs constraint location A prefers {FAR}=100")
+    _wait_for(lab, FAR, "cat /run/told.A", "0")
+    _do(lab, f"pcs cluster node remove-guest {FAR} --wait")
+    _wait_for(lab, "worker1", "cat /run/told.A", "0")
+    assert run(lab.node(FAR), "test ! -e /run/told.A && ls /etc/pacemaker") == ""
+    assert _shots(lab) == shots

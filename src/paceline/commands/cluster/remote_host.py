@@ -11,6 +11,7 @@ from paceline.commands.peers.dry_run import deed
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
+from paceline.model.node_name import find_name, is_host_name_of
 from paceline.ports.node_calls import (
     ControlServices,
     File,
@@ -41,6 +42,13 @@ def check_members(ports: Ports) -> None:
         )
 
 
+def _host_of(ports: Ports, name: str) -> str:
+    """Return a node's name as its host was authenticated, in whatever case and with its domain."""
+    known = [host.name for host in ports.open_peers().known_hosts()]
+    alike = [host for host in known if is_host_name_of(name, host)]
+    return find_name(name, known) or (alike[0] if len(alike) == 1 else name)
+
+
 def find_facts(request: Request, ports: Ports, name: str) -> NodeFacts | None:
     """Return what a machine says of itself; None where it is left to a person.
 
@@ -49,7 +57,7 @@ def find_facts(request: Request, ports: Ports, name: str) -> NodeFacts | None:
     """
     if not ports.cib.is_live:
         return None
-    peers = ports.open_peers()
+    peers, name = ports.open_peers(), _host_of(ports, name)
     if all(host.name != name for host in peers.known_hosts()):
         return None
     if request.has("skip-offline"):
@@ -69,6 +77,7 @@ def check_host(request: Request, ports: Ports, name: str, address: str, facts: N
     A remote node that nobody can connect to would be fenced.
     """
     peers, findings = ports.open_peers(), request.findings
+    name = _host_of(ports, name)
     check_not_in_cluster(findings, name, facts)
     asked = [(name, ReadServices(others=(Service.REMOTE,)))]
     for _, answer in peers.ask(asked, ServicesRead, wait_ms_max=ASK_MS_MAX):
@@ -109,6 +118,7 @@ def equip(request: Request, ports: Ports, name: str, key: File) -> None:
     if request.has("dry-run"):
         request.progress(deed("put", f"a key, and enable and start {Service.REMOTE},", (name,)))
         return
+    name = _host_of(ports, name)
     _control(request, ports, name, ServiceAction.STOP)  # It reads its key when it starts.
     request.progress(f"Sending 'pacemaker authkey' to '{name}'")
     ask_all(request, ports.open_peers(), [(name, PutFiles(files=(key,)))])
@@ -123,6 +133,7 @@ def empty(request: Request, ports: Ports, name: str) -> None:
             deed("stop", f"and disable {Service.REMOTE}, and remove its key,", (name,))
         )
         return
+    name = _host_of(ports, name)
     request.progress(f"Stopping and disabling '{Service.REMOTE}' on '{name}', removing its key")
     _control(request, ports, name, ServiceAction.DISABLE, ServiceAction.STOP)
     ask_all(request, ports.open_peers(), [(name, RemoveFiles(names=(FileName.PACEMAKER_AUTHKEY,)))])

@@ -4,7 +4,7 @@ A machine that was authenticated gets its key and its service, and loses them (`
 any other, and on a file, only the configuration is changed; each command says what is left to do.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -26,7 +26,7 @@ from paceline.cib.remote_nodes import (
 )
 from paceline.cib.removal import carry_out, plan_removal
 from paceline.cib.resources import create_primitive, find_resource
-from paceline.cib.tree import Element, get_section, has_id
+from paceline.cib.tree import Element, get_section, has_id, nodes, remove
 from paceline.cib.wording import (
     TIME_INTERVAL,
     bad_value,
@@ -316,6 +316,7 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
         tell_removal(request, removal)
         _warn_of_known_name(request, ports, chosen)
         carry_out(root, removal)
+        _drop_entries(root, hosts)
         return ""
 
     edit_cib(request, ports, change)
@@ -349,6 +350,7 @@ def remove_guest(request: Request, ports: Ports) -> Outcome:
         gone = dict.fromkeys((GUEST_NAME, *GUEST_OPTIONS), "")
         for one in chosen:
             update_first_set(root, one.resource, "meta_attributes", gone)
+        _drop_entries(root, hosts)
         return ""
 
     edit_cib(request, ports, change)
@@ -356,6 +358,13 @@ def remove_guest(request: Request, ports: Ports) -> Outcome:
         remote_host.empty(request, ports, name)
     wait_if_asked(request, ports)
     return Outcome()
+
+
+def _drop_entries(root: Element, names: Container[str]) -> None:
+    """Take the nodes' permanent attributes out."""
+    for entry in list(nodes(root)):
+        if entry.get("uname", "") in names:
+            remove(entry)
 
 
 def _one_word(request: Request) -> str:
