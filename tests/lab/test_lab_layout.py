@@ -28,7 +28,7 @@ def test_hardware_addresses_differ_on_every_link_of_the_largest_lab() -> None:
 
 
 def test_problems_names_each_when_name_and_numbers_are_bad() -> None:
-    problems = LabSpec(name="Bad Name", nodes=17, token_ms=1).problems()
+    problems = LabSpec(name="Bad Name", nodes=33, token_ms=1).problems()
     assert len(problems) == 3
 
 

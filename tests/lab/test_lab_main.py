@@ -39,9 +39,9 @@ def test_down_of_a_lab_that_is_not_up_is_fine() -> None:
 def test_every_problem_is_said_when_the_request_is_bad(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    assert main(["up", "--nodes", "17", "--token", "1"]) == 1
+    assert main(["up", "--nodes", "33", "--token", "1"]) == 1
     error = capsys.readouterr().err
-    assert "1 to 16 nodes, not 17" in error
+    assert "1 to 32 nodes, not 33" in error
     assert "200 to 300000 milliseconds, not 1" in error
 
 

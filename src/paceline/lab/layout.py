@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 NODES_MIN = 1
-NODES_MAX = 16
+NODES_MAX = 32
 MACHINES_MAX = 4
 TOKEN_MS_DEFAULT = 1000
 # Corosync's own: machines are slow, and several may share a processor.

@@ -61,7 +61,7 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
     devices = [network.device for network in NETWORKS]
     match verb:
         case "up":
-            one.add_argument("--nodes", type=int, default=2, metavar="N", help="1 to 16")
+            one.add_argument("--nodes", type=int, default=2, metavar="N", help="1 to 32")
             one.add_argument("--bare", action="store_true", help="no cluster: hosts only")
             one.add_argument(
                 "--machines", action="store_true",
