@@ -32,12 +32,12 @@ def main(words: Sequence[str]) -> int:
     parser.add_argument("--down", action="store_true", help="remove the lab after the story")
     parser.add_argument("--name", default=LAB_NAME, help="the lab's name (default: %(default)s)")
     given = parser.parse_args(words)
-    lab = Lab(given.name, nodes=2)
+    lab = Lab(given.name, nodes=3)
     try:
         if lab.is_up:
             print("Removing the lab of an earlier demo ...", flush=True)
             lab.down()
-        print("Making a lab: worker1, worker2 and a client ...", flush=True)
+        print("Making a lab: worker1, worker2, worker3 for later, and a client ...", flush=True)
         lab.up()
         print(WATCH.format(name=given.name), flush=True)
         status = play(make_scene(lab))

@@ -7,6 +7,7 @@ from paceline.lab.demo.stage import Stage, Watch
 
 ACTIVE, PASSIVE = "worker1", "worker2"
 NODES = (ACTIVE, PASSIVE)
+REMOTE = "worker3"
 CLIENT = "client"
 VIRTUAL_ADDRESS = "192.168.222.30"
 PASSWORD = "demo-2021"

@@ -6,6 +6,7 @@ import time
 from paceline.lab.demo.constraints import play_constraints
 from paceline.lab.demo.forming import play_membership, play_setup, play_verify
 from paceline.lab.demo.machines import play_auth, play_machines
+from paceline.lab.demo.remote import play_remote
 from paceline.lab.demo.scene import ACTIVE, Scene
 from paceline.lab.demo.services import (
     play_address,
@@ -40,6 +41,7 @@ CHAPTERS = (
     play_shared_disk,
     play_power_cut,
     play_fencing,
+    play_remote,
 )
 
 
