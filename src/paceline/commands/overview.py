@@ -24,7 +24,7 @@ from paceline.display.overview.happenings import (
     with_events,
     with_past,
 )
-from paceline.display.overview.records import Detail, History, Kind, Neighbour, Overview
+from paceline.display.overview.records import Detail, History, Kind, Level, Neighbour, Overview
 from paceline.display.overview.situation import Situation, base_name, situation_of
 from paceline.display.overview.summary import overview_of, overview_without_cluster
 from paceline.foresight.lost_node import foresee_loss
@@ -109,8 +109,9 @@ def _members(ports: Ports) -> tuple[str, ...]:
 def _not_running(ports: Ports) -> Overview:
     node = ports.open_node().look.name()
     if not ports.files.exists(ports.corosync_conf_path):
-        what = f"{node} is in no cluster."
-        return overview_without_cluster(node, what, command="pcs cluster setup --help")
+        return Overview(
+            cluster="", node=node, level=Level.OFF, headline="This host is in no cluster"
+        )
     others = [name for name in _members(ports) if not find_name(name, [node])]
     why = f"It may go on elsewhere: look from {' or '.join(others)}." if others else ""
     what = f"The cluster does not run on {node}."
@@ -202,6 +203,7 @@ def _neighbours(ports: Ports) -> Iterator[Neighbour]:
     asked = [(name, ReadStatus(is_overview=True)) for name in sorted(hosts)]
     answers = peers.ask(asked, StatusRead, wait_ms_max=OTHERS_MS_MAX) if asked else ()
     told = [(hosts[name], _read_answer(name, answer)) for name, answer in answers]
+    told = [each for each in told if each[1].level is not Level.OFF]  # arbiters, remote nodes
     nodes: list[str] = []
     clusters = set()
     for host, found in sorted(told, key=lambda each: (not each[1].columns, -each[1].level.rank)):
