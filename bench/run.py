@@ -10,6 +10,7 @@
     ./dev bench simulation               crm_simulate -S and --dry-run with many resources
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
+    ./dev bench history                  what keeping the past costs in a fail-over
     ./dev bench crowd                    calls while others want all of a node
     ./dev bench monitoring               what 100 health checks a second cost a node
     ./dev bench false_alarms             hours under load and loss, with each step of timers
@@ -48,6 +49,7 @@ PROGRAMS = (
     "spawning",
     "crowd",
     "monitoring",
+    "history",
     "false_alarms",
 )
 """Benchmarks of their own, each with its own words."""

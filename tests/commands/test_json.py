@@ -19,6 +19,7 @@ WITHOUT_JSON = {
     "completion": "a shell reads it",
     "property get_cluster_properties_definition": "it has nothing but JSON",
     "cluster report": "it writes an archive",
+    "history export": "it writes an archive",
     "cluster verify": "it answers by its exit status",
     "stonith level verify": "it answers by its exit status",
     "status wait": "it answers by its exit status",

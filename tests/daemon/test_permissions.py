@@ -88,3 +88,10 @@ def test_every_request_says_what_right_it_needs() -> None:
 
 def test_who_has_no_role_may_wait() -> None:
     assert find_refusal("nobody-here", CIB, AskWait()) == ""
+
+
+def test_schedule_of_fencing_tests_needs_write_on_everything() -> None:
+    running = CIB.replace(b'kind="deny"', b'kind="write"')
+    pair = '<nvpair id="t" name="paceline-fence-tests" value="every=1d"/></cluster_property_set>'
+    wanted = _configure(running.decode().replace("</cluster_property_set>", pair))
+    assert "when fencing is tested" in find_refusal("ann", running, wanted)

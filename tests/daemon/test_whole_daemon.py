@@ -17,6 +17,7 @@ from tests.forgetful_disk import ForgetfulDisk
 from paceline.adapters.clock import BOOT_ID_FILE_VARIABLE, DaemonLife
 from paceline.adapters.corosync import engine
 from paceline.adapters.daemon_client import DaemonClient
+from paceline.adapters.past.reader import PastReader
 from paceline.daemon import main as daemon
 from paceline.daemon.loop import StallMeter, make_loop
 from paceline.model.errors import UnreachableError
@@ -204,3 +205,24 @@ def test_daemon_ends_with_an_error_when_corosync_takes_it_for_another_node(node:
 
     assert node.run(story) == daemon.EXIT_BUG
     assert (node.folder / "run" / "node").exists(), "its services run on"
+
+
+def test_what_happened_is_kept_by_a_process_of_its_own(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    past = PastReader(node.folder / "state" / "history")
+
+    def story() -> None:
+        node.ask("wait", until="settled")
+        node.ask("configure", configuration=CIB, based_on=node.ask("state")["version"], user="root")
+        deadline = time.monotonic() + 60
+        while not any(event.user == "root" for event in past.events()):
+            assert time.monotonic() < deadline
+            time.sleep(0.1)
+
+    assert node.run(story) == 0
+    moment = past.moment(past.spans()[0].ended_ms)
+    assert moment is not None
+    assert b"no-fencing" in moment.configuration
+    monkeypatch.setenv("PACELINE_HISTORY_DAYS", "0")
+    assert (node.run(lambda: None), past.events()) == (0, ())

@@ -21,6 +21,7 @@ from paceline.adapters.free_memory import return_large_blocks
 from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.api.command_server import serve_commands
+from paceline.api.fence_schedule import start_fence_schedule
 from paceline.api.monitoring.wiring import make_monitoring
 from paceline.api.node_actions import perform
 from paceline.api.node_calls import NodeCalls
@@ -138,6 +139,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     loop.add_reader(child_handle, child_ended)
     await server.start(hosts=(), port=PORT)
     _serve_tasks(server, node, environment)
+    start_fence_schedule(environment)
     _tell_ready(environment)
     LOG.info("serving port %d", PORT)
     await ended.wait()

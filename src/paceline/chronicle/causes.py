@@ -6,6 +6,7 @@ from paceline.cib.comparing import Difference, Facts, Thing
 from paceline.display.dates import length_text
 from paceline.model.exit_status import rc_text
 from paceline.model.past import PastEvent
+from paceline.model.secret_names import MASK, is_secret_name
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -16,8 +17,6 @@ from paceline.model.status import (
     Reach,
 )
 
-CHANGES_MAX = 20
-"""Things that are named of one change of the configuration, and settings of one thing."""
 SWITCHES = frozenset({
     "standby", "maintenance", "maintenance-mode", "stonith-enabled", "no-quorum-policy", "score",
     "meta target-role", "meta is-managed", "meta maintenance",
@@ -76,7 +75,8 @@ def _attribute_news(node: str, old: Facts, new: Facts) -> Iterator[tuple[str, st
         yield "node-leaving", f"{node} was asked to stop"
     for name in sorted(old | new):
         if old.get(name) != new.get(name) and not name.startswith(OWN_ATTRIBUTES):
-            what = f"became {new[name]}" if name in new else "was deleted"
+            value = MASK if is_secret_name(name) else new.get(name)
+            what = f"became {value}" if name in new else "was deleted"
             yield "attribute", f"{name} of {node} {what}"
 
 
@@ -105,7 +105,6 @@ def change_event(
 ) -> PastEvent:
     """Return the event of another configuration; one that `is_taken_over` may be many changes."""
     who = f"{origin.user or 'somebody'} ({origin.client or 'a program'} on {origin.node})"
-    more = (f"{len(changes) - CHANGES_MAX} more",) if len(changes) > CHANGES_MAX else ()
     return PastEvent(
         time_ms=time_ms,
         kind="configured",
@@ -114,7 +113,7 @@ def change_event(
         else f"{who} changed the configuration",
         node=origin.node,
         user=origin.user,
-        changes=(*changes[:CHANGES_MAX], *more),
+        changes=tuple(changes),
     )
 
 
@@ -124,9 +123,14 @@ def change_text(found: Difference, before: dict[Thing, Facts], after: dict[Thing
     if found.mark != "~":
         return f"{thing} {'added' if found.mark == '+' else 'removed'}"
     old, new = before[found.thing], after[found.thing]
-    settings = [
-        f"{name}={new.get(name, '')}" if name in SWITCHES else name
-        for name in sorted(old | new)
-        if old.get(name) != new.get(name)
-    ]
-    return f"{thing} {', '.join(settings[:CHANGES_MAX])}"
+    changed = [name for name in sorted(old | new) if old.get(name) != new.get(name)]
+    settings = (_setting_text(name, old, new) for name in changed)
+    return f"{thing} {', '.join(settings)}"
+
+
+def _setting_text(path: str, old: Facts, new: Facts) -> str:
+    name, has_rule, _ = path.partition(" if ")
+    if path not in new:
+        return f"{name} unset"
+    verb = " changed" if path in old else " set"
+    return name + (f"={new[path]}" if name in SWITCHES else verb) + " by a rule" * bool(has_rule)

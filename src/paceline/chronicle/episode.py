@@ -77,7 +77,7 @@ class OpenEpisode:
             Step(
                 number=0,
                 task=DECIDE,
-                began_ms=wanted_ms,
+                began_ms=max([wanted_ms, *(self._steps[each - 1].ended_ms for each in noticed)]),
                 ended_ms=time_ms,
                 waited_for=max(noticed, default=0),
                 moment=moment,

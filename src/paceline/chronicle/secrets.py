@@ -10,6 +10,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.tree import Element, parse_cib, serialize
+from paceline.model.past import Moment
+from paceline.model.secret_names import is_secret_name
 from paceline.model.secret_word import SECRET_WORD
 from paceline.model.status import ClusterStatus, HistoryEntry
 
@@ -46,6 +48,14 @@ def without_secrets(kept: KeptConfiguration, secrets: Collection[Secret]) -> Kep
     # A key is a resource and a digest, for two resources may have the same parameters.
     older = {first: new.get(then, then) for first, then in kept.digests.items()}
     return replace(kept, document=serialize(root), digests=new | older)
+
+
+def without_passwords(moment: Moment) -> Moment:
+    """Return a moment without the parameters that are called password, key or the like."""
+    names = {name for name, _ in _parameters(parse_cib(moment.configuration))}
+    kept = KeptConfiguration(time_ms=moment.status.now_ms, document=moment.configuration)
+    kept = without_secrets(kept, {name for name in names if is_secret_name(name[1])})
+    return Moment(configuration=kept.document, status=with_digests(moment.status, kept.digests))
 
 
 def with_digests(status: ClusterStatus, digests: Mapping[str, str]) -> ClusterStatus:

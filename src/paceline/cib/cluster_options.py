@@ -65,6 +65,8 @@ FORMAT = "paceline-format"
 """The newest format that a person allowed to be written; without it the first one is."""
 MONITORING_FROM, MONITORING_TOKENS = "paceline-monitoring-from", "paceline-monitoring-tokens"
 """Who may read figures from another host (`paceline.cib.monitoring`)."""
+FENCE_TESTS = "paceline-fence-tests"
+"""When nodes are fenced for a test (`paceline.cib.fence_tests`)."""
 HOLD = "paceline-adopt"
 """It is there while the cluster moves from or to Pacemaker (`paceline.cib.hold`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
@@ -152,6 +154,7 @@ CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     ),
     _option("node-health-yellow", Kind.INTEGER, "0", "The score that 'yellow' stands for."),
     _recent("node-pending-timeout", Kind.TIME, "0", "How long a node may take to finish joining."),
+    _managed(FENCE_TESTS, Kind.TEXT, "", "When fencing is tested ('paceline stonith schedule')."),
     _managed(
         FORMAT, Kind.INTEGER, "1", "The format that may be written ('paceline upgrade finish')."
     ),

@@ -96,3 +96,13 @@ def update_first_set(
             add_set(root, owner, tag, changes.items(), set_id=set_id, position=position)
         return
     update_set(root, nvset, changes)
+
+
+def set_plain_attributes(root: Element, node: Element, changes: Mapping[str, str]) -> None:
+    """Change a node's permanent attributes, in its first set without a rule; empty ones go."""
+    tag = "instance_attributes"
+    plain = next((one for one in node.iterfind(tag) if one.find("rule") is None), None)
+    if plain is not None:
+        update_set(root, plain, changes)
+    elif any(changes.values()):
+        add_set(root, node, tag, changes.items(), set_id=unique_id(root, f"nodes-{node.get('id')}"))

@@ -1,7 +1,7 @@
 """One user request each. The first word that a user types is a folder or a file here, the second a
 file in it: `pcs constraint order` is `constraint/order.py`.
 
-    resource constraint stonith cluster quorum status config booth doctor tune     folders
+    resource constraint stonith cluster quorum status config booth doctor history tune     folders
     acl alert client completion description dr host node property qdevice storage tag     files
     overview upgrade why
     monitoring  what programs read of a node, and who may

@@ -3,7 +3,13 @@
 import json
 from collections.abc import Callable, Mapping
 
-from paceline.cib.nvsets import add_pair, add_set, pairs_of, update_first_set, update_set
+from paceline.cib.nvsets import (
+    add_pair,
+    add_set,
+    pairs_of,
+    set_plain_attributes,
+    update_first_set,
+)
 from paceline.cib.remote_nodes import bundle_replicas, find_entry, find_node, node_names
 from paceline.cib.rule_parsing import DateCompare
 from paceline.cib.rules import add_rule
@@ -49,13 +55,7 @@ def set_node_attributes(
     request: Request, root: Element, name: str, changes: Mapping[str, str]
 ) -> str:
     """Set a node's permanent attributes; empty values remove."""
-    node = get_node(root, name)
-    plain = next((one for one in node.iterfind(ATTRIBUTES) if one.find("rule") is None), None)
-    if plain is not None:
-        update_set(root, plain, changes)
-    elif any(changes.values()):
-        set_id = unique_id(root, f"nodes-{node.get('id')}")
-        add_set(root, node, ATTRIBUTES, changes.items(), set_id=set_id)
+    set_plain_attributes(root, get_node(root, name), changes)
     return ""
 
 

@@ -199,7 +199,7 @@ class Daemon:
 
             def figures() -> dict[str, str]:
                 agents = executor.internals() if executor is not None else {}
-                past = {"history-not-kept": recorder.problem if recorder is not None else ""}
+                past = recorder.internals() if recorder is not None else {}
                 return {
                     **engine.internals(),
                     **agents,

@@ -11,6 +11,7 @@ from paceline.adapters.accounts import groups_of
 from paceline.cib import door
 from paceline.cib.acl import Access, View, find_denied, with_status_place
 from paceline.cib.door import UNRESTRICTED, Caller, parse_if_restricted, permissions_for
+from paceline.cib.fence_tests import schedule_text
 from paceline.cib.remote_share import OwnWork
 from paceline.cib.tree import Element, parse_cib
 from paceline.daemon.requests import (
@@ -152,5 +153,9 @@ def _find_configure_refusal(root: Element, caller: Caller, ask: AskConfigure) ->
         return (
             f"user '{caller.user}' may not read all of the configuration, so he cannot replace it"
         )
+    may_write_all = View(root, permissions).may_everywhere(Access.WRITE)
+    if schedule_text(new) != schedule_text(root) and not may_write_all:
+        # It reaches past the configuration, to the power of nodes.
+        return f"user '{caller.user}' has no permission to change when fencing is tested"
     denied = find_denied(root, new, permissions)
     return f"user '{caller.user}' has no permission to {denied}" if denied else ""

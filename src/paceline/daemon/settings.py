@@ -33,7 +33,7 @@ class Settings:
     log_files_max: int = 5
     history_days: int = 31
     history_mib: int = 200
-    """How much of the past is kept; with 0 for either, nothing new."""
+    """How much of the past is kept; with 0 for either, nothing."""
 
 
 def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) -> Settings:

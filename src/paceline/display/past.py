@@ -15,6 +15,7 @@ NAMED_MAX = 3
 """Causes, changes, deeds and resources that one line names; the others are counted."""
 ROWS_MAX = 40
 """Of more steps a time line has those that failed or decided how long it took."""
+OUTAGES_MAX = 10
 BAR_COLUMNS = 30
 ROUTINE_TASKS = (PROBE, "notify")
 
@@ -101,7 +102,7 @@ def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     ]
     rows += [_Row(step.began_ms, step.ended_ms, "#", step_text(step, episode)) for step in steps]
     rows.sort(key=lambda row: row.began_ms)
-    outages = episode.outages if is_full else episode.outages[-ROWS_MAX:]
+    outages = episode.outages if is_full else episode.outages[-OUTAGES_MAX:]
     rows += [_Row(each.began_ms, each.ended_ms, "=", outage_text(each)) for each in outages]
     whole_ms = max(1, max(row.ended_ms or row.began_ms for row in rows) - episode.began_ms)
     scale = "0" + length_text(whole_ms).rjust(BAR_COLUMNS - 1)

@@ -134,18 +134,20 @@ class Replica:
 
     def make_witness(self) -> Witness:
         """Return who tells, between events, what has changed."""
-        return Witness(self._log, self._read_status, self._is_at_rest)
+        return Witness(self._log, self._read_status, self._has_quorum, self._is_at_rest)
+
+    def _has_quorum(self) -> bool:
+        return self._membership.word.is_quorate and self._outlet.is_engine_up
 
     def _read_status(self, rows_of: RowsOf | None) -> ClusterStatus:
         view = self._log.view
         awaited = self._log.awaited
-        has_quorum = self._membership.word.is_quorate and self._outlet.is_engine_up
         return read_status(
             self._state,
             view,
             self._settings.read(),
             local_node=self._identity.node,
-            is_quorate=has_quorum and (view is None or view.is_quorate) and not awaited,
+            is_quorate=self._has_quorum() and (view is None or view.is_quorate) and not awaited,
             awaited=awaited,
             behind=self._log.behind(),
             now_ms=self._outlet.wall_ms,

@@ -9,10 +9,13 @@ one in a turn of the loop, when a fail-over's own work is mostly done.
 
 import asyncio
 import contextlib
+import shutil
+import time
 import traceback
 from collections import deque
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import TypeVar
 
 import msgspec
 
@@ -31,6 +34,8 @@ CLOSE_SECONDS_MAX = 2.0
 WAITING_BYTES_MAX = 128 * 1024 * 1024
 ITEM_BYTES = 500
 """About what a row, a flight, an action or a node of an outline holds in memory."""
+
+T = TypeVar("T")
 
 
 class Recorder:
@@ -52,20 +57,43 @@ class Recorder:
         self._make_witness, self._notice_ms = make_witness, notice_ms
         self._clock, self._on_problem, self._loop = clock, on_problem, loop
         self._witness = make_witness() if limits.age_ms_max and limits.bytes_max else None
+        if self._witness is None:  # Nobody would age what is there, or take secrets out of it.
+            shutil.rmtree(folder, ignore_errors=True)
         self._worker: WorkerProcess | None = None
         self._waiting: deque[Sight] = deque()
         self._waiting_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
         self._is_free = asyncio.Event()
         self._is_free.set()
-        self.problem = ""
-        """Why nothing is kept at present."""
+        self._problem = ""
+        self._work_ns = self._longest_step_ns = 0
+
+    def internals(self) -> dict[str, str]:
+        """Return why nothing is kept at present, and the processor time that it cost the loop."""
+        return {
+            "history-not-kept": self._problem,
+            "history-work-us": str(self._work_ns // 1000),
+            "history-longest-step-us": str(self._longest_step_ns // 1000),
+        }
+
+    def _timed(self, steps: Iterator[T]) -> Iterator[T]:
+        while True:
+            began_ns = time.thread_time_ns()
+            step = next(steps, None)
+            took_ns = time.thread_time_ns() - began_ns
+            self._work_ns += took_ns
+            self._longest_step_ns = max(self._longest_step_ns, took_ns)
+            if step is None:
+                return
+            yield step
 
     def look(self) -> Iterator[None]:
         """Gather what the last event changed, in short steps."""
         witness = self._witness
+        if witness is None:
+            return
         try:
-            for sight in witness.look(self._clock.wall_ms()) if witness is not None else ():
+            for sight in self._timed(witness.look(self._clock.wall_ms())):
                 if self._witness is not witness:
                     return
                 self._waiting.append(sight)
@@ -109,9 +137,8 @@ class Recorder:
         batch = deque((NoticeTime(notice_ms=self._notice_ms()), *self._waiting, Store()))
         self._waiting, self._waiting_bytes = deque(), 0
         self._is_free.clear()
-        self._worker.send(
-            framed(msgspec.msgpack.encode(batch.popleft())) for _ in range(len(batch))
-        )
+        frames = (framed(msgspec.msgpack.encode(batch.popleft())) for _ in range(len(batch)))
+        self._worker.send(self._timed(frames))
 
     def _stored(self, problem: bytes) -> None:
         self._is_free.set()
@@ -141,8 +168,8 @@ class Recorder:
         self._timer = None
 
     def _tell(self, problem: str) -> None:
-        if problem != self.problem:
-            self.problem = problem
+        if problem != self._problem:
+            self._problem = problem
             self._on_problem(problem)
 
 

@@ -1,13 +1,14 @@
 """Stores pages of the past, each whole or not at all, and lets the oldest go."""
 
 import contextlib
+import os
 import shutil
 import sqlite3
 from pathlib import Path
 
 from msgspec.structs import asdict, astuple, replace
 
-from paceline.adapters.durable_files import make_folder
+from paceline.adapters.durable_files import make_folder, sync_folder
 from paceline.adapters.past.database import (
     DAMAGE_MARK,
     DATABASE,
@@ -113,7 +114,10 @@ class PastWriter:
                     for row in source.execute(f"SELECT * FROM {table} ORDER BY rowid {order}"):
                         _put(target, table, *row)
         Path(f"{self._path}-journal").unlink(missing_ok=True)
+        with new.open("rb") as file:
+            os.fsync(file.fileno())
         new.replace(self._path)
+        sync_folder(self._folder)
         (self._folder / DAMAGE_MARK).unlink(missing_ok=True)
         self._is_damaged = False
 

@@ -1,7 +1,5 @@
 """`cluster report DEST`: logs, configuration and state of this node in one archive, no secrets."""
 
-import io
-import tarfile
 import time
 
 from lxml import etree
@@ -9,6 +7,7 @@ from msgspec.structs import replace
 
 from paceline import __version__
 from paceline.cib.tree import parse_cib
+from paceline.commands.request.archives import archive_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import view_of_snapshot, with_live_status
 from paceline.display.status.text import Shown, status_text
@@ -114,15 +113,8 @@ def _without_secrets(status: ClusterStatus) -> ClusterStatus:
 
 
 def _archive(folder: str, parts: list[tuple[str, bytes]], now_ms: int) -> bytes:
-    whole = io.BytesIO()
-    with tarfile.open(fileobj=whole, mode="w:xz") as archive:
-        for name, content in parts:
-            entry = tarfile.TarInfo(f"{folder}/{name}")
-            entry.size = len(content)
-            entry.mode = 0o600
-            entry.mtime = now_ms // 1000
-            archive.addfile(entry, io.BytesIO(content))
-    return whole.getvalue()
+    files = ((f"{folder}/{name}", content) for name, content in parts)
+    return archive_of(files, mode="w:xz", now_ms=now_ms)
 
 
 COMMANDS = (

@@ -14,6 +14,7 @@ from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.wording import quoted
 from paceline.commands.config.checkpoint import bring_back
 from paceline.commands.peers.asking import ask_all, check_all_present
+from paceline.commands.request.archives import archive_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.model.corosync_conf import parse_corosync_conf, read_nodes
@@ -43,7 +44,6 @@ NAMES = {
 CIB_BYTES_MAX = 64 << 20
 ARCHIVE_BYTES_MAX = CIB_BYTES_MAX + 8 * FILE_BYTES_MAX
 """Packed or not: a larger one is no backup of a cluster."""
-_OWNER_ONLY = 0o600
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -153,13 +153,7 @@ def _content(request: Request, ports: Ports, name: str) -> bytes:
 
 
 def _packed(parts: dict[str, bytes], now_ms: int) -> bytes:
-    whole = io.BytesIO()
-    with tarfile.open(fileobj=whole, mode="w:bz2") as archive:
-        for name, content in parts.items():
-            entry = tarfile.TarInfo(name)
-            entry.size, entry.mode, entry.mtime = len(content), _OWNER_ONLY, now_ms // 1000
-            archive.addfile(entry, io.BytesIO(content))
-    return whole.getvalue()
+    return archive_of(parts.items(), mode="w:bz2", now_ms=now_ms)
 
 
 def _unpacked(content: bytes) -> Kept:

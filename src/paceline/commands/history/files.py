@@ -1,14 +1,30 @@
 """`history cib`, `history export`: the past as the files that Pacemaker's programs read."""
 
+import bz2
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+
 from msgspec import to_builtins
 
-from paceline.cib.tree import parse_cib, serialize
+from paceline import PACEMAKER_RELEASE
+from paceline.chronicle.secrets import without_passwords
+from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.write_status import cib_with_status
+from paceline.commands.history.show import SINCE, chosen_episodes
+from paceline.commands.request.archives import archive_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.past import get_moment
-from paceline.model.past import Moment
+from paceline.commands.request.past import Source, get_moment
+from paceline.display.past import episode_line, time_line, time_text
+from paceline.model.errors import refusal
+from paceline.model.past import Episode, Moment
 from paceline.model.rights import Right
+from paceline.model.secret_names import MASK, is_secret_name, mask_secrets
+from paceline.model.secret_word import SECRET_WORD
+
+INPUTS_MAX = 1000
+"""Decisions of one archive, which is made in memory."""
+ENDING = ".tar.bz2"
 
 
 def show_cib(request: Request, ports: Ports) -> Outcome:
@@ -20,14 +36,94 @@ def show_cib(request: Request, ports: Ports) -> Outcome:
     if is_json:
         configuration = moment.configuration.decode()
         return as_json({"configuration": configuration, "status": to_builtins(moment.status)})
-    return Outcome(text=_as_input(moment).decode().rstrip())
+    return Outcome(text=serialize(_as_input(moment)).decode().rstrip())
 
 
-def _as_input(moment: Moment) -> bytes:
+def _as_input(moment: Moment) -> Element:
     """Return a CIB with its status and, as `execution-date`, the time to decide for."""
     root = parse_cib(cib_with_status(moment.configuration, moment.status))
     root.set("execution-date", str(moment.status.now_ms // 1000))
+    return root
+
+
+def export(request: Request, ports: Ports) -> Outcome:
+    """Write the inputs of decisions to an archive that is laid out as a report of crmsh's."""
+    if len(request.arguments) != 1:
+        raise UsageError()
+    name = request.arguments[0].removesuffix(ENDING)
+    folder = name.rpartition("/")[2]
+    if not folder.strip("."):
+        raise UsageError(f"'{request.arguments[0]}' is no name for a file")
+    episodes = [
+        (source, whole)
+        for source, head in chosen_episodes(request, ports)
+        if (whole := source.past.episode(head.number)) is not None
+    ]
+    count = sum(len(episode.decisions) for _, episode in episodes)
+    if not 0 < count <= INPUTS_MAX:
+        message = f"there are {count} decisions, and an archive takes 1 to {INPUTS_MAX}"
+        raise refusal("not-exported", message, advice="  name another time with --since")
+    files = ((f"{folder}/{path}", content) for path, content in _files(episodes))
+    content = archive_of(files, mode="w:bz2", now_ms=ports.now_ms())
+    path = (name if name.startswith("/") else f"{request.cwd}/{name}") + ENDING
+    try:
+        ports.open_report_files().write(path, content, replaces=request.is_forced)
+    except FileExistsError as problem:
+        message = f"'{name}{ENDING}' already exists, use --force to override"
+        raise refusal("file-exists", message) from problem
+    return Outcome(text=f"{len(episodes)} episodes are in {name}{ENDING} (secrets are masked)")
+
+
+def _files(episodes: Sequence[tuple[Source, Episode]]) -> Iterator[tuple[str, bytes]]:
+    """Yield each input in the folder of the node that decided, a log there, and the time lines."""
+    logs: dict[str, str] = {}
+    newest: dict[str, bytes] = {}
+    told: list[str] = []
+    number = 0
+    yield "", b""  # crmsh takes the first name for the folder.
+    for source, episode in episodes:
+        name = source.name_of(episode)
+        told += [f"{name}  {time_text(episode.began_ms)}  {episode_line(episode)}"]
+        told += time_line(episode)
+        ends_ms = [step.began_ms for step in episode.decisions[1:]] + [episode.ended_ms]
+        for place, step in enumerate(episode.decisions):
+            moment = source.past.decided_on(step.moment)
+            if moment is None:
+                continue
+            number += 1
+            node, file = moment.status.coordinator, f"pengine/pe-input-{number}.bz2"
+            newest[node] = _masked_input(moment)
+            yield f"{node}/{file}", bz2.compress(newest[node])
+            told += [f"decision {name}.{place + 1}: {node}/{file}"]
+            times_ms = (step.ended_ms, max(step.ended_ms, ends_ms[place]))
+            logs[node] = logs.get(node, "") + _log_lines(node, number, file, times_ms)
+        told += [""]
+    for node, log in logs.items():
+        yield f"{node}/cib.xml", newest[node]
+        yield f"{node}/ha-log.txt", log.encode()
+    yield "description.txt", mask_secrets("\n".join(told).encode())
+
+
+def _masked_input(moment: Moment) -> bytes:
+    root = _as_input(without_passwords(moment))
+    for pair in root.iter("nvpair"):
+        if is_secret_name(pair.get("name", "")) and pair.get("value") not in (None, SECRET_WORD):
+            pair.set("value", MASK)
+        elif pair.get("name") == "dc-version":  # crmsh fails on one that begins with a letter.
+            pair.set("value", f"{PACEMAKER_RELEASE}-{pair.get('value')}")
     return serialize(root)
+
+
+def _log_lines(node: str, number: int, file: str, times_ms: tuple[int, int]) -> str:
+    """crmsh finds an input by the names of Pacemaker's old daemons, and by these words."""
+    began, ended = (
+        datetime.fromtimestamp(each / 1000, UTC).isoformat(timespec="microseconds")
+        for each in times_ms
+    )
+    return (
+        f"{began} {node} pengine: transition {number} was decided on /{file}\n"
+        f"{ended} {node} crmd: Transition {number} (Source=/{file}): Complete\n"
+    )
 
 
 COMMANDS = (
@@ -39,5 +135,17 @@ COMMANDS = (
         arguments="<time> | [<node>/]<episode>[.<decision>]",
         options=(JSON,),
         help="Print the CIB of a moment, or the input of a decision, as crm_simulate -x reads it.",
+    ),
+    Command(
+        words="history export",
+        handler=export,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        arguments="<file>",
+        options=(SINCE, "force"),
+        help="Write the episodes of `history`, with each decision's input, to <file>.tar.bz2.",
+        details="The inputs are files pe-input-N.bz2 for crm_simulate -x, and the archive is a"
+        " source for crmsh's history. What is called password, secret, key, token or credential is"
+        " masked; read it before you give it away.",
     ),
 )

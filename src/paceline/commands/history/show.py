@@ -21,6 +21,7 @@ from paceline.display.past import episode_line, time_line, time_text
 from paceline.display.reasons.explanation import node_text, short_reason
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.past import PROBE, Episode, Span
+from paceline.model.plain_text import as_plain_text
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.explain import explanations
@@ -30,7 +31,7 @@ from paceline.scheduler.run import run
 LINES = 50
 """Episodes that are shown where no time is named."""
 SINCE_MAX = 100_000
-DECISIONS_EXPLAINED_MAX, REASONS_MAX = 3, 10
+DECISIONS_EXPLAINED_MAX, SECTION_LINES_MAX = 3, 10
 SINCE = "since=<time>"
 
 
@@ -118,11 +119,17 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
     lines = [f"Episode {name} began at {time_text(episode.began_ms, has_ms=True)}."]
     lines += time_line(episode, is_full=request.has("full"))
     if changes := [change for cause in episode.causes for change in cause.changes]:
-        lines += ["Changed:", *(f"  {change}" for change in changes)]
+        lines += _section(request, "Changed:", changes)
     if reasons:
-        lines += ["Why:", *(f"  {reason}" for reason in reasons)]
+        lines += _section(request, "Why:", reasons)
         lines += [f"All reasons:  {request.program} why RESOURCE [NODE] --at {name}"]
     return Outcome(text="\n".join(lines))
+
+
+def _section(request: Request, title: str, texts: Sequence[str]) -> list[str]:
+    if len(texts) > SECTION_LINES_MAX and not request.has("full"):
+        texts = [*texts[:SECTION_LINES_MAX], f"and {len(texts) - SECTION_LINES_MAX} more"]
+    return [title, *(f"  {as_plain_text(text)}" for text in texts)]
 
 
 def _reasons(request: Request, source: Source, episode: Episode) -> list[str]:
@@ -148,7 +155,7 @@ def _reasons(request: Request, source: Source, episode: Episode) -> list[str]:
             is_moved = base in concerned and any(one.task != "monitor" for one in each.steps)
             if is_moved or (step in last and base in missed):
                 found.append(f"{each.resource}: {short_reason(each)}")
-    return list(dict.fromkeys(found))[: None if request.has("full") else REASONS_MAX]
+    return list(dict.fromkeys(found))
 
 
 def show_times(request: Request, ports: Ports) -> Outcome:

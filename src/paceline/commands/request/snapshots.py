@@ -3,6 +3,7 @@
 A live cluster's status comes beside its configuration, a file has its own inside.
 """
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from paceline.cib.tree import Element, parse_cib
@@ -49,6 +50,14 @@ def timings_of(ports: Ports) -> "Timings":
         return ports.open_past().timings() if ports.cib.is_live else Timings()
     except InvalidRequestError:
         return Timings()
+
+
+def kept_fencings(ports: Ports) -> Mapping[str, int]:
+    """Return when nodes were last really fenced by this node's history; nothing without one."""
+    try:
+        return ports.open_past().last_fenced()
+    except InvalidRequestError:
+        return {}
 
 
 def options_of(root: Element, now_ms: int) -> "Options":

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from paceline.cib.cluster_options import HOLD
+from paceline.cib.cluster_options import FENCE_TESTS, HOLD
 from paceline.cib.wording import quoted
 from paceline.commands.peers.members import read_conf
 from paceline.commands.request.arguments import parse_pairs
@@ -18,9 +18,16 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.snapshots import kept_fencings, view_of_snapshot
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
+from paceline.display.status.last_fenced import (
+    LastFenced,
+    last_fenced_lines,
+    last_fenced_of,
+    overdue_warnings,
+    problem_warnings,
+)
 from paceline.display.status.records import (
     cluster_record,
     node_record,
@@ -135,13 +142,16 @@ def status(request: Request, ports: Ports) -> Outcome:
     asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
     if asks_engine and _is_waiting_for_all(ports):
         found.insert(0, UNSEEN)
+    fenced = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
+    found += _fencing_warnings(request, view, fenced)
     if wants_json(request):
         record = status_record(view, has_inactive=not request.has("hide-inactive"))
         states = {
             each.service.value: {"active": each.active, "enabled": each.enabled}
             for each in (services() if services else ())
         }
-        return as_json({**record, "warnings": found, "services": states})
+        last = {"last_fenced": list(msgspec.to_builtins(fenced))}
+        return as_json({**record, "warnings": found, "services": states, **last})
     if request.is_classic:
         layout = Layout(
             is_classic=True, is_detailed=is_full, has_inactive=not request.has("hide-inactive")
@@ -167,7 +177,21 @@ def status(request: Request, ports: Ports) -> Outcome:
     text = "\n".join(blocks)
     if services is not None:
         text += "\n\n" + "\n".join(["Daemon Status:", *_daemon_lines(services())])
+    if fenced and not request.is_classic and (is_full or view.option(FENCE_TESTS)):
+        text += "\n\n" + "\n".join(last_fenced_lines(fenced, view.updated_ms))
     return Outcome(text=text)
+
+
+def _fencing_warnings(
+    request: Request, view: StatusView, fenced: Sequence[LastFenced]
+) -> list[str]:
+    """Scripts look for WARNINGS: without a schedule, only a person is told, on standard error."""
+    overdue = overdue_warnings(fenced, view.updated_ms)
+    if view.option(FENCE_TESTS):
+        return problem_warnings(fenced) + overdue
+    for text in overdue if request.is_terminal and not request.is_classic else ():
+        request.findings.warn("fencing-untested", text)
+    return problem_warnings(fenced)
 
 
 def _ticket_lines(view: StatusView) -> list[str]:

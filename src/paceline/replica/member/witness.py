@@ -74,12 +74,14 @@ class Witness:
         self,
         log: Log,
         read_status: Callable[[RowsOf], ClusterStatus],
+        has_quorum: Callable[[], bool],
         is_at_rest: Callable[[], bool],
     ) -> None:
         """Begin with nothing seen; an earlier witness of this member must look no more."""
         self._log = log
         self._read_status = read_status
-        self._is_at_rest = is_at_rest
+        self._has_quorum, self._is_at_rest = has_quorum, is_at_rest
+        self._seen: object = None
         self._outline: Outline | None = None
         self._configuration = b""
         self._plan = ("", 0)
@@ -88,25 +90,29 @@ class Witness:
 
     def look(self, wall_ms: int) -> Iterator[Sight]:
         """Yield what has changed, if anything. No event may be handled before the last of it."""
+        log, is_at_rest = self._log, self._is_at_rest()
+        core, view = log.state.core.value, log.view.id if log.view is not None else ""
+        is_sign_due = abs(wall_ms - self._told_ms) >= SIGN_MS
+        # Every entry of a view moves the core; most events are no entries.
+        seen, self._seen = self._seen, (core, view, log.awaited, self._has_quorum(), is_at_rest)
+        if seen == self._seen and view and not is_sign_due:
+            return
         has_changed = False
         for sight in self._tables():
             has_changed = True
             yield sight
-        log, based = self._log, None
-        run, core = log.plans.run, log.state.core.value
+        run, based = log.plans.run, None
         if run is not None and (run.view, run.number) != self._plan:
             self._plan, based = (run.view, run.number), log.plans.based.value
             for portion in in_portions(tuple(run.actions.values()), PORTION):
                 yield ActionsSeen(actions=tuple(portion))
         outline, configuration = self._find_new_outline(), self._find_new_configuration()
-        view = log.view.id if log.view is not None else ""
         wanted = core.wanted_why if log.plans.is_wanted else ""
-        is_at_rest = self._is_at_rest()
         if (
             has_changed
             or (based, outline, configuration) != (None, None, None)
             or (view, wanted, is_at_rest) != self._standing
-            or abs(wall_ms - self._told_ms) >= SIGN_MS
+            or is_sign_due
         ):
             self._standing, self._told_ms = (view, wanted, is_at_rest), wall_ms
             yield Glance(

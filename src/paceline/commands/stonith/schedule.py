@@ -1,0 +1,99 @@
+"""`stonith schedule`: when nodes are fenced for a test by themselves, and when they last were."""
+
+from msgspec import to_builtins
+
+from paceline.cib.cluster_options import FENCE_TESTS
+from paceline.cib.fence_tests import parse_schedule
+from paceline.cib.nvsets import update_set
+from paceline.cib.tree import Element
+from paceline.commands.property import get_property_set
+from paceline.commands.request.arguments import parse_pairs
+from paceline.commands.request.contract import (
+    Alias,
+    Command,
+    Needs,
+    Outcome,
+    Ports,
+    Request,
+    UsageError,
+)
+from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.snapshots import kept_fencings
+from paceline.commands.status.status import no_arguments, read_view
+from paceline.display.status.last_fenced import last_fenced_lines, last_fenced_of, problem_warnings
+from paceline.model.rights import Right
+
+
+def show(request: Request, ports: Ports) -> Outcome:
+    """Show the schedule, and when each node was last really fenced."""
+    no_arguments(request)
+    view = read_view(request, ports)
+    text = view.option(FENCE_TESTS)
+    found = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
+    if wants_json(request):
+        return as_json({"schedule": text or None, "last_fenced": list(to_builtins(found))})
+    lines = last_fenced_lines(found, view.updated_ms) if found else []
+    return Outcome(
+        text="\n".join((f"Schedule: {text or 'none'}", *lines, *problem_warnings(found)))
+    )
+
+
+def change(request: Request, ports: Ports) -> Outcome:
+    """Replace the schedule."""
+    if not request.arguments:
+        raise UsageError()
+    given = dict(parse_pairs(request.arguments))
+    given.setdefault("zone", "UTC")  # So that who reads it is not left to guess.
+    text = " ".join(f"{name}={value}" for name, value in given.items())
+    try:
+        parse_schedule(text)
+    except ValueError as problem:
+        raise UsageError(str(problem)) from problem
+    return _write(request, ports, text)
+
+
+def remove(request: Request, ports: Ports) -> Outcome:
+    """Let no test begin by itself any more."""
+    no_arguments(request)
+    return _write(request, ports, "")
+
+
+def _write(request: Request, ports: Ports, text: str) -> Outcome:
+    def edit(root: Element) -> str:
+        update_set(root, get_property_set(root), {FENCE_TESTS: text}, has_short_ids=True)
+        return f"Schedule: {text or 'none'}"
+
+    return Outcome(text=edit_cib(request, ports, edit))
+
+
+COMMANDS = (
+    Command(
+        words="stonith schedule show",
+        handler=show,
+        needs=Needs.CIB,
+        right=Right.READ,
+        options=(JSON,),
+        help="Show the schedule of fencing tests, and when each node was last really fenced.",
+        aliases=(Alias(words="stonith schedule", takes_arguments=False),),
+    ),
+    Command(
+        words="stonith schedule set",
+        handler=change,
+        needs=Needs.CIB,
+        right=Right.EVERYTHING,
+        arguments="every=<duration> window=<HH:MM>-<HH:MM> [days=<day>,...] [zone=<time zone>]",
+        help="Have each node really fenced for a test when it was not for so long.",
+        details="For example: every=90d window=02:00-04:00 days=sat,sun zone=Europe/Berlin. A test"
+        " begins within the window, 12 hours after any fencing at the earliest, and never while"
+        " something speaks against it or another test has not passed.",
+    ),
+    Command(
+        words="stonith schedule remove",
+        handler=remove,
+        needs=Needs.CIB,
+        right=Right.EVERYTHING,
+        help="Let no fencing test begin by itself.",
+        aliases=(Alias(words="stonith schedule delete"),),
+    ),
+)

@@ -1,0 +1,248 @@
+"""`stonith test`: empty a node, really fence it, and see it boot.
+
+checked --> on standby --> empty, checked again --> fenced --> booted and joined --> passed
+any after the first --> the standby ends, and the node keeps what went wrong as an attribute
+"""
+
+import re
+import time
+from collections.abc import Iterator
+
+from paceline.cib.fence_tests import NOT_OVER, find_schedule, mark, schedule_text, under_test
+from paceline.cib.tree import Element, parse_cib, serialize
+from paceline.commands.peers.trouble import report_problem
+from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.lifetime import read_lifetime_ms
+from paceline.commands.request.snapshots import (
+    cluster_of,
+    status_of,
+    timings_of,
+    view_of_snapshot,
+    with_configuration,
+)
+from paceline.commands.request.waiting import wait_until_idle
+from paceline.commands.stonith.fence import FENCE_MS_MAX
+from paceline.display.dates import length_text
+from paceline.display.reasons.fencing import record_line
+from paceline.foresight.dry_run import foresee
+from paceline.foresight.fence_test import (
+    Objection,
+    find_due,
+    objections_before,
+    objections_when_empty,
+)
+from paceline.foresight.serving import serving_in
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.plain_text import one_line
+from paceline.model.rights import Right
+from paceline.model.state import NodeState
+from paceline.model.status import ClusterStatus, last_real_fencings
+from paceline.ports.cib_store import CibSnapshot, VersionMovedError
+from paceline.ports.node_calls import ReadServices, Service, ServicesRead
+from paceline.ports.peers import PeerProblem
+
+WAIT_MS = 15 * 60 * 1000
+"""How long a node may take to become empty, and again to boot: servers count their memory first."""
+WAIT_MS_MAX = 24 * 3600 * 1000
+LOOK_SECONDS = 0.5
+CLIENT = "stonith test"
+
+
+def run_test(request: Request, ports: Ports) -> Outcome:
+    """Test the named node, or with `--due` the one whose turn it is."""
+    if len(request.arguments) != (0 if request.has("due") else 1):
+        raise UsageError("must specify one (and only one) node, or --due")
+    if request.has("due") and (request.is_forced or request.has("cancel")):
+        raise UsageError("--force and --cancel are for a node that you name")
+    read = ports.cib.read()
+    node = (
+        _find_due(ports, read)
+        if request.has("due")
+        else _get_node(ports, read, request.arguments[0])
+    )
+    if node is None:
+        return Outcome()
+    if request.has("cancel"):
+        _end_standby(request, ports, node.name, problem="")
+        return Outcome()
+    patience = request.value("patience")
+    wait_ms = WAIT_MS if patience is None else min(read_lifetime_ms(patience), WAIT_MS_MAX)
+    if not _begin(request, ports, read, node, wait_ms):
+        return Outcome()
+    before = status_of(read, ports.now_ms())
+    problem = _empty(request, ports, node, before, wait_ms) or _fence(request, ports, node.name)
+    if not problem:
+        with request.waits.saying(f"{node.name} has to boot and join."):
+            problem = _await_boot(request, ports, node.name, before, wait_ms)
+    _end_standby(request, ports, node.name, problem=one_line(problem))
+    if problem:
+        message = f"the fencing test of {node.name} has not passed: {problem}"
+        raise refusal("test-failed", message, advice="  see what happened:  pcs history")
+    wait_until_idle(request, ports, wait_ms)
+    return Outcome(text=f"{node.name}: fencing works")
+
+
+def _get_node(ports: Ports, read: CibSnapshot, name: str) -> NodeState:
+    node = view_of_snapshot(read, ports.now_ms()).node(name)
+    if node is None:
+        raise refusal(
+            "no-such-node", f"there is no node '{name}'", advice="  see:  pcs status nodes"
+        )
+    return node
+
+
+def _find_due(ports: Ports, read: CibSnapshot) -> NodeState | None:
+    schedule, now_ms = find_schedule(schedule_text(parse_cib(read.document))), ports.now_ms()
+    if schedule is None:
+        raise refusal("no-schedule", "there is no schedule", advice="  see:  pcs stonith schedule")
+    view, tester = view_of_snapshot(read, now_ms), status_of(read, now_ms).local_node
+    # A history that cannot be read is an error here: it must not make all nodes due.
+    fenced = last_real_fencings(view.fencing, ports.open_past().last_fenced())
+    name = find_due(view, schedule, fenced, tester=tester, now_ms=now_ms)
+    return None if name is None else view.node(name)
+
+
+def _begin(
+    request: Request, ports: Ports, read: CibSnapshot, node: NodeState, wait_ms: int
+) -> bool:
+    """Check, and put the node on standby if nothing has changed since; say whether it is."""
+    name, now_ms, root = node.name, ports.now_ms(), parse_cib(read.document)
+    for other in under_test(root, now_ms):
+        advice = f"  if that test was broken off:  pcs stonith test {other} --cancel"
+        raise refusal("test-under-way", f"{other} is being tested", advice=advice)
+    mark(root, name, problem=NOT_OVER, standby_until_ms=now_ms + 2 * wait_ms + FENCE_MS_MAX)
+    now = cluster_of(read, now_ms)
+    emptied = with_configuration(now, root)
+    found = list(objections_before(now, emptied, node))
+    if node.is_online and node.kind == "member":
+        found += [*_to_quorum(ports, node), *_to_coming_back(ports, name)]
+    for text, is_forceable in found:
+        request.findings.error("not-tested", f"{name}: {text}", is_forceable=is_forceable)
+    request.findings.stop_if_errors()
+    deed = f"put {name} on standby, reset it by its fencing, and end the standby when it is back"
+    head = f"{'Would' if request.has('dry-run') else 'This will'} {deed}."
+    request.progress("\n".join((head, *foresee(now, emptied, timings_of(ports)))))
+    if request.has("dry-run"):
+        return False
+    if not (request.has("yes") or request.has("due") or says_yes(request, "Go on? [y/N] ")):
+        raise refusal("not-confirmed", "canceled")
+    try:
+        ports.cib.push(serialize(root), based_on=read.version)
+    except VersionMovedError as moved:
+        message = "the configuration was changed meanwhile; nothing was done, try again"
+        raise refusal("version-moved", message) from moved
+    return True
+
+
+def _to_quorum(ports: Ports, node: NodeState) -> Iterator[Objection]:
+    """Corosync's own figures count: they know of two_node, and whether a quorum device votes."""
+    text = ports.open_engine_tools().quorum_text()
+    labels = ("Total votes:", "Quorum:", re.escape(node.node_id))
+    found = [re.search(rf"^\s*{label} +(\d+)", text, re.MULTILINE) for label in labels]
+    match [int(each[1]) for each in found if each]:
+        case [total, needed, own] if total - own >= needed:
+            return
+    yield Objection("the others would have no quorum without it: see `pcs quorum status`")
+
+
+def _to_coming_back(ports: Ports, name: str) -> Iterator[Objection]:
+    for _, answer in ports.open_peers().ask([(name, ReadServices())], ServicesRead):
+        if isinstance(answer, PeerProblem):
+            yield Objection(report_problem(name, answer).message, is_forceable=True)
+        elif (Service.PACELINE, "enabled") not in [(s.service, s.enabled) for s in answer.states]:
+            text = f"it would not join by itself after its boot: `pcs cluster enable {name}`"
+            yield Objection(text, is_forceable=True)
+
+
+# Each step returns what went wrong, "" for nothing.
+
+
+def _empty(
+    request: Request, ports: Ports, node: NodeState, before: ClusterStatus, wait_ms: int
+) -> str:
+    request.progress(f"{node.name}: moving everything away...")
+    if wait_until_idle(request, ports, wait_ms).get("ok") is not True:
+        return f"it was not fenced: the cluster was still busy after {length_text(wait_ms)}"
+    read, now_ms = ports.cib.read(), ports.now_ms()
+    if node.name not in under_test(parse_cib(read.document), now_ms):
+        raise refusal("test-canceled", f"the test was canceled; {node.name} was not fenced")
+    found = objections_when_empty(cluster_of(read, now_ms), node.name, serving_in(before))
+    found += _to_quorum(ports, node)
+    texts = [each.text for each in found if not (each.is_forceable and request.is_forced)]
+    return f"it was not fenced: {'; '.join(texts)}" if texts else ""
+
+
+def _fence(request: Request, ports: Ports, name: str) -> str:
+    request.progress(f"{name}: empty; fencing...")
+    answer = ports.daemon.ask(
+        {"do": "fence", "node": name, "task": "reboot", "client": CLIENT}, timeout_ms=FENCE_MS_MAX
+    )
+    if answer.get("ok") is not True:
+        return f"it could not be fenced: {answer.get('message')}"
+    for record in [each for each in _status(ports).fencing if each.target == name][-1:]:
+        request.progress(f"{name}: {record_line(record)}")
+    return ""
+
+
+def _await_boot(
+    request: Request, ports: Ports, name: str, before: ClusterStatus, wait_ms: int
+) -> str:
+    """A device's word proves nothing: it may be wired to another machine, or to none."""
+    boots, began_ms = _boots(before), ports.now_ms()
+    while True:
+        now = _boots(_status(ports))
+        if hit := [each for each in boots if each != name and now.get(each) != boots[each]]:
+            return f"{', '.join(hit)} went down meanwhile: does the device name the right machine?"
+        if now.get(name) == boots[name]:
+            return "its device said that it was reset, and it has not booted"
+        if name in now:
+            request.progress(f"{name}: back after {length_text(ports.now_ms() - began_ms)}")
+            return ""
+        if ports.now_ms() - began_ms >= wait_ms:
+            return (
+                f"its device said that it was reset; it was not back after {length_text(wait_ms)}"
+            )
+        time.sleep(LOOK_SECONDS)
+
+
+def _status(ports: Ports) -> ClusterStatus:
+    return status_of(ports.cib.read(), ports.now_ms())
+
+
+def _boots(status: ClusterStatus) -> dict[str, str]:
+    return {
+        node.name: node.boot_id for node in status.nodes if node.is_online and not node.is_silent
+    }
+
+
+def _end_standby(request: Request, ports: Ports, name: str, *, problem: str) -> None:
+    def change(root: Element) -> str:
+        mark(root, name, problem=problem)
+        return ""
+
+    try:
+        edit_cib(request, ports, change)
+    except (InvalidRequestError, UnreachableError) as error:
+        if not problem:
+            raise
+        # What went wrong may have cost the quorum, and is the greater news.
+        request.findings.warn("still-standby", f"{name} stays on standby for a while: {error}")
+
+
+COMMANDS = (
+    Command(
+        words="stonith test",
+        handler=run_test,
+        needs=Needs.CIB_LIVE,
+        right=Right.EVERYTHING,
+        arguments="<node> | --due",
+        options=("yes", "force", "dry-run", "patience=<duration>", "cancel", "due"),
+        help="Prove that a node can be fenced: empty it, really reset it, and see it boot.",
+        details="All that speaks against it is checked first, and again when it is empty; then you"
+        " are asked, unless you say --yes. It may take 15 minutes, or --patience, to become empty,"
+        " and as long to boot. --cancel gives up a test that was broken off or did not pass. --due"
+        " tests the node whose turn it is by the schedule, if any.",
+    ),
+)

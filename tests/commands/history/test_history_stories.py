@@ -1,0 +1,196 @@
+"""What people are told of the past, after things whose times are known."""
+
+import bz2
+import json
+import tarfile
+from datetime import datetime
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from tests.chronicle.kept_cluster import KeptCluster, Prompt
+
+from paceline.commands.request.past import read_time_ms
+from paceline.foresight.input import snapshot_of_input
+from paceline.replica.requests import ClearHistory, DeclareFailed, SetAttributes
+from paceline.scheduler import schedule
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> KeptCluster:
+    return KeptCluster(tmp_path)
+
+
+@pytest.fixture(scope="module")
+def night(tmp_path_factory: pytest.TempPathFactory) -> KeptCluster:
+    """b lost its power (episode 5) and came back."""
+    cluster = KeptCluster(tmp_path_factory.mktemp("night"))
+    cluster.cut_power("b")
+    cluster.settle()
+    cluster.then = f"@{cluster.wall_ms / 1000}"
+    cluster.said = {words: cluster.pcs.ok(f"why {words}") for words in ("web", "ip a", "b")}
+    cluster.rest()
+    cluster.start("b")
+    cluster.rest()
+    return cluster
+
+
+def last_line(cluster: KeptCluster) -> str:
+    return cluster.pcs.ok("history").splitlines()[-1].split("  ")[-1]
+
+
+def test_fail_over_is_one_line(night: KeptCluster) -> None:
+    told = "b was lost -> fenced b; started ip, web on c; ip, web away up to 3.8 s\n"
+    assert told in night.pcs.ok("history")
+
+
+def test_fail_over_is_drawn_to_scale(night: KeptCluster) -> None:
+    lines = night.pcs.ok("history show 5").splitlines()
+    assert lines[1:10] == [
+        "      at     took  0                        3.8 s",
+        "   0.000          |*                             | b was lost",
+        "   0.000    2.2 s |#################             | notice it (by Corosync's time limits)",
+        "   2.200     0 ms |                 #            | decide (decision 5.1)",
+        "   2.200    1.0 s |                 ########     | fence b",
+        "   3.200   300 ms |                         ###  | start ip on c, after fence b",
+        "   3.500   300 ms |                            ##| start web on c, after start ip",
+        "   0.000    3.5 s |============================  | ip away, then serves on c",
+        "   0.000    3.8 s |==============================| web away, then serves on c",
+    ]
+    assert "It starts only when b is confirmed off" in lines[-2]
+    phases = dict(json.loads(night.pcs.ok("history show 5 --json"))["phases"])
+    assert phases == {"notice": 2200, "decide": 0, "fence": 1000, "start": 600}
+
+
+@pytest.mark.parametrize("node", ["a", "b"])
+def test_why_at_says_what_was_said_then_also_on_the_lost_node(
+    night: KeptCluster, node: str
+) -> None:
+    pcs = Prompt(night, node)
+    for words, said in night.said.items():
+        assert pcs.ok(f"why {words} --at {night.then}") == said != pcs.ok(f"why {words}")
+
+
+def test_node_that_was_away_lists_what_it_missed_once(night: KeptCluster) -> None:
+    names = [line.split()[0] for line in Prompt(night, "b").ok("history").splitlines()]
+    assert names == ["1", "2", "3", "4", "a/5", "5"]
+    assert "fence b" in Prompt(night, "b").ok("history show a/5")
+
+
+def test_every_member_has_the_very_input_of_each_decision(night: KeptCluster) -> None:
+    past = night.past("c")
+    steps = [step for head in past.episodes() for step in past.episode(head.number).decisions]
+    kept = [
+        replace(past.decided_on(step.moment).status, now_ms=0, local_node="a") for step in steps
+    ]
+    given = [replace(status, now_ms=0) for status in night.inputs]
+    assert len(kept) >= 6
+    assert all(status in given for status in kept)
+
+
+def test_reader_of_events_goes_on_where_he_stopped(night: KeptCluster) -> None:
+    whole = json.loads(night.pcs.ok("events --after 0 --json"))
+    lost = next(event for event in whole["events"] if event["kind"] == "node-lost")
+    rest = json.loads(night.pcs.ok(f"events --after {lost['number']} --json"))["events"]
+    assert rest == whole["events"][lost["number"] :]
+    fenced = next(event for event in rest if event["kind"] == "fenced")
+    assert (fenced["cause"], fenced["episode"], fenced["node"]) == ("b was lost", 5, "b")
+    assert night.pcs.ok(f"events --after {whole['last']}") == ""
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ("why web --at soon", "is no time like"),
+        ("why web --at 25:00", "is no time like"),
+        ("why web --at @inf", "is no time like"),
+        ("why web --at 2999-01-01", "is in the future"),
+        ("why web --at '2d ago'", "nothing is kept of"),
+        ("why web --at 5.9", "no input of a decision 5.9"),
+        ("why web --at 1", "no resource 'web'"),
+        ("history show 99", "no episode 99"),
+        ("history show x", "is no episode"),
+        ("history export ..", "no name for a file"),
+        ("events --after=-1", "not the number"),
+        ("events --after 9999", "a number of another node"),
+    ],
+)
+def test_bad_input_is_refused_in_words(night: KeptCluster, line: str, words: str) -> None:
+    status, out, err = night.pcs(line)
+    assert (status, out) == (1, "")
+    assert words in err
+
+
+@pytest.mark.parametrize(
+    ("text", "meant"),
+    [
+        ("3:12", "2026-06-02 03:12"),
+        ("23:50:10.250", "2026-06-01 23:50:10.250"),
+        ("yesterday 03:12", "2026-06-01 03:12"),
+        ("90m ago", "2026-06-02 06:30"),
+    ],
+)
+def test_time_is_the_last_that_fits(text: str, meant: str) -> None:
+    now, then = (datetime.fromisoformat(each).timestamp() for each in ("2026-06-02 08:00", meant))
+    assert read_time_ms(text, round(now * 1000)) == round(then * 1000)
+
+
+def test_dry_run_tells_the_outage_and_history_what_came_of_it(cluster: KeptCluster) -> None:
+    assert "web: more than 600 ms; never measured" in cluster.pcs.ok("node standby b --dry-run")
+    cluster.pcs.ok("node standby b")
+    assert "expected" not in last_line(cluster)
+    told = cluster.pcs.ok("node standby c --dry-run")
+    assert "Expected outage:\n  web: about 800 ms\n  ip: about 400 ms\n" in told
+    assert "  web: stays away\nWhy" in cluster.pcs.ok("resource disable web --dry-run")
+    cluster.takes_ms["start"] = 1000
+    cluster.pcs.ok("node standby c")
+    assert last_line(cluster) == (
+        "root (pcs on a) changed the configuration: node c standby=on -> started ip, web on a; "
+        "web, ip away up to 2.2 s (expected 800 ms)"
+    )
+
+
+def test_clone_is_away_only_as_promoted_while_another_instance_runs(cluster: KeptCluster) -> None:
+    cluster.pcs.ok("resource create db ocf:pacemaker:Dummy promotable --force")
+    for node, score in (("c", "10"), ("a", "5")):
+        cluster.ask("a", SetAttributes(node=node, values=(("master-db", score),)))
+        cluster.rest()
+    assert last_line(cluster) == "master-db of c became 10 -> promoted db on c"
+    assert "outage:\n  db (promoted): " in cluster.pcs.ok("node standby c --dry-run")
+    cluster.cut_power("c")
+    cluster.rest()
+    assert last_line(cluster).endswith("promoted db on a; db (promoted) away for 3.4 s")
+
+
+def test_failure_is_an_outage_and_its_cleanup_is_none(cluster: KeptCluster) -> None:
+    cluster.ask("a", DeclareFailed(resource="web", node="b"))
+    cluster.rest()
+    assert last_line(cluster) == (
+        "web failed on b (declared as failed) -> started web on b; web away for 400 ms"
+    )
+    cluster.ask("a", ClearHistory(only_failed=False))
+    cluster.rest()
+    assert last_line(cluster) == "history was cleared"
+
+
+def test_fencing_that_fails_is_shown_while_it_goes_on(cluster: KeptCluster) -> None:
+    cluster.failing.add(("reboot", "b"))
+    cluster.cut_power("b")
+    for _ in range(5):
+        cluster.rest()
+    assert "fence b: FAILED, power" in cluster.pcs.ok("history show 5")
+    assert last_line(cluster) == "b was lost -> could not fence b; ip, web away; not over yet"
+
+
+def test_exported_input_has_no_password_and_gives_the_same_decision(cluster: KeptCluster) -> None:
+    cluster.pcs.ok("resource update ip password=sesame --force")
+    cluster.pcs.ok("resource disable web")
+    cluster.pcs.ok(f"history export {cluster.folder}/night")
+    with tarfile.open(cluster.folder / "night.tar.bz2") as archive:
+        files = {each.name: archive.extractfile(each).read() for each in archive if each.isfile()}
+    inputs = [bz2.decompress(content) for name, content in files.items() if "pe-input" in name]
+    assert not any(b"sesame" in content for content in (*inputs, *files.values()))
+    plans = [schedule(snapshot_of_input(content, 0)) for content in inputs]
+    done = [[(each.task, each.resource) for each in plan.actions if each.agent] for plan in plans]
+    assert list(filter(None, done))[-1] == [("stop", "web")]
+    assert "already exists" in cluster.pcs(f"history export {cluster.folder}/night")[2]
