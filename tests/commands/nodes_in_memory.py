@@ -656,6 +656,7 @@ def ports_of(network: MemoryNetwork, local: str) -> Ports:
         "open_peers": lambda: MemoryPeers(network, local),
     }
     others = {port.name: _Unexpected() for port in fields(Ports) if port.name not in known}
+    del others["open_past"]  # by default none is kept
     return Ports(**known, **others)
 
 

@@ -142,3 +142,4 @@ def test_death_of_a_node_is_foreseen_with_the_votes_that_are_left(absent: int, t
     both = CIB.decode().replace('in_ccm="false" crmd="offline" join="down" expected="down"', up)
     pcs = CommandLine(both.replace("</nodes>", '<node id="3" uname="web3"/>' * absent + "</nodes>"))
     assert told in " ".join(pcs.ok("overview node web1").split())
+    assert ("no quorum" in pcs.ok("stonith fence web2 --dry-run")) == bool(absent)

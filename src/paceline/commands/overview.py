@@ -7,14 +7,16 @@ from typing import TypeVar
 import msgspec
 from msgspec.structs import replace
 
+from paceline.cib.cluster_options import FENCE_TESTS
 from paceline.cib.tree import parse_cib
 from paceline.commands.history.show import chosen_episodes
-from paceline.commands.peers.members import cluster_names, read_cluster_conf
+from paceline.commands.peers.dry_run import ring_of
+from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, wants_json
 from paceline.commands.request.past import get_episode
-from paceline.commands.request.snapshots import cluster_of, timings_of
+from paceline.commands.request.snapshots import cluster_of, kept_fencings, timings_of
 from paceline.commands.status.status import UNSEEN, warnings_of
 from paceline.display.overview import text
 from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
@@ -27,8 +29,8 @@ from paceline.display.overview.happenings import (
 from paceline.display.overview.records import Detail, History, Kind, Level, Neighbour, Overview
 from paceline.display.overview.situation import Situation, base_name, situation_of
 from paceline.display.overview.summary import overview_of, overview_without_cluster
+from paceline.display.status.last_fenced import last_fenced_of, overdue_warnings, problem_warnings
 from paceline.foresight.lost_node import foresee_loss
-from paceline.foresight.survey.ring import assumed_ring, find_ring
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.node_name import find_name
 from paceline.model.past import PastEvent
@@ -87,6 +89,10 @@ def _overview(now: Situation, ports: Ports) -> Overview:
     if ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked:
         with suppress(UnreachableError):
             warnings += [UNSEEN] * ports.open_engine_tools().is_waiting_for_all()
+    if ports.cib.is_live:
+        fenced = last_fenced_of(view, kept_fencings(ports))
+        warnings += problem_warnings(fenced)
+        warnings += overdue_warnings(fenced, view.updated_ms) if view.option(FENCE_TESTS) else []
     found = overview_of(now, warnings)
     return with_past(found, _from_past(ports, lambda past: past.episodes(limit=EPISODES_MAX)))
 
@@ -164,13 +170,7 @@ def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
     """Return what the cluster would do if a member died."""
     if not node.is_online or node.kind != "member":
         return []
-    ids = {each.node_id: str(each.name) for each in now.view.nodes if each.kind == "member"}
-    members = list(ids.values())
-    try:
-        ring = find_ring(read_cluster_conf(ports), members, ids)
-    except InvalidRequestError:
-        ring = None
-    return foresee_loss(now.snapshot, node.name, ring or assumed_ring(members), timings_of(ports))
+    return foresee_loss(now.snapshot, node.name, ring_of(ports, now.snapshot), timings_of(ports))
 
 
 def history(request: Request, ports: Ports) -> Outcome:

@@ -63,7 +63,7 @@ SLICE_MS = 1
 """How long events are handled before the loop turns: a step may come on top of that."""
 REQUESTS_MAX = 1000
 """Requests that may wait for their answer."""
-NO_NEWS = frozenset({"Ping", "Pong", "Digest", "InboxEmpty", "TimerFired"})
+NO_NEWS = frozenset({"Ping", "Pong", "Digest", "LineHeard", "InboxEmpty", "TimerFired"})
 """Events and entries that come also while nothing happens, and change no status by themselves."""
 _OVER = object()
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from paceline.cib.wording import quoted
+from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.model.errors import InvalidRequestError, UnreachableError
@@ -13,6 +14,7 @@ from paceline.model.reports import Report
 from paceline.model.status import NodeStatus
 
 if TYPE_CHECKING:
+    from paceline.foresight.survey.ring import Ring
     from paceline.model.snapshot import Snapshot
 
 NOT_RUNNING = "The cluster does not run here, so what it would do cannot be said."
@@ -48,9 +50,11 @@ def _what_follows(
     ports: Ports, starting: Sequence[str], leaving: Sequence[str], fenced: Sequence[str]
 ) -> list[str]:
     from paceline.foresight.events import BadEventError, Events, apply_events, change_node
+    from paceline.foresight.lost_node import keeps_quorum
 
     def change(before: "Snapshot") -> "Snapshot":
-        events = Events(nodes_up=tuple(starting), nodes_failed=tuple(fenced))
+        quorum = keeps_quorum(before, fenced, ring_of(ports, before)) if fenced else None
+        events = Events(nodes_up=tuple(starting), nodes_failed=tuple(fenced), quorum=quorum)
         after, _lines = apply_events(before, events)
         for name in leaving:
             after = change_node(after, name, _leaving)
@@ -72,6 +76,18 @@ def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> li
     except UnreachableError:
         return [NOT_RUNNING]
     return foresee(before, change(before), timings_of(ports))
+
+
+def ring_of(ports: Ports, now: "Snapshot") -> "Ring":
+    """Return who has which votes: by corosync.conf where that fits, else as setup gives them."""
+    from paceline.foresight.survey.ring import assumed_ring, find_ring
+
+    ids = {each.id: str(each.name) for each in now.configuration.nodes if each.kind == "member"}
+    members = list(ids.values())
+    try:
+        return find_ring(read_cluster_conf(ports), members, ids) or assumed_ring(members)
+    except InvalidRequestError:
+        return assumed_ring(members)
 
 
 def _leaving(node: NodeStatus) -> NodeStatus:
