@@ -2,9 +2,9 @@
 
     ./dev bench monitoring [--seconds N]
 
-A lab of one node with 20 resources. Another host asks `/resource/NAME` 100 times a second, each
-time over a new connection, as HAProxy does. Then all else that the node service shows is used once,
-and its memory is read. Exit status 1 where an answer is wrong.
+A lab of one node with 20 resources. Another host asks `/resource/NAME` 100 times a second: over
+connections that stay, then with a whole TLS handshake each time. Metrics, events and the page
+are fetched once, and the service's memory is read. Exit status 1 where an answer is wrong.
 """
 
 import argparse
@@ -20,16 +20,18 @@ for n in $(seq 20); do pcs resource create R$n ocf:lab:Witness op monitor interv
 pcs monitoring allow 192.168.222.1 --wait
 """
 ASKER = """
-import http.client, ssl, sys, time
-count, rate = map(int, sys.argv[1:])
+import concurrent.futures, http.client, ssl, sys, time
+count, rate, way = int(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
 context, began, took = ssl._create_unverified_context(), time.monotonic(), []
-for number in range(count):
-    time.sleep(max(0, began + number / rate - time.monotonic()))
-    link, asked = http.client.HTTPSConnection("worker1", 2224, context=context), time.monotonic()
-    link.request("GET", "/resource/R1")
-    assert link.getresponse().status == 200
-    link.close()
-    took.append((time.monotonic() - asked) * 1000)
+def ask(first):
+    link = http.client.HTTPSConnection("worker1", 2224, context=context)
+    for number in range(first, count, 20):
+        time.sleep(max(0, began + number / rate - time.monotonic()))
+        asked = time.monotonic()
+        link.request("GET", "/resource/R1", headers={"Connection": way})
+        assert link.getresponse().read() == b"running here\\n"
+        took.append((time.monotonic() - asked) * 1000)
+list(concurrent.futures.ThreadPoolExecutor(20).map(ask, range(20)))
 took.sort()
 print(f"{count / (time.monotonic() - began):.0f} asks a second,", end=" ")
 print(f"median {took[count // 2]:.1f} ms, longest {took[-1]:.0f} ms")
@@ -59,10 +61,11 @@ def main(arguments: list[str]) -> int:
         (node,) = lab.nodes
         node.shell(SETUP).check()
         print(f"memory before: {memory(node)}")
-        before_ms = processor_ms(node)
-        asker = ["python3", "-c", ASKER, str(count), str(ASKS_A_SECOND)]
-        print(lab.client.run(asker, timeout_s=count).check().out, end="")
-        print(f"processor: {(processor_ms(node) - before_ms) / count:.2f} ms for each")
+        for way in ("keep-alive", "close"):
+            before_ms = processor_ms(node)
+            asker = ["python3", "-c", ASKER, str(count), str(ASKS_A_SECOND), way]
+            said = lab.client.run(asker, timeout_s=count).check().out.strip()
+            print(f"{way}: {said}, {(processor_ms(node) - before_ms) / count:.2f} ms of processor")
         node.shell("curl -fsk https://localhost:2224/{metrics,events,}").check()
         print(f"memory after: {memory(node)}")
     return 0

@@ -58,6 +58,9 @@ def test_status_shows_both_clusters(network: MemoryNetwork, pcs: ClusterLine) ->
         "Status as r2 sees it, in full",
     ]
     assert "Unable to communicate with r1" in err
+    there = {"role": "RECOVERY", "status": {"coordinator": "r2"}}
+    assert json.loads(pcs.ok("dr status --json"))["remote_sites"] == [there]
+    assert json.loads(pcs.ok("dr config --json"))["remote_sites"][0]["nodes"] == ["r1", "r2"]
 
 
 def test_status_says_where_no_node_answers(network: MemoryNetwork, pcs: ClusterLine) -> None:

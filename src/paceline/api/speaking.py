@@ -4,8 +4,8 @@ The command blocks in whatever it waits for, so a thread beside it does the tell
 the first wait; all that the command prints passes here, so that the line can give way to it.
 """
 
+import _thread
 import contextlib
-import threading
 import time
 from collections.abc import Iterator
 
@@ -13,7 +13,6 @@ from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.dispatch.run import Terminal
 from paceline.model.errors import PacelineError
 from paceline.model.json import JsonRecord
-from paceline.model.plain_text import one_line
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import PREFIX, Look, Reasons, Waits
 
@@ -48,6 +47,8 @@ class WaitText:
 
     def tell(self, reasons: Reasons, spent_s: float) -> str:
         """Return what is to be printed now; often nothing."""
+        from paceline.model.plain_text import one_line  # slow to load, and few commands wait
+
         sentences, text = [], ""
         for each in reasons:
             sentence = one_line(each if isinstance(each, str) else each.message)
@@ -99,10 +100,10 @@ class SpeakingTerminal:
         self._terminal, self._quiet_s = terminal, quiet_s
         self._text = WaitText(columns, program)
         self._began_s = self._waits_since_s = time.monotonic()
-        self._owner = threading.get_ident()
+        self._owner = _thread.get_ident()
         self._blocks: tuple[str | Look, ...] = ()
         self._is_speaking = False
-        self._lock = threading.Lock()
+        self._lock = _thread.allocate_lock()
 
     def out(self, text: str) -> None:
         """Show text on standard output."""
@@ -128,7 +129,7 @@ class SpeakingTerminal:
     @contextlib.contextmanager
     def saying(self, what: str | Look = "") -> Iterator[None]:
         """Tell this while the block runs. What other threads wait for is not told."""
-        if threading.get_ident() != self._owner:
+        if _thread.get_ident() != self._owner:
             yield
             return
         with self._lock:
@@ -137,7 +138,8 @@ class SpeakingTerminal:
                 self._waits_since_s = time.monotonic()
             if not self._is_speaking:
                 self._is_speaking = True
-                threading.Thread(target=self._speak, daemon=True).start()
+                # `threading` takes a millisecond to load, and waits until the thread runs.
+                _thread.start_new_thread(self._speak, ())
         try:
             yield
         finally:
