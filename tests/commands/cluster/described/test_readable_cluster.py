@@ -148,9 +148,9 @@ def test_a_mistake_is_named_with_its_place_and_nothing_changes(text: str, messag
 
 
 def test_an_unknown_format_of_export_is_refused() -> None:
-    status, _out, err = CommandLine()("cluster export --output-format=json")
+    status, _out, err = CommandLine()("cluster export --output-format=toml")
     assert (status, err) == (
-        1, "Error: 'json' is not a valid --output-format value, use 'cmd', 'yaml'\n"
+        1, "Error: 'toml' is not a valid --output-format value, use 'cmd', 'json', 'yaml'\n"
     )  # fmt: skip
 
 
