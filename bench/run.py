@@ -7,6 +7,7 @@
     ./dev bench scale                    many resources
     ./dev bench ring                     entries, writes and a cluster at rest
     ./dev bench scheduler, small_files   the scheduler alone
+    ./dev bench remote_nodes             what 1000 remote nodes cost a member
     ./dev bench simulation               crm_simulate -S and --dry-run with many resources
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
@@ -43,6 +44,7 @@ PROGRAMS = (
     "scale",
     "ring",
     "scheduler",
+    "remote_nodes",
     "small_files",
     "simulation",
     "cli",

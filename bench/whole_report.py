@@ -15,6 +15,7 @@ def report(folder: Path = HERE) -> str:
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
     import false_alarms
+    import remote_nodes
     import results
     import ring
     import scale
@@ -35,6 +36,7 @@ def report(folder: Path = HERE) -> str:
                 scale,
                 ring,
                 scheduler,
+                remote_nodes,
                 small_files,
                 simulation,
                 cli,
