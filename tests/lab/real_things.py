@@ -9,6 +9,8 @@ import pytest
 from paceline.lab.lab import Lab, Member
 
 SETTLED_SECONDS = 60.0
+WAIT_SECONDS_MAX = 300.0
+"""On a busy machine the agent of PostgreSQL takes minutes to choose a primary."""
 POLL_SECONDS = 0.2
 PCS_CODE = "/usr/lib/python3/dist-packages/pcs/app.py"
 REAL_PCS = (
@@ -38,7 +40,7 @@ def settle(node: Member) -> None:
 
 def wait_until(is_so: Callable[[], bool], what: Callable[[], str]) -> None:
     """Wait with the cluster's own pace; fail with what is there instead."""
-    deadline = time.monotonic() + SETTLED_SECONDS
+    deadline = time.monotonic() + WAIT_SECONDS_MAX
     while not is_so():
         assert time.monotonic() < deadline, what()
         time.sleep(POLL_SECONDS)
