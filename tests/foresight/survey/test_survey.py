@@ -13,7 +13,7 @@ from paceline.foresight.survey.faults import all_faults
 from paceline.foresight.survey.play import play
 from paceline.foresight.survey.ring import assumed_ring
 from paceline.foresight.survey.steady import come_to_rest, members_of
-from paceline.foresight.survey.survey import can_differ, judge
+from paceline.foresight.survey.survey import can_differ, judge, judge_pairs
 from paceline.model.past import Timings
 
 long = pytest.mark.long
@@ -84,7 +84,7 @@ def test_service_leaves_a_remote_node_that_dies() -> None:
 
 @long
 @pytest.mark.parametrize("name", ["levels", "database", "shared files"])
-def test_pairs_that_are_not_played_end_as_one_of_their_faults(name: str) -> None:
+def test_pairs_end_the_same_when_played_without_short_cuts(name: str) -> None:
     snapshot = snapshot_of_input(GOOD[name].made().cib.document, 0)
     steady = come_to_rest(snapshot, assumed_ring(members_of(snapshot)), Timings())
     singles = [judge(steady, (fault,), ()) for fault in all_faults(steady, {})]
@@ -92,6 +92,10 @@ def test_pairs_that_are_not_played_end_as_one_of_their_faults(name: str) -> None
     assert skipped
     for first, second in skipped:
         assert play(steady, first.faults + second.faults).effect == first.effect
+    restarted = [pair for pair in combinations(singles, 2) if pair[1].restart]
+    assert restarted
+    for case in judge_pairs(steady, restarted):
+        assert case.effect.lost == play(steady, case.faults).effect.lost, case.faults
 
 
 def test_page_has_the_worst_first_and_shows_names_as_they_are() -> None:

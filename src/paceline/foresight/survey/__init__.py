@@ -6,6 +6,7 @@ Read in this order:
     steady      the cluster at rest, before any fault
     faults      what can break in it
     fencing     whether, and when, a node is confirmed off
+    decisions   the scheduler, asked once for what cases have in common
     partition   nodes that see each other decide, round by round
     play        one case: who is left, what is away and for how long
     causes      why something stays away

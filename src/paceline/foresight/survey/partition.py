@@ -13,6 +13,7 @@ from paceline.foresight.events import (
     count_failure,
     with_entry,
 )
+from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.fencing import Fencing, fence
 from paceline.foresight.survey.ring import Side
@@ -22,9 +23,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.scores import INFINITY
 from paceline.model.status import NodeStatus
-from paceline.scheduler.plan import make_plan
-from paceline.scheduler.run import run
-from paceline.scheduler.work import Work
+from paceline.scheduler.reading import read_state
 
 ROUNDS_MAX = 25
 """What is still tried after so many decisions counts as tried for ever."""
@@ -46,9 +45,13 @@ class Turn(NamedTuple):
 class Partition:
     """One side of the cluster after faults. Times are milliseconds since these."""
 
-    def __init__(self, steady: Steady, faults: Faults, side: Side, *, has_device: bool) -> None:
+    def __init__(
+        self, steady: Steady, faults: Faults, side: Side, decisions: Decisions, *, has_device: bool
+    ) -> None:
         """Notice the faults. `has_device`: the quorum device votes for this side."""
         self._steady, self._faults, self._has_device = steady, faults, has_device
+        self._decisions = decisions
+        self.first_plan: Plan | None = None
         self.side = side
         self.left = side
         """Those of the side that it has not fenced itself."""
@@ -69,19 +72,25 @@ class Partition:
             self._count_votes()
         for fault in faults:
             self._take(fault)
+        noticed_ms = ended_ms = self.now_ms
+        for plan in decisions.restarts(faults, side):  # side by side
+            self.now_ms = noticed_ms
+            self._carry_out(plan)
+            ended_ms = max(ended_ms, self.now_ms)
+        self.now_ms = ended_ms
 
     def settle(self, *, is_thorough: bool = False) -> None:
         """Decide and act until a plan goes through; `is_thorough`: until nothing is planned."""
         for _ in range(ROUNDS_MAX):
             if not self.left or self.retried is not None:
                 return
-            work = run(self.snapshot)
-            plan, left = make_plan(work), self.left
+            plan, left = self._decisions.plan_for(self.snapshot), self.left
+            self.first_plan = self.first_plan or plan
             steps = self._carry_out(plan)
             failed = [step.action for step in steps if step.lines]
-            self._note_retries(work, failed)
+            self._note_retries(failed)
             is_idle = all(s.action.kind is ActionKind.PSEUDO or s.action.notify for s in steps)
-            if is_idle or not (is_thorough or failed or plan.has_more or left != self.left):
+            if is_idle or not (is_thorough or failed or left != self.left):
                 return
         self.retried = next((Copy(a.resource, a.node) for a in failed if a.task == "start"), None)
 
@@ -208,10 +217,11 @@ class Partition:
             for each in dict.fromkeys((copy, copy._replace(is_promoted=True))):
                 self.turns.append(Turn(begins_ms, each, is_up=False))
 
-    def _note_retries(self, work: Work, failed: list[PlannedAction]) -> None:
+    def _note_retries(self, failed: list[PlannedAction]) -> None:
         """A start that fails twice in one place, with no threshold in sight, goes on so."""
         for copy in (Copy(each.resource, each.node) for each in failed if each.task == "start"):
             if copy in self._failed_starts and copy.resource in self._steady.services:
+                work, _ = read_state(self.snapshot)
                 rsc = next(each for each in work.primitives() if each.agent_id == copy.resource)
                 if not 0 < rsc.migration_threshold < INFINITY:
                     self.retried = copy

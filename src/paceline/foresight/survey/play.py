@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec import Struct
 
+from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import CUTS, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.partition import Partition, Turn
 from paceline.foresight.survey.ring import Side
@@ -32,22 +33,23 @@ class Played(Struct, frozen=True, kw_only=True):
     survivors: tuple[Partition, ...]
 
 
-def play(steady: Steady, faults: Faults) -> Played:
+def play(steady: Steady, faults: Faults, decisions: Decisions | None = None) -> Played:
     """Return what comes of faults that happen at the same time."""
+    decisions = decisions or Decisions()
     sides = _sides(steady, faults)
     has_device = not subjects(faults, FaultKind.QUORUM_DEVICE)
     favoured = steady.ring.device_side(sides) if has_device else ()
     partitions = sorted(
-        (Partition(steady, faults, side, has_device=side == favoured) for side in sides),
+        (Partition(steady, faults, side, decisions, has_device=side == favoured) for side in sides),
         key=lambda each: (not each.snapshot.status.is_quorate, -len(each.side)),
     )
     for each in partitions:
         may_shoot = each.snapshot.status.is_quorate or steady.options.no_quorum_policy == "ignore"
         if may_shoot or not set(each.side) <= set(partitions[0].fenced):
-            each.settle()
+            each.settle(is_thorough=len(faults) == 1)
     survivors = _survivors(partitions)
     effect = _effect(steady, faults, survivors)
-    if effect.lost:  # Most cases end with one plan; this one may need another.
+    if effect.lost:  # A double fault is followed only until all is back.
         for each in survivors:
             each.settle(is_thorough=True)
         effect = _effect(steady, faults, survivors)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
-from itertools import combinations
+from itertools import chain
 from typing import Protocol, TypeVar
 
 from msgspec import Struct
@@ -16,13 +16,17 @@ from paceline.foresight.survey.causes import (
     why_never_there,
     why_twice,
 )
+from paceline.foresight.survey.decisions import Decisions, is_restart
 from paceline.foresight.survey.faults import CUTS, HIDDEN, FaultKind, Faults, all_faults, can_meet
 from paceline.foresight.survey.play import Effect, play
 from paceline.foresight.survey.remedies import find_remedy
 from paceline.foresight.survey.steady import Steady
+from paceline.model.plan import Plan
 
 REMEDIES_MAX = 20
 """For so many findings, the worst, settings are tried."""
+BATCH = 40
+"""So many pairs share their decisions; neighbours have one fault in common."""
 Item = TypeVar("Item")
 Result = TypeVar("Result")
 
@@ -50,7 +54,8 @@ class Level(StrEnum):
 class Case(Struct, frozen=True, kw_only=True):
     """Faults and what comes of them. Without a `reason` there is nothing to tell.
 
-    `newly_lost` is what neither fault takes alone; `needed` as in `Partition`.
+    `newly_lost` is what neither fault takes alone. A single fault keeps for its pairs what was
+    `needed` (see `Partition`) and its `restart` (see `Decisions`).
     """
 
     faults: Faults
@@ -58,6 +63,7 @@ class Case(Struct, frozen=True, kw_only=True):
     reason: Reason | None
     newly_lost: tuple[str, ...] = ()
     needed: frozenset[str] = frozenset()
+    restart: Plan | None = None
 
 
 class Finding(Struct, frozen=True, kw_only=True):
@@ -91,14 +97,13 @@ def survey(
     singles = list(spread("single faults", lambda fault: judge(steady, (fault,), ()), faults))
     pairs = [
         (first, second)
-        for first, second in (combinations(singles, 2) if has_doubles else ())
+        for place, second in enumerate(singles if has_doubles else ())
+        for first in singles[:place]
         if can_meet(*first.faults, *second.faults)
     ]
-    doubles = spread(
-        "double faults",
-        lambda pair: judge(steady, (*pair[0].faults, *pair[1].faults), pair),
-        [pair for pair in pairs if can_differ(*pair)],
-    )
+    played = [pair for pair in pairs if can_differ(*pair)]
+    batches = [played[at : at + BATCH] for at in range(0, len(played), BATCH)]
+    doubles = chain(*spread("double faults", lambda batch: judge_pairs(steady, batch), batches))
     found = _gather([*_before_any_fault(steady), *singles, *doubles])
     return Survey(
         steady=steady,
@@ -117,9 +122,17 @@ def can_differ(first: Case, second: Case) -> bool:
     )
 
 
-def judge(steady: Steady, faults: Faults, alone: Sequence[Case]) -> Case:
+def judge_pairs(steady: Steady, pairs: Sequence[tuple[Case, Case]]) -> list[Case]:
+    """Play double faults, of whose single ones all is known."""
+    decisions = Decisions({one.faults[0]: one.restart for one in chain(*pairs) if one.restart})
+    return [judge(steady, pair[0].faults + pair[1].faults, pair, decisions) for pair in pairs]
+
+
+def judge(
+    steady: Steady, faults: Faults, alone: Sequence[Case], decisions: Decisions | None = None
+) -> Case:
     """Play a case. It gets a reason where it is worse than its faults are `alone`."""
-    played = play(steady, faults)
+    played = play(steady, faults, decisions)
     effect, reason = played.effect, None
     lost = tuple(n for n in effect.lost if not any(n in each.effect.lost for each in alone))
     is_longer = effect.longest_ms > max((each.effect.longest_ms for each in alone), default=0)
@@ -131,8 +144,15 @@ def judge(steady: Steady, faults: Faults, alone: Sequence[Case]) -> Case:
         reason = why_moved_back(steady, faults[0].subject, tuple(effect.away_ms))
     elif is_longer and not effect.lost and not effect.twice:
         reason = Reason(code="two-faults") if alone else why_interrupted(played)
-    needed = frozenset(name for each in played.partitions for name in each.needed if not alone)
-    return Case(faults=faults, effect=effect, reason=reason, newly_lost=lost, needed=needed)
+    case = Case(faults=faults, effect=effect, reason=reason, newly_lost=lost)
+    if alone or not played.partitions:
+        return case
+    plan = played.partitions[0].first_plan if faults[0].kind is FaultKind.SERVICE else None
+    return replace(
+        case,
+        needed=frozenset(name for each in played.partitions for name in each.needed),
+        restart=plan if plan is not None and is_restart(steady, plan) else None,
+    )
 
 
 def _before_any_fault(steady: Steady) -> Iterator[Case]:

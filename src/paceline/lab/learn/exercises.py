@@ -85,7 +85,8 @@ EXERCISES = (
         hints=(
             "Ask the cluster: `paceline why web`.",
             "Compare `pcs resource config web` with `find /etc/httpd -name httpd.conf`."
-            " `pcs resource update NAME OPTION=VALUE` changes an option.",
+            " `pcs resource update NAME OPTION=VALUE` changes an option, and `pcs resource cleanup`"
+            " makes the cluster forget what failed.",
         ),
         solution=(f"pcs resource update web {_WEB_FILE}", "pcs resource cleanup web"),
         trial=trials.page_is_there,
