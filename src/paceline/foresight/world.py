@@ -111,7 +111,7 @@ class _Node:
         self._history.write(_entry(self._history, action, now_ms, rc=failure.rc))
         self._status, counted = count_failure(
             self.status(),
-            action.resource.partition(":")[0],
+            action.resource,
             failure,
             now_ms,
             is_fatal=is_fatal(snapshot.configuration, failure.task),
@@ -126,8 +126,8 @@ class _Node:
             self._status = _fenced(self.status(), action.task, now_ms)
             self._history = NodeHistory(self._status.history)
         elif action.task == "clear_failcount":
-            plain = action.resource.partition(":")[0]
-            self._cleared |= {f"fail-count-{plain}#", f"last-failure-{plain}#"}
+            for name in (action.resource, action.resource.partition(":")[0]):
+                self._cleared |= {f"fail-count-{name}#", f"last-failure-{name}#"}
         elif action.task == "lrm_delete":
             self._history.forget(action.resource)
         else:

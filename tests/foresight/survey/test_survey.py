@@ -74,6 +74,11 @@ def test_one_promoted_instance_is_enough_when_instances_are_unique() -> None:
     assert "never-runs" not in [each["code"] for each in found]
 
 
+def test_unique_instance_leaves_the_node_where_it_does_not_start() -> None:
+    clone = service("ip", "clone globally-unique=true clone-node-max=2")
+    assert Design(2, (PDU, STICKY, clone), TWO).findings("mistake", "--single") == []
+
+
 def test_service_leaves_a_remote_node_that_dies() -> None:
     far = "resource create far ocf:pacemaker:remote op monitor interval=30s --force"
     design = GOOD["pair"].plus(far, "constraint location site prefers far=50")
