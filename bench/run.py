@@ -9,6 +9,7 @@
     ./dev bench scheduler, small_files   the scheduler alone
     ./dev bench remote_nodes             what 1000 remote nodes cost a member
     ./dev bench simulation               crm_simulate -S and --dry-run with many resources
+    ./dev bench foresee                  every double fault of 5 nodes and 50 resources
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
     ./dev bench history                  what keeping the past costs in a fail-over
@@ -47,6 +48,7 @@ PROGRAMS = (
     "remote_nodes",
     "small_files",
     "simulation",
+    "foresee",
     "cli",
     "spawning",
     "crowd",

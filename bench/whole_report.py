@@ -15,6 +15,7 @@ def report(folder: Path = HERE) -> str:
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
     import false_alarms
+    import foresee
     import remote_nodes
     import results
     import ring
@@ -39,6 +40,7 @@ def report(folder: Path = HERE) -> str:
                 remote_nodes,
                 small_files,
                 simulation,
+                foresee,
                 cli,
                 agreement,
             )
