@@ -153,7 +153,9 @@ class Chronicler:
         episode = self._episode
         if episode is not None and glance.view:
             episode.had_quorum = status.is_quorate
-            if glance.is_at_rest or episode.is_full:
+            last = episode.causes[-1]
+            has_left = (last.kind, last.node) == ("node-left", status.local_node)
+            if glance.is_at_rest or has_left or episode.is_full:
                 self._tell("episode-ended", f"episode {episode.number} is over")
                 self._pages.episodes[episode.number] = episode.as_value(self._now_ms)
                 self._episode = None
@@ -253,9 +255,10 @@ class Chronicler:
 
     def _begin_flight(self, flight: Flight) -> None:
         action = flight.action
-        if flight.ref.startswith(self._view):  # Else it began before, nobody knows when.
+        is_new = flight.ref.startswith(self._view)  # Else it began before, among the others.
+        if is_new:
             self._began_ms[flight.ref] = self._now_ms
-        if action.kind is ActionKind.FENCE and not action.id:
+        if is_new and action.kind is ActionKind.FENCE and not action.id:
             meta = dict(action.meta)
             who = f"{meta.get('client')} on {meta.get('origin')}"
             text = f"{who} asked to {task_of(action)} {action.node}"

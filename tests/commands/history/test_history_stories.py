@@ -12,7 +12,7 @@ from tests.chronicle.kept_cluster import KeptCluster, Prompt
 
 from paceline.commands.request.past import read_time_ms
 from paceline.foresight.input import snapshot_of_input
-from paceline.replica.requests import ClearHistory, DeclareFailed, SetAttributes
+from paceline.replica.requests import ClearHistory, DeclareFailed, SetAttributes, Shutdown
 from paceline.scheduler import schedule
 
 
@@ -75,6 +75,25 @@ def test_node_that_was_away_lists_what_it_missed_once(night: KeptCluster) -> Non
     names = [line.split()[0] for line in Prompt(night, "b").ok("history").splitlines()]
     assert names == ["1", "2", "3", "4", "a/5", "5"]
     assert "fence b" in Prompt(night, "b").ok("history show a/5")
+
+
+def test_node_that_is_back_before_the_fail_over_ends_lists_it_too(cluster: KeptCluster) -> None:
+    cluster.cut_power("b")
+    cluster.settle()
+    cluster.tick(500)
+    cluster.start("b")
+    cluster.rest()
+    assert "b was lost" in Prompt(cluster, "b").ok("history")
+
+
+def test_node_that_has_written_nothing_since_its_boot_asks_the_others(cluster: KeptCluster) -> None:
+    cluster.cut_power("b")
+    cluster.rest()
+    before = cluster.keepers["b"]
+    cluster.start("b")
+    cluster.rest()
+    cluster.keepers["b"] = before
+    assert "b was lost" in Prompt(cluster, "b").ok("history")
 
 
 def test_every_member_has_the_very_input_of_each_decision(night: KeptCluster) -> None:
@@ -180,6 +199,15 @@ def test_fencing_that_fails_is_shown_while_it_goes_on(cluster: KeptCluster) -> N
         cluster.rest()
     assert "fence b: FAILED, power" in cluster.pcs.ok("history show 5")
     assert last_line(cluster) == "b was lost -> could not fence b; ip, web away; not over yet"
+
+
+def test_episode_is_over_for_a_node_that_has_left(cluster: KeptCluster) -> None:
+    for node in cluster.nodes:
+        cluster.ask(node, Shutdown())
+    cluster.rest()
+    for node in cluster.nodes:
+        last = cluster.past(node).episodes()[-1]
+        assert (last.causes[-1].text, last.ended_ms > 0) == (f"{node} left", True)
 
 
 def test_exported_input_has_no_password_and_gives_the_same_decision(cluster: KeptCluster) -> None:

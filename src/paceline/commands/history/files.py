@@ -17,7 +17,7 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.past import Source, get_moment
 from paceline.display.past import episode_line, time_line, time_text
 from paceline.model.errors import refusal
-from paceline.model.past import Episode, Moment
+from paceline.model.past import Episode, Moment, Step
 from paceline.model.rights import Right
 from paceline.model.secret_names import MASK, is_secret_name, mask_secrets
 from paceline.model.secret_word import SECRET_WORD
@@ -95,8 +95,7 @@ def _files(episodes: Sequence[tuple[Source, Episode]]) -> Iterator[tuple[str, by
             newest[node] = _masked_input(moment)
             yield f"{node}/{file}", bz2.compress(newest[node])
             told += [f"decision {name}.{place + 1}: {node}/{file}"]
-            times_ms = (step.ended_ms, max(step.ended_ms, ends_ms[place]))
-            logs[node] = logs.get(node, "") + _log_lines(node, number, file, times_ms)
+            logs[node] = logs.get(node, "") + _log_lines(node, number, file, step, ends_ms[place])
         told += [""]
     for node, log in logs.items():
         yield f"{node}/cib.xml", newest[node]
@@ -114,15 +113,16 @@ def _masked_input(moment: Moment) -> bytes:
     return serialize(root)
 
 
-def _log_lines(node: str, number: int, file: str, times_ms: tuple[int, int]) -> str:
+def _log_lines(node: str, number: int, file: str, decision: Step, until_ms: int) -> str:
     """crmsh finds an input by the names of Pacemaker's old daemons, and by these words."""
     began, ended = (
         datetime.fromtimestamp(each / 1000, UTC).isoformat(timespec="microseconds")
-        for each in times_ms
+        for each in (decision.ended_ms, max(decision.ended_ms, until_ms))
     )
+    counts = f"Planned={decision.actions}"  # Without any, crmsh hides a fail-over's input.
     return (
         f"{began} {node} pengine: transition {number} was decided on /{file}\n"
-        f"{ended} {node} crmd: Transition {number} (Source=/{file}): Complete\n"
+        f"{ended} {node} crmd: Transition {number} ({counts}, Source=/{file}): Complete\n"
     )
 
 

@@ -32,6 +32,8 @@ LINES = 50
 """Episodes that are shown where no time is named."""
 SINCE_MAX = 100_000
 DECISIONS_EXPLAINED_MAX, SECTION_LINES_MAX = 3, 10
+COMINGS = ("began", "node-joined", "quorum-gained")
+"""Causes at the very edge of the time that a node has."""
 SINCE = "since=<time>"
 
 
@@ -59,7 +61,7 @@ def chosen_episodes(request: Request, ports: Ports) -> list[tuple[Source, Episod
     seen: list[Span] = []
     for source, spans in sources(request, ports):
         episodes = source.past.episodes(since_ms=since_ms, limit=limit)
-        whole = {each.key for _, each in found if not each.is_cut}
+        whole = {each.key for _, each in found if each.ended_ms}
         new = [
             e for e in episodes if not source.node or (e.key not in whole and _is_missed(e, seen))
         ]
@@ -78,7 +80,9 @@ def _is_missed(episode: Episode, seen: Sequence[Span]) -> bool:
     """Say whether another node's episode has news: that it merely came or was alone is none."""
     if not episode.had_quorum or (episode.kind == "began" and not episode.deeds):
         return False
-    return not is_within(episode.ended_ms or episode.causes[-1].time_ms, seen)
+    times_ms = [each.time_ms for each in episode.causes if each.kind not in COMINGS]
+    times_ms.append(episode.ended_ms or episode.causes[-1].time_ms)
+    return not all(is_within(each, seen) for each in times_ms)
 
 
 def _with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:

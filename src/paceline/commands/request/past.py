@@ -14,7 +14,7 @@ from paceline.model.corosync_conf import read_names
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.past import SILENCE_MS_MAX, Episode, Moment, Span
-from paceline.model.status import NodeKind
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.ports.past import Episodes
 
 AT = "at=<time>|<episode>"
@@ -144,7 +144,7 @@ def sources(request: Request, ports: Ports) -> Iterator[tuple[Source, tuple[Span
         status = ports.cib.read().status
     except UnreachableError:
         status = None
-    yield own, _spans(own, ports.now_ms() if status is not None else 0)
+    yield own, _spans(own, status, ports.now_ms())
     if status is not None:
         members = [each for each in status.nodes if each.kind is NodeKind.MEMBER and each.is_online]
         members.sort(key=lambda each: each.online_since_ms)
@@ -154,7 +154,7 @@ def sources(request: Request, ports: Ports) -> Iterator[tuple[Source, tuple[Span
     for node in others[:OTHERS_MAX]:
         source = Source(node, ports.open_past_of(node))
         try:
-            spans = _spans(source, ports.now_ms() if status is not None else 0)
+            spans = _spans(source, status, ports.now_ms())
         except InvalidRequestError as problem:
             text = f"what only {node} saw is left out: {problem.reports[0].message}"
             request.findings.warn("history-unasked", text)
@@ -162,11 +162,18 @@ def sources(request: Request, ports: Ports) -> Iterator[tuple[Source, tuple[Span
             yield source, spans
 
 
-def _spans(source: Source, running_ms: int) -> tuple[Span, ...]:
-    """A daemon that runs writes when something changes: its last span reaches until now."""
+def _spans(source: Source, status: ClusterStatus | None, now_ms: int) -> tuple[Span, ...]:
+    """A daemon writes when something changes: the span of one that runs reaches until now.
+
+    One that has just begun has none yet.
+    """
     spans = source.past.spans()
-    if spans and 0 < running_ms - spans[-1].ended_ms <= SILENCE_MS_MAX:
-        return (*spans[:-1], Span(began_ms=spans[-1].began_ms, ended_ms=running_ms))
+    if status is None or not spans:
+        return spans
+    name, last = source.node or status.local_node, spans[-1]
+    begun_ms = [node.online_since_ms for node in status.nodes if node.name == name]
+    if max([now_ms - SILENCE_MS_MAX, *begun_ms]) <= last.ended_ms < now_ms:
+        return (*spans[:-1], Span(began_ms=last.began_ms, ended_ms=now_ms))
     return spans
 
 
