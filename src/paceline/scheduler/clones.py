@@ -192,7 +192,7 @@ def _place_instance(
 def sort_instances(work: Work, clone: Resource, children: list[Resource]) -> list[Resource]:
     """Return the instances in the order in which they are placed.
 
-    Active on fewer nodes, allowed where it is, priority, active, its node usable,
+    Allowed where it is, priority, active, on fewer nodes, its node usable,
     not failed, what its company thinks of the node, then the number.
     """
     return sorted(children, key=lambda child: _instance_key(work, clone, child))
@@ -209,10 +209,10 @@ def _instance_key(
     failed = any(each.failed for each in child.walk()) or any(each.is_unclean for each in nodes)
     score = company_score(work, child, node.name) if node is not None else 0
     return (
-        len(nodes) if len(nodes) > 1 else 0,
         0 if node is None or is_allowed else 1,
         -child.priority,
         0 if node is not None else 1,
+        len(nodes),
         0 if is_usable else 1,
         1 if failed else 0,
         -score,
