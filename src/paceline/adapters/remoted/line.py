@@ -77,6 +77,9 @@ class _Hands:
         self._tasks.create_task(self._wire.send())
         self._tasks.create_task(self._wire.listen(self._hear))
         await self._wire.sign_on(f"paceline-{take.hold.member}")
+        if not take.is_resumed:
+            # The one before keeps a deed, looks at the hold, then runs: one of us sees the other.
+            self._memory.keep(take.hold)
         life, deeds = await self._memory.read_life(), await self._memory.read_deeds()
         unheard = {
             deed.result.operation_id

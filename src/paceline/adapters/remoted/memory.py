@@ -56,7 +56,7 @@ class Memory:
         raise ConnectionError(f"it knows of more than {DEEDS_MAX} resources")
 
     def keep(self, kept: Hold | Deed) -> None:
-        """Keep it, before anything that is asked later is done. The deeds must have been read."""
+        """Keep it, before anything that is asked later is done; a deed after `read_deeds`."""
         if isinstance(kept, Hold):
             self._write("hold", kept)
             return
