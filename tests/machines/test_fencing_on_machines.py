@@ -19,18 +19,20 @@ RARELY = "op monitor interval=1h timeout=120s op start timeout=120s"
 SETTLE = "crm_resource --wait --timeout 200s"
 TIME = r"\d+\.\d s"
 TARGET = "iqn.2020-01.test.lab:disks"
-DISK, OTHER_DISK = (
-    f"/dev/disk/by-path/ip-192.168.222.31:3260-iscsi-{TARGET}-lun-{n}" for n in "01"
+DISK, OTHER_DISK, NEW_DISK = (
+    f"/dev/disk/by-path/ip-192.168.222.31:3260-iscsi-{TARGET}-lun-{n}" for n in "012"
 )
 SERVE_DISKS = f"""
 modprobe -a target_core_mod iscsi_target_mod
 targetcli <<END
 /backstores/fileio create a /srv/a 8M
 /backstores/fileio create b /srv/b 8M
+/backstores/fileio create c /srv/c 8M
 /iscsi create {TARGET}
 cd /iscsi/{TARGET}/tpg1
 luns/ create /backstores/fileio/a
 luns/ create /backstores/fileio/b
+luns/ create /backstores/fileio/c
 set attribute generate_node_acls=1 cache_dynamic_acls=1 demo_mode_write_protect=0
 END"""
 PREPARE_NODE = f"""set -e
@@ -47,7 +49,7 @@ Type=oneshot
 RemainAfterExit=yes
 ExecStart=modprobe -a softdog iscsi_tcp sd_mod
 ExecStart=iscsiadm -m discovery -t st -p 192.168.222.31 --login
-ExecStart=udevadm wait {DISK} {OTHER_DISK}
+ExecStart=udevadm wait {DISK} {OTHER_DISK} {NEW_DISK}
 [Install]
 RequiredBy=resource-agents-deps.target
 END
@@ -150,10 +152,14 @@ def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_onc
 
 def test_fence_scsi_shuts_a_node_out_until_it_lets_itself_in(lab: Lab) -> None:
     create(lab, disk=SCSI)
+    since = "stat -c %y /run/*/Dummy-service.state"
+    started = done(lab.node(VICTIM), since)
+    run(lab, f"pcs stonith update-scsi-devices disk add {NEW_DISK}; {SETTLE}")
+    assert done(lab.node(VICTIM), since) == started
     run(lab, f"pcs stonith fence {VICTIM}")
     wait_for_service(lab, "worker[12]")
     run(lab, SETTLE)
-    assert writers(lab) == ["worker1", "worker2"]
+    assert writers(lab) == writers(lab, NEW_DISK) == ["worker1", "worker2"]
     last = run(lab, "pcs stonith history").splitlines()[-1]
     assert re.search(rf"was able to reboot node worker3 .*: disk: off took {TIME}$", last)
     start_after_shut_out(lab)
@@ -179,8 +185,6 @@ def test_fence_mpath_takes_each_node_by_its_key(lab: Lab) -> None:
     def registered() -> list[str]:
         return sorted(re.findall(r" 0x(a\d)", run(lab, f"sg_persist -n -k {OTHER_DISK}")))
 
-    # Nodes that another device has let in are not unfenced by a new one unasked.
-    run(lab, "for n in 1 2 3; do stonith_admin --unfence worker$n; done")
     assert registered() == ["a1", "a2", "a3"]
     run(lab, f"pcs stonith fence {VICTIM}")
     wait_for_service(lab, "worker[12]")
