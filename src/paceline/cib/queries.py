@@ -6,10 +6,13 @@ from paceline.cib.tree import Element
 
 
 def find_scope(root: Element, scope: str) -> Element | None:
-    """Return the configuration, one of its sections, or the status."""
+    """Return the configuration, what tags lead to in it (`resources/group`), or the status."""
     if scope in ("configuration", "status"):
         return root.find(scope)
-    return next((each for each in root.iterfind("configuration/*") if each.tag == scope), None)
+    found = root.findall("configuration")
+    for tag in scope.split("/"):
+        found = [child for each in found for child in each if child.tag == tag]
+    return next(iter(found), None)
 
 
 def select(root: Element, xpath: str) -> list[Element]:
