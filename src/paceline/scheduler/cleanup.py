@@ -7,7 +7,7 @@ here they become actions.
 
 from paceline.scheduler.actions import cluster_action, tie
 from paceline.scheduler.failures import effective_count
-from paceline.scheduler.history import HistoryReader
+from paceline.scheduler.history import OUTDATED, HistoryReader
 from paceline.scheduler.work import Node, Resource, Tie, Work
 
 
@@ -31,7 +31,7 @@ def make_cleanup_actions(work: Work, reader: HistoryReader) -> None:
                 reader.clear_wanted.append((rsc, node, "it expired"))
     for rsc, node, entry in reader.unjudged:
         if reader.is_outdated(rsc, node, entry):
-            reader.clear_wanted.append((rsc, node, "its parameters have changed"))
+            reader.clear_wanted.append((rsc, node, OUTDATED))
     for rsc, node, reason in reader.clear_wanted:
         key = (rsc.agent_id, node.name)
         if key in seen or node.is_unclean:

@@ -37,6 +37,9 @@ CHANGES = ("start", "stop", "promote", "demote", "migrate_to", "migrate_from")
 LAST = 2**62
 """Sorts an operation under way after all that have ended."""
 
+OUTDATED = "its parameters have changed"
+"""Why a failure is cleared before its time."""
+
 
 class HistoryReader:
     """Reads the histories of nodes; kept through the phase because migrations look at two nodes."""
@@ -107,7 +110,7 @@ class HistoryReader:
             # Where the container will be is part of its parameters, and not known yet.
             self.unjudged.append((rsc, node, entry))
         elif self.is_outdated(rsc, node, entry):
-            self.clear_wanted.append((rsc, node, "its parameters have changed"))
+            self.clear_wanted.append((rsc, node, OUTDATED))
             self.counts.forgive(rsc, node)
         is_expired = self._is_expired(rsc, node, entry, is_ok=is_ok, is_probe=is_probe)
         if is_expired and not is_ok:

@@ -11,6 +11,7 @@ from paceline.model.plan import ActionKind, Placement, Plan, PlannedAction
 from paceline.scheduler.bundles import host_meta
 from paceline.scheduler.digests import digest_of, only, without
 from paceline.scheduler.failures import find_operation, on_fail_of, operation_meta
+from paceline.scheduler.history import OUTDATED
 from paceline.scheduler.parameters import (
     operation_parameters,
     resource_parameters,
@@ -61,6 +62,8 @@ def make_plan(work: Work) -> Plan:
         recheck_at_ms=work.moment.recheck_ms,
         blocked=work.is_blocked or any(_is_stuck(action) for action in work.actions),
         has_more=any(_is_stopped(rsc) for rsc in work.to_forget)
+        # A hard error bans until its record is cleared.
+        or any(each.task == "clear_failcount" and each.reason == OUTDATED for each in chosen)
         or any(_lets_others_go(rsc) or _reloads_later(rsc) for rsc in work.primitives()),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
