@@ -86,6 +86,7 @@ def test_frozen_node_is_reset_and_only_then_its_service_starts_elsewhere(
     wait_until(lab, lambda: all_online(lab, other))
 
 
+@pytest.mark.long
 def test_node_that_is_cut_off_stops_its_service_and_is_not_reset_for_nothing(
     guarded: tuple[Lab, LabWatchdogs],
 ) -> None:

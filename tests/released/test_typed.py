@@ -79,7 +79,7 @@ READERS = (
 
 
 @pytest.mark.parametrize(
-    "step", [pytest.param(40, id="some"), pytest.param(1, id="all", marks=pytest.mark.seeds)]
+    "step", [pytest.param(40, id="some"), pytest.param(1, id="all", marks=pytest.mark.long)]
 )
 def test_programs_read_the_same_of_a_cluster(old: Release, tmp_path: Path, step: int) -> None:
     # A case that came later may show what the old release decided wrongly.
