@@ -26,7 +26,7 @@ def lab() -> Iterator[Lab]:
         set_up(lab, lambda line: None)
         node = lab.nodes[0]
         run(node, "pcs stonith create power fence_lab && pcs property set stonith-enabled=true")
-        run(node, "pcs resource create web ocf:pacemaker:Dummy passwd=sesame --disabled")
+        run(node, "pcs resource create web ocf:heartbeat:Dummy passwd=sesame --force --disabled")
         run(node, "pcs constraint location web prefers worker2=10 && pcs resource enable web")
         settle(node)
         yield lab
@@ -82,7 +82,7 @@ def test_cluster_goes_on_while_the_keeper_hangs_dies_or_has_no_room(lab: Lab) ->
     told(one, "paceline history", "keeps no history at present")
     told(one, "cat /var/log/paceline/paceline.log", "history-kept")
     run(one, "fallocate -l $(( $(df --output=avail /var | tail -1) - 5000 ))K /var/ballast")
-    run(one, "pcs resource create more ocf:pacemaker:Dummy --wait")
+    run(one, "pcs resource create more ocf:heartbeat:Dummy --wait")
     told(one, "paceline history", "left to the journal")
     run(one, "rm /var/ballast && pcs resource delete more")
     told(one, "paceline events", "more added")

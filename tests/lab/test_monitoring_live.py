@@ -25,6 +25,7 @@ pytestmark = pytest.mark.lab
 ROOT = Path(__file__).parents[2]
 HERE, THERE = "https://localhost:2224", "https://worker1:2224"
 MISBEHAVE = "/run/paceline-lab/misbehave"
+ALLOW_CLIENT = "pcs monitoring allow 192.168.222.0/30"
 SETUP = """set -e
 pcs stonith create power fence_lab
 pcs resource create Web ocf:lab:Witness op monitor interval=1s stop on-fail=block --group Shop
@@ -124,7 +125,7 @@ def test_other_hosts_need_the_setting_or_a_token_that_only_reads(lab: Lab) -> No
     assert code(lab.client, f"{bearer} -d '{{}}' {THERE}/v1/services-state") == 401
     run(lab.nodes[1], "pcs monitoring token delete board")
     becomes(lambda: codes(bearer), {401})
-    run(lab.nodes[1], "pcs monitoring allow 192.168.222.0/30")
+    run(lab.nodes[1], ALLOW_CLIENT)
     becomes(codes, {200})
     assert code(lab.nodes[1], f"{THERE}/health") == 401
 
@@ -166,10 +167,10 @@ def test_reader_of_events_goes_on_where_he_stopped_until_his_token_ends(lab: Lab
     one, two = lab.nodes
     curl = f"curl -skN --oauth2-bearer {run(one, 'pcs monitoring token create log').strip()}"
     last = json.loads(run(one, f"curl -fsk {HERE}/events"))["last"]
-    run(one, "pcs resource enable Slow --wait=60")
+    run(one, "pcs resource create Early ocf:lab:Witness --wait=60")
     follow = f"{curl} -H Last-Event-ID:{last} {THERE}/events?follow=1; echo ended"
     in_background(two, follow, "/root/events")
-    becomes(lambda: "Slow" in run(two, "cat /root/events"), True)
+    becomes(lambda: "Early" in run(two, "cat /root/events"), True)
     run(one, "pcs resource create Late ocf:lab:Witness --wait=60")
     becomes(lambda: "Late" in run(two, "cat /root/events"), True)
     run(one, "pcs monitoring token delete log")
@@ -184,6 +185,7 @@ def test_reader_of_events_goes_on_where_he_stopped_until_his_token_ends(lab: Lab
 def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> None:
     chief = json.loads(run(lab.nodes[0], "pcs status --json"))["coordinator"]
     (other,) = (node for node in lab.nodes if node.name != chief)
+    run(other, ALLOW_CLIENT)
     lab.crash(chief)
     becomes(lambda: [each["status"] for each in told(other)], ["firing", "resolved"])
     assert f"{chief} was fenced." in told(other)[1]["lines"]
@@ -238,7 +240,7 @@ def test_every_series_is_that_of_the_real_exporter(lab: Lab) -> None:
 def test_stop_that_is_blocked_names_what_helps_and_figures_outlast_it(lab: Lab) -> None:
     one = lab.nodes[0]
     becomes(lambda: code(one, f"{HERE}/resource/Web"), 200)
-    run(one, f"echo fail stop >{MISBEHAVE}/Web")
+    run(one, f"{ALLOW_CLIENT}; mkdir -p {MISBEHAVE}; echo fail stop >{MISBEHAVE}/Web")
     with closing(Terminal(one, "pcs cluster stop", "xterm")) as terminal:
         terminal.sees("will not end by itself. Web: It is blocked.*then:  pcs resource cleanup Web")
         late = one.shell("pcs cluster stop --wait=2")
