@@ -66,8 +66,8 @@ def test_node_is_really_fenced_and_can_tell_of_it_afterwards(lab: Lab) -> None:
     told(one, "pcs stonith test worker2 --dry-run", "Would put")  # It may have just booted.
     assert "worker2: fencing works" in run(one, "pcs stonith test worker2 --yes")
     assert "ago)" in run(two, "pcs status --full").splitlines()[-1]
-    name = told(two, "paceline history", "asked to fence worker2").split()[0]
-    assert name.startswith("worker1/")
+    # It may have kept the beginning itself; the whole of it only the other has.
+    name = told(two, "paceline history | grep '^ *worker1/'", "fenced worker2").split()[0]
     assert " fence worker2\n" in run(two, f"paceline history show {name}")
     moved = told(one, "paceline history", "web on worker1;").split()[0]
     assert "standby" in run(one, f"paceline why web worker2 --at {moved}")

@@ -31,7 +31,7 @@ def page(tmp_path: Path) -> Iterator[Browser]:
 def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
     with Lab(f"shown-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
         scene = make_scene(lab)
-        *before, fail_over = story.CHAPTERS
+        *before, fail_over, _remote_node = story.CHAPTERS
         for chapter in before:
             chapter(scene)
         lost = find_active(scene)
