@@ -11,6 +11,7 @@ const ANSWER_MS_MAX = 15000;
 const CHECK_MS = 250;
 const RETRY_MS = 1000;
 const OTHERS_MS = 10000;
+const HISTORY_MS = 30000;
 const NO_OTHERS_MS = 60000;
 const SIGNED_OUT = 401;
 const TOO_MANY = 429;
@@ -109,6 +110,8 @@ function enter() {
   byId("user").textContent = session().user;
   confirmedMs = Date.now();
   setInterval(showFreshness, CHECK_MS);
+  // A member that has just joined may answer for its past only later.
+  setInterval(() => overview && renewHistory(), HISTORY_MS);
   document.addEventListener("visibilitychange", showFreshness);
   follow();
   followOthers();
