@@ -63,6 +63,7 @@ missing_large() {
         say ansible ansible "playbooks that make a cluster"
     have ha_cluster_exporter || have dnf ||
         say prometheus-hacluster-exporter - "metrics of a cluster, over our tools"
+    have stonith || have dnf || say cluster-glue - "Linux-HA's fence plug-ins"
     have nginx || say nginx-light nginx "a web server as a resource"
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
@@ -81,7 +82,7 @@ missing_machines() {
     have ipmi_sim || say openipmi - "a machine's power switch"
     have ipmitool || say ipmitool - "the fence agent speaks by it"
     have fence_ipmilan || say fence-agents - "what switches machines off"
-    [ -x ${agents%/*}/pacemaker/controld ] || say pacemaker-resource-agents - "the agents ocf:pacemaker:*"
+    [ -x ${agents%/*}/pacemaker/Stateful ] || say pacemaker-resource-agents - "the agents ocf:pacemaker:*"
     have redis-server || say redis-server - "a replicated store as a resource"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "a database as a resource"
     have sbd || say sbd - "fencing by a shared disk"

@@ -175,3 +175,12 @@ def test_a_program_that_cannot_start_says_why() -> None:
     done = run_bounded(("/nonexistent",), {}, 1_000)
     assert done.rc == 127
     assert b"No such file" in done.err
+
+
+def test_the_agent_for_dlm_is_ours_until_pacemakers_is_installed(tmp_path: Path) -> None:
+    controld = AgentName(standard="ocf", provider="pacemaker", type="controld")
+    assert b"allow_stonith_disabled" in agents(tmp_path).metadata(controld)
+    assert agents(tmp_path).agents("ocf", "pacemaker") == ("controld",)
+    theirs = install(tmp_path, "controld", "echo theirs")
+    theirs.parent.rename(theirs.parent.with_name("pacemaker"))
+    assert agents(tmp_path).metadata(controld) == b"theirs\n"

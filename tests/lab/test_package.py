@@ -5,7 +5,7 @@ import subprocess
 import sys
 import sysconfig
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -88,22 +88,38 @@ def wait_for(node: SystemdNode, line: str, words: str) -> None:
         time.sleep(0.2)
 
 
-def test_install_works_from_a_wheel_and_uninstall_undoes_it(
-    nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path
-) -> None:
-    words = ["wheel", "--quiet", "--no-deps", "--no-build-isolation", "--wheel-dir", str(tmp_path)]
+def make_wheel(folder: Path) -> str:
+    words = ["wheel", "--quiet", "--no-deps", "--no-build-isolation", "--wheel-dir", str(folder)]
     subprocess.run([sys.executable, "-m", "pip", *words, str(CHECKOUT)], check=True)
-    [wheel] = tmp_path.glob("*.whl")
-    node, place = nodes[0], "/opt/from-wheel"
+    [wheel] = folder.glob("*.whl")
+    return str(wheel)
+
+
+def make_git_url(folder: Path) -> str:
+    """Return that of a copy of what is committed here."""
+    if not (CHECKOUT / ".git").exists():
+        pytest.skip("this is no clone")
+    words = ["clone", "--quiet", "--bare", "--depth=1", CHECKOUT.as_uri(), str(folder)]
+    subprocess.run(["git", *words], check=True)
+    return f"git+{folder.as_uri()}"
+
+
+@pytest.mark.parametrize("make", [make_wheel, pytest.param(make_git_url, marks=pytest.mark.long)])
+def test_install_works_by_pip_and_uninstall_undoes_it(
+    nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path, make: Callable[[Path], str]
+) -> None:
+    node, place = nodes[0], f"/opt/{make.__name__}"
     # Its libraries are those of this checkout's environment: nothing is asked of an index.
     libraries = sysconfig.get_path("purelib")
     done(node, f"{sys.executable} -m venv {place}")
     done(node, f"echo {libraries} > $(echo {place}/lib/python3*/site-packages)/libraries.pth")
-    done(node, f"{place}/bin/pip install --quiet --no-index --no-deps {wheel}")
+    alone = "--no-index --no-deps --no-build-isolation"
+    done(node, f"{place}/bin/pip install --quiet {alone} {make(tmp_path)}")
     assert place in done(node, f"{place}/bin/python -c 'import paceline; print(paceline.__file__)'")
     assert "paceline.service" in done(node, f"{place}/bin/paceline install")
     for brought in PLACES:
         done(node, f"ls {brought}")
+    assert "DLM" in done(node, "OCF_ROOT=/none paceline resource describe ocf:pacemaker:controld")
     done(node, "systemctl start paceline-api.service")
     assert done(node, "systemctl is-active paceline-api.service") == "active\n"
     done(node, "systemctl stop paceline-api.service")

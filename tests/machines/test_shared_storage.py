@@ -1,6 +1,7 @@
 """The examples of `docs/storage.md` through a power cut, and agents that need our tools.
 
-All agents and scripts are the distribution's, unchanged, on machines where Paceline is installed.
+Agents and scripts are the distribution's, unchanged, on machines where Paceline is installed. Only
+`controld` is ours, as wherever Pacemaker is not installed.
 """
 
 import re
@@ -119,6 +120,7 @@ def test_a_file_system_moves_with_what_was_written(lab: Lab) -> None:
 
 def test_gfs2_goes_on_after_one_fencing_and_loses_nothing(lab: Lab, tmp_path: Path) -> None:
     one, two = lab.nodes
+    lab.shell_everywhere("rm -f /usr/lib/ocf/resource.d/pacemaker/controld; sync")
     done(one, examples("GFS2")[0])
     append = "echo {}-$i | dd of=/srv/shared/log oflag=append conv=notrunc,fsync"
     lost, left = (

@@ -14,6 +14,7 @@ from pathlib import Path
 from paceline.adapters.as_user import UserIds, words_as_user
 from paceline.adapters.executor.service import UNIT_FOLDERS
 from paceline.adapters.local_files import read_bytes, replace_file
+from paceline.adapters.own_agents import OWN_AGENTS, locate_agent
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
 from paceline.adapters.run_command import run_bounded
 from paceline.model.agent_name import AgentName
@@ -117,7 +118,7 @@ class InstalledAgents:
                 return read_bytes(f"{self._metadata_dir}/{'__'.join(parts)}.xml")
         match agent.standard:
             case "ocf":
-                path = f"{self._resource_dir()}/{agent.provider}/{agent.type}"
+                path = locate_agent(self._resource_dir(), agent.provider, agent.type)
                 if str(agent) == "ocf:pacemaker:remote" and not os.path.exists(path):
                     return CONNECTION_METADATA
                 return self._ask_agent(path, ("meta-data",), agent)
@@ -133,9 +134,8 @@ class InstalledAgents:
 
     def _ocf_agents(self, provider: str) -> tuple[str, ...]:
         providers = (provider,) if provider else self.providers()
-        found = [
-            name for one in providers for name in _executables(f"{self._resource_dir()}/{one}")
-        ]
+        folders = [f"{at}/{one}" for at in (self._resource_dir(), OWN_AGENTS) for one in providers]
+        found = [name for folder in folders for name in _executables(folder)]
         described = (name for one, name in self._described("ocf") if one in providers)
         return _sorted((*found, *described))
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
 from paceline.adapters.executor.processes import Command
+from paceline.adapters.own_agents import locate_agent
 from paceline.model.operation import Operation
 from paceline.model.plain_name import as_plain_name
 
@@ -43,8 +44,9 @@ _FIXED = {
 
 
 def agent_path(ocf_root: Path, provider: str, agent_type: str) -> Path:
-    """Return where the agent is, by the standard's layout; never a place outside of it."""
-    return ocf_root / "resource.d" / as_plain_name(provider) / as_plain_name(agent_type)
+    """Return where the agent is, by the standard's layout or among ours; never elsewhere."""
+    folder = f"{ocf_root}/resource.d"
+    return Path(locate_agent(folder, as_plain_name(provider), as_plain_name(agent_type)))
 
 
 def ocf_command(

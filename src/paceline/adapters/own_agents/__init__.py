@@ -1,0 +1,15 @@
+"""OCF agents that Paceline brings along, as distributions pack theirs with Pacemaker's daemons.
+
+They lie here as PROVIDER/TYPE. One that is installed under the same name goes first.
+"""
+
+import os
+
+OWN_AGENTS = os.path.dirname(__file__)
+
+
+def locate_agent(installed_folder: str, provider: str, agent_type: str) -> str:
+    """Return the agent's file: in `installed_folder`, unless only we have one of that name."""
+    installed = f"{installed_folder}/{provider}/{agent_type}"
+    own = f"{OWN_AGENTS}/{provider}/{agent_type}"
+    return own if not os.path.exists(installed) and os.access(own, os.X_OK) else installed
