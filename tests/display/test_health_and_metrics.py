@@ -10,10 +10,11 @@ from tests.commands.status_cib import CIB
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.metrics.exporter import pacemaker_families
 from paceline.display.metrics.families import metric_lines
-from paceline.display.metrics.own import daemon_families
+from paceline.display.metrics.own import daemon_families, fail_over_families
 from paceline.display.status.health import health_of
 from paceline.display.status.view import view_of
 from paceline.model.histogram import Histogram
+from paceline.model.past import Episode, Outage, PastEvent
 from paceline.model.snapshot import Snapshot
 from paceline.ports.cib_store import CibSnapshot
 
@@ -73,3 +74,19 @@ def test_parser_reads_odd_values_and_no_secret() -> None:
     bucket = "paceline_loop_turn_seconds_bucket"
     assert [read[bucket, bound] for bound in ("0.001", "5.0", "+Inf")] == [1, 2, 3]
     assert read[("paceline_loop_turn_seconds_sum",)] == 9.003
+
+
+def test_a_loss_right_after_a_change_is_counted_as_a_loss() -> None:
+    episode = Episode(
+        number=1,
+        kind="configured",
+        began_ms=1000,
+        ended_ms=5000,
+        causes=tuple(
+            PastEvent(time_ms=1000, kind=kind, text="") for kind in ("configured", "node-lost")
+        ),
+        outages=(Outage(resource="Web", began_ms=1000, ended_ms=4000),),
+        phases=(("fence", 2000),),
+    )
+    lines = list(metric_lines(fail_over_families([episode])))
+    assert 'paceline_last_failover_step_seconds{cause="node-lost",step="fence"} 2' in lines

@@ -189,9 +189,11 @@ def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> 
     lab.crash(chief)
     becomes(lambda: [each["status"] for each in told(other)], ["firing", "resolved"])
     assert f"{chief} was fenced." in told(other)[1]["lines"]
+    # The figures come with the end of the episode, when the cluster is at rest.
+    fencing = "paceline_last_failover_step_seconds cause=node-lost step=fence"
+    becomes(lambda: scrape(other).get(fencing, 0) > 0, True)
     read = scrape(other)
     assert read[f"paceline_last_fencing_age_seconds node={chief}"] < 300
-    assert read["paceline_last_failover_step_seconds cause=node-lost step=fence"] > 0
     board = re.findall(r"(?:paceline|ha_cluster)_\w+", (ROOT / "docs/grafana.json").read_text())
     assert set(board) <= {name.split()[0] for name in read}
     becomes(lambda: code(lab.client, f"https://{chief}:2224/health"), 200)

@@ -10,6 +10,8 @@ from paceline.model.status import ClusterStatus
 
 NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", "probe"
 """Tasks of steps, beside the operations of agents."""
+FAULT_KINDS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost")
+"""The kinds of events that say that something broke."""
 SIGN_MS = 60_000
 """After so long without a change a daemon writes down that nothing has changed."""
 SILENCE_MS_MAX = SIGN_MS + 15_000

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from paceline.display.metrics.families import Family, counter, gauge, histogram
 from paceline.model.histogram import read_histogram
-from paceline.model.past import Episode
+from paceline.model.past import FAULT_KINDS, Episode
 
 HISTOGRAMS = (
     ("loop-turns-ms", "loop_turn_seconds", "How long the turns of the daemon's loop took."),
@@ -40,17 +40,17 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
     """Yield, for each kind of cause, the newest episode in which a service came back."""
     name = "paceline_last_failover"
     last = {
-        each.kind: each
+        _cause_of(each): each
         for each in episodes
         if each.ended_ms and not each.is_cut and any(one.ended_ms for one in each.outages)
-    }.values()
-    ends = (({"cause": each.kind}, each.ended_ms / 1000) for each in last)
+    }.items()
+    ends = (({"cause": cause}, each.ended_ms / 1000) for cause, each in last)
     yield gauge(f"{name}_timestamp_seconds", "When it ended.", ends)
-    lengths = (({"cause": each.kind}, (each.ended_ms - each.began_ms) / 1000) for each in last)
+    lengths = (({"cause": cause}, (each.ended_ms - each.began_ms) / 1000) for cause, each in last)
     yield gauge(f"{name}_duration_seconds", "From its cause until all was at rest.", lengths)
     steps = (
-        ({"cause": each.kind, "step": step}, took_ms / 1000)
-        for each in last
+        ({"cause": cause, "step": step}, took_ms / 1000)
+        for cause, each in last
         for step, took_ms in each.phases
     )
     yield gauge(f"{name}_step_seconds", "How long each of its steps took.", steps)
@@ -64,6 +64,11 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
         if one.ended_ms
     )
     yield gauge("paceline_last_outage_seconds", "How long a resource was away last.", outages)
+
+
+def _cause_of(episode: Episode) -> str:
+    """Return the kind of its first fault: one may join an episode that a change has begun."""
+    return next((each.kind for each in episode.causes if each.kind in FAULT_KINDS), episode.kind)
 
 
 def fencing_family(fenced_ms: Mapping[str, int], nodes: Sequence[str], now_ms: int) -> Family:

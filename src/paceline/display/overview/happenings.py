@@ -20,10 +20,9 @@ from paceline.display.overview.records import (
 from paceline.display.overview.situation import Situation, base_name
 from paceline.display.past import episode_words, outage_text, step_text, telling_steps
 from paceline.display.reasons.explanation import short_reason, why_text
-from paceline.model.past import Episode, PastEvent
+from paceline.model.past import FAULT_KINDS, Episode, PastEvent
 
 HAPPENINGS_MAX = 10
-_FAULTS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost")
 _GONE = ("node-lost", "node-left", "fence-asked")
 
 
@@ -31,7 +30,7 @@ def happening_of(name: str, episode: Episode) -> Happening:
     """Return an episode in short; `name` is what `paceline history` calls it."""
     if not (episode.ended_ms or episode.is_cut):
         level = Level.BUSY
-    elif any(cause.kind in _FAULTS for cause in episode.causes):
+    elif any(cause.kind in FAULT_KINDS for cause in episode.causes):
         level = Level.WARNING
     else:
         level = Level.WELL if episode.deeds else Level.OFF
