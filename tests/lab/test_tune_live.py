@@ -56,6 +56,17 @@ def test_trial_is_taken_back_without_a_lost_node_and_the_next_one_knows_better(l
     assert max(map(int, seen(lab)["standstills"])) >= 2000
 
 
+def test_corosync_does_not_wait_for_the_token_of_a_node_that_was_switched_off() -> None:
+    need_lab()
+    with Lab(f"hurry-{os.getpid()}", token_ms=3000) as lab:
+        set_up(lab, print)
+        one = lab.nodes[0]
+        run(one, "pcs stonith create power fence_lab --wait")
+        run(one, "pcs stonith fence worker2 --off")
+        log = one.read_text("/var/log/corosync/corosync.log")
+        assert log.count("Forcing into GATHER state") == 1
+
+
 @pytest.mark.machines
 def test_hung_node_is_fenced_by_an_off_and_gets_its_power_back() -> None:
     need_lab()

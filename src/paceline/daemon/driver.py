@@ -19,9 +19,10 @@ from typing import assert_never
 
 from paceline.adapters.loop_turns import LoopTurns
 from paceline.daemon.decisions import began_note, fence_note, notes_of
+from paceline.daemon.hurry import Hurry
 from paceline.daemon.loop import BEAT_MS, StallMeter
 from paceline.model.errors import InvariantError, check
-from paceline.model.identifiers import RequestId
+from paceline.model.identifiers import NodeName, RequestId
 from paceline.ports.clock import Clock
 from paceline.ports.engine import Engine
 from paceline.ports.executor import Executor
@@ -83,6 +84,7 @@ class Driver:
         on_alert: Callable[[RaiseAlert], None],
         on_standing: Callable[[KeepStanding], None],
         on_feed: Callable[[int], None] = lambda until_ms: None,
+        on_gone: Callable[[NodeName], None] = lambda node: None,
         after_event: Callable[[], Iterable[None]] = tuple,
     ) -> None:
         """Drive `replica`; `attach` must follow before events come."""
@@ -95,6 +97,8 @@ class Driver:
         self._on_alert = on_alert
         self._on_standing = on_standing
         self._on_feed = on_feed
+        self._on_gone = on_gone
+        self._hurry = Hurry()
         self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
         """Carries out what concerns the lines to remote nodes."""
         self._after_event = after_event
@@ -180,6 +184,8 @@ class Driver:
 
     def _handle(self, event: Event) -> Iterator[None]:
         """Have an event decided on, carry out what was decided; each step is short."""
+        if (gone := self._hurry.find_gone(event)) is not None:
+            self._on_gone(gone)
         parts = self.replica.steps(
             event, now_ms=self._clock.now_ms(), wall_ms=self._clock.wall_ms()
         )
@@ -233,6 +239,7 @@ class Driver:
             case WaitFenceDelay():
                 self._executor.wait_fence_delay(effect.operation_id, effect.delay_ms)
             case ExecuteFence():
+                self._hurry.begin(effect.operation)
                 self._executor.fence(effect.operation)
                 self._on_note(fence_note(effect.operation))
             case ComputePlan():

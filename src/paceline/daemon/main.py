@@ -193,7 +193,7 @@ class Daemon:
             self._feeder = self._start_feeder(engine, inlet)
             replica = Replica(identity, stored)
             recorder = self._make_recorder(replica, engine)
-            driver = self._make_driver(replica, recorder)
+            driver = self._make_driver(replica, recorder, engine)
             edit = LateEdit(StoppedCib(node_paths(os.environ)), planner, self._notes)
             driver.attach(engine=engine, executor=executor, journal=journal, planner=edit)
 
@@ -306,13 +306,17 @@ class Daemon:
             loop=self._loop,
         )
 
-    def _make_driver(self, replica: Replica, recorder: Recorder) -> Driver:
+    def _make_driver(self, replica: Replica, recorder: Recorder, engine: CorosyncEngine) -> Driver:
         alerts = AlertSender(version=__version__, on_problem=self._on_alert_problem)
 
         def on_alert(alert: RaiseAlert) -> None:
             alerts.send(
                 alert, replica.configuration, replica.version, wall_ms=self._clock.wall_ms()
             )
+
+        def on_gone(node: NodeName) -> None:
+            if engine.hurry():
+                self._notes.say("info", "ring-hurried", f"{node} is off: Corosync need not wait")
 
         return Driver(
             replica,
@@ -322,6 +326,7 @@ class Daemon:
             turns=self._turns,
             on_note=self._notes.write,
             on_alert=on_alert,
+            on_gone=on_gone,
             after_event=recorder.look,
             on_standing=lambda said: self._life.keep_standing(said.is_current, said.promised),
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,

@@ -42,6 +42,7 @@ LEAVE_SECONDS_MAX = 2.0
 
 NOT_TRIED = "not connected yet"
 TOKEN_KEY = "runtime.config.totem.token"
+GATHER_KEY = "runtime.force_gather"
 
 
 class CorosyncEngine:
@@ -127,6 +128,19 @@ class CorosyncEngine:
         if self._connection is None:
             return 0
         return int(self._connection.cmap.find(TOKEN_KEY) or 0)
+
+    def hurry(self) -> bool:
+        """Have Corosync ask now who is there, as if its token were lost; say whether it does.
+
+        Source: cmap_keys(7).
+        """
+        if self._connection is None:
+            return False
+        try:
+            self._connection.cmap.set_text(GATHER_KEY, "yes")
+        except CorosyncError:
+            return False  # It forms a ring already.
+        return True
 
     def links(self) -> tuple[NodeLinks, ...]:
         """Return the links to each configured node, as libcfg sees them now.
