@@ -4,9 +4,11 @@ import asyncio
 import errno
 import struct
 
+import msgspec
 import pytest
 from lxml import etree
 
+from paceline.adapters.remoted import cib_calls
 from paceline.adapters.remoted.cib_calls import CibCallError, change_cib
 from paceline.adapters.remoted.psk import PskStream
 from paceline.adapters.remoted.tools import Tools
@@ -74,5 +76,40 @@ def test_what_is_not_served_never_reaches_the_daemon(request_text: str) -> None:
 def test_a_change_that_is_not_known_is_refused(words: str, number: int) -> None:
     call = etree.fromstring(f'<c {words}><cib_calldata><node id="far"/></cib_calldata></c>')
     with pytest.raises(CibCallError) as caught:
-        change_cib(CIB, call)
+        asyncio.run(change_cib(CIB, call))
     assert caught.value.number == number
+
+
+def _query(*xpaths: str, cib: str = CIB) -> list[tuple[int, list[str | None]]]:
+    """Ask as one node, all at once; return each answer's error and the ids in it."""
+
+    async def daemon(_asked: bytes) -> bytes:
+        return msgspec.json.encode({"ok": True, "configuration": cib})
+
+    async def ask(tools: Tools, xpath: str) -> tuple[int, list[str | None]]:
+        call = etree.Element("c", t="cib", cib_op="cib_query", cib_callopt="2", cib_section=xpath)
+        (reply,) = await tools.answer(call) or ()
+        return -int(reply.get("cib_rc", "")), [each.get("id") for each in reply.iter("node")]
+
+    async def play() -> list[tuple[int, list[str | None]]]:
+        tools = Tools("far", daemon)
+        return await asyncio.gather(*(ask(tools, xpath) for xpath in xpaths))
+
+    return asyncio.run(play())
+
+
+def test_an_xpath_is_answered_or_refused_as_the_tools_expect() -> None:
+    by_name = "/cib/configuration/nodes/node[translate(@uname,'FAR','far') ='far']|/cib/status/x"
+    answers = _query(by_name, "//node/@uname", "//clone", "//[")
+    assert answers == [(0, ["far"]), (0, ["far"]), (errno.ENXIO, []), (errno.EINVAL, [])]
+
+
+def test_an_endless_xpath_is_ended_and_the_next_answered(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cib_calls, "XPATH_CPU_MS_MAX", 200)
+    endless = "//*[count(" * 30 + "//*" + ") > 0]" * 30
+    assert _query(endless, "//node") == [(errno.ETIME, []), (0, ["far"])]
+
+
+def test_an_answer_much_larger_than_the_cib_is_refused() -> None:
+    deep = CIB.replace("</nodes>", f"</nodes>{'<a>' * 100}{'<b/>' * 1000}{'</a>' * 100}")
+    assert _query("//a", "/cib", cib=deep) == [(errno.EMSGSIZE, []), (0, ["far"])]

@@ -44,6 +44,7 @@ class Tools:
         """`ask` answers a request to `daemon.sock` as one of this node."""
         self._node = node
         self._ask_daemon = ask
+        self._cib_turn = asyncio.Lock()  # One node keeps one thread or process busy at most.
 
     async def answer(self, request: Element) -> tuple[Element, ...] | None:
         """Return the answers; None where it is refused, and the tool knows no word for that."""
@@ -56,7 +57,8 @@ class Tools:
                 case "crmd", _:
                     return (await self._controller(request),)
                 case "cib", _:
-                    return (await self._cib(request),)
+                    async with self._cib_turn:
+                        return (await self._cib(request),)
                 case "stonith-ng", _:
                     return (_fencer(request),)
                 case _:
@@ -129,7 +131,7 @@ class Tools:
         try:
             if request.get("cib_op") == "cib_query":
                 now = await self._ask("state")
-                found = await asyncio.to_thread(query_cib, now.configuration, now.status, request)
+                found = await query_cib(now.configuration, now.status, request)
                 reply.append(element("cib_calldata", found))
             elif request.get("cib_op") != "register":
                 await self._configure(request)
@@ -143,7 +145,7 @@ class Tools:
     async def _configure(self, request: Element) -> None:
         for _ in range(CHANGES_MAX):
             now = await self._ask("state", parts=["configuration"])
-            new = await asyncio.to_thread(change_cib, now.configuration, request)
+            new = await change_cib(now.configuration, request)
             try:
                 await self._ask(
                     "configure", configuration=new, based_on=now.version, client=_CLIENT
