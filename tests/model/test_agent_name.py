@@ -30,6 +30,23 @@ def test_names_that_agents_have_are_taken(name: str) -> None:
     assert str(parse_agent_name(name)) == name
 
 
+@pytest.mark.parametrize("name", ["external/ipmi", "external/xen0-ha", "rhcs/ilo", "external/a.sh"])
+def test_plugin_of_a_family_is_a_name_for_fence_devices_only(name: str) -> None:
+    assert parse_agent_name(f"stonith:{name}").type == name
+    for other in ("lsb", "service", "systemd", "ocf:heartbeat"):
+        with pytest.raises(InvalidRequestError):
+            parse_agent_name(f"{other}:{name}")
+
+
+@pytest.mark.parametrize(
+    "rest", ["", ".", "..", "../x", "a/b", "a..b", "/x", ".x", "-x", "a b", "a;b", "$(a)", "a\n"]
+)
+def test_family_leads_nowhere_else(rest: str) -> None:
+    for name in (f"external/{rest}", f"/external/x{rest}", f"../external/x{rest}"):
+        with pytest.raises(InvalidRequestError):
+            AgentName(standard="stonith", type=name)
+
+
 @given(st.text())
 def test_any_text_becomes_one_name_in_its_folder(text: str) -> None:
     name = as_plain_name(text)

@@ -2,7 +2,8 @@
 
 OCF agents are files under OCF_ROOT/resource.d/PROVIDER, fence agents programs called `fence_*`,
 systemd units and LSB scripts have metadata made up for them. What an agent printed is kept by the
-digest of its file, so that it runs once only.
+digest of its file, so that it runs once only. Linux-HA's fence plug-ins are known to their program
+alone, which is asked each time.
 """
 
 import contextlib
@@ -12,12 +13,13 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from paceline.adapters.as_user import UserIds, words_as_user
+from paceline.adapters.executor.fence_plugins import PROGRAM, PROGRAM_IN_WORDS
 from paceline.adapters.executor.service import UNIT_FOLDERS
 from paceline.adapters.local_files import read_bytes, replace_file
 from paceline.adapters.own_agents import OWN_AGENTS, locate_agent
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
 from paceline.adapters.run_command import run_bounded
-from paceline.model.agent_name import AgentName
+from paceline.model.agent_name import AgentName, is_fence_plugin
 from paceline.ports.agents import AgentMetadataError
 
 OCF_ROOT_DEFAULT = "/usr/lib/ocf"
@@ -122,6 +124,8 @@ class InstalledAgents:
                 if str(agent) == "ocf:pacemaker:remote" and not os.path.exists(path):
                     return CONNECTION_METADATA
                 return self._ask_agent(path, ("meta-data",), agent)
+            case "stonith" if is_fence_plugin(agent.type):
+                return self._ask_plugin(agent)
             case "stonith":
                 return self._ask_agent(self._fence_path(agent.type), ("-o", "metadata"), agent)
             case "systemd" | "service" | "lsb":
@@ -155,7 +159,25 @@ class InstalledAgents:
             for name in _executables(folder)
             if name.startswith("fence_")
         ]
+        with contextlib.suppress(AgentMetadataError):
+            found += self._plugins()
         return _sorted((*found, *(name for _, name in self._described("stonith"))))
+
+    def _plugin_program(self) -> str:
+        try:
+            return self._fence_path(PROGRAM)
+        except AgentMetadataError:
+            raise AgentMetadataError(f"it needs {PROGRAM_IN_WORDS}") from None
+
+    def _plugins(self) -> list[str]:
+        nobody = AgentName(standard="stonith", type=PROGRAM)
+        listed = self._run_agent(self._plugin_program(), ("-L",), nobody)
+        return [name for name in listed.decode(errors="replace").split() if is_fence_plugin(name)]
+
+    def _ask_plugin(self, agent: AgentName) -> bytes:
+        if agent.type not in self._plugins():  # Metadata is printed for any name.
+            raise AgentMetadataError(f"'{PROGRAM} -L' lists no such plug-in")
+        return self._run_agent(self._plugin_program(), ("-t", agent.type, "-m"), agent)
 
     def _fence_path(self, agent_type: str) -> str:
         for folder in self._fence_dirs:

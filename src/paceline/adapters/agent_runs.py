@@ -5,7 +5,13 @@ from pathlib import Path
 
 from paceline.adapters.agent_metadata import LSB_DIR, OCF_ROOT_DEFAULT, fence_folders
 from paceline.adapters.executor.environment import AgentFolders, base_environment
-from paceline.adapters.executor.fence import fence_command, find_fence_agent
+from paceline.adapters.executor.fence import (
+    fence_command,
+    find_fence_agent,
+    find_plugin_call,
+    missing_program,
+)
+from paceline.adapters.executor.fence_plugins import PluginCallError
 from paceline.adapters.executor.lsb import lsb_command, ocf_status
 from paceline.adapters.executor.ocf import find_exit_reason, ocf_command
 from paceline.adapters.executor.processes import Command
@@ -16,6 +22,7 @@ from paceline.model.identifiers import ActionId, NodeName, OperationId, Resource
 from paceline.model.operation import Operation
 from paceline.model.plain_text import without_colours
 from paceline.model.plan import ActionKind, Agent, PlannedAction
+from paceline.model.secret_names import without_values
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun
 
 OPERATION_ID = OperationId("by-hand")
@@ -57,7 +64,10 @@ class AgentsByHand:
         done = run_bounded(
             command.argv, command.environment, command.timeout_ms, stdin=command.input
         )
-        out, err = (without_colours(each.decode(errors="replace")) for each in (done.out, done.err))
+        out, err = (
+            without_values(without_colours(each.decode(errors="replace")), command.secrets)
+            for each in (done.out, done.err)
+        )
         rc = RC_TIMED_OUT if done.has_timed_out else done.rc
         if run.standard == "lsb" and not done.has_timed_out:
             rc = ocf_status(run.task, done.rc)
@@ -73,14 +83,24 @@ class AgentsByHand:
             case "lsb":
                 return lsb_command(_operation(run), self._folders.lsb, self._base)
             case "stonith":
-                path = find_fence_agent(self._folders.fence, run.agent_type)
-                if path is None:
-                    raise AgentMetadataError(f"Agent {run.agent_type} not found")
-                return fence_command(
-                    path, operation_id=OPERATION_ID, task=run.task, target=NodeName(""),
-                    parameters=tuple(run.parameters), timeout_ms=run.timeout_ms, base=self._base,
-                )  # fmt: skip
+                return self._fence_command(run)
         raise AgentMetadataError(f"Manual execution of the {run.standard} standard is unsupported")
+
+    def _fence_command(self, run: AgentRun) -> Command:
+        path = find_fence_agent(self._folders.fence, run.agent_type)
+        plugin = find_plugin_call(run.agent_type, run.task, tuple(run.parameters))
+        if path is None and plugin:
+            raise AgentMetadataError(f"{missing_program(run.agent_type)} is not installed")
+        if path is None:
+            raise AgentMetadataError(f"Agent {run.agent_type} not found")
+        try:
+            return fence_command(
+                path, operation_id=OPERATION_ID, task=run.task, target=NodeName(""),
+                parameters=tuple(run.parameters), timeout_ms=run.timeout_ms, base=self._base,
+                plugin=plugin,
+            )  # fmt: skip
+        except PluginCallError as problem:
+            raise AgentMetadataError(str(problem)) from problem
 
 
 def _operation(run: AgentRun) -> Operation:

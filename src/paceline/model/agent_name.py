@@ -1,5 +1,6 @@
 """The full name of an agent: `ocf:heartbeat:IPaddr2`, `systemd:nginx`, `stonith:fence_ipmilan`."""
 
+import re
 from dataclasses import dataclass
 
 from paceline.model.errors import InvalidRequestError
@@ -10,6 +11,24 @@ STANDARDS = ("lsb", "nagios", "ocf", "service", "stonith", "systemd", "upstart")
 """The classes that a name may begin with."""
 SERVICES = ("lsb", "service", "systemd")
 """Classes of what is there once on a node: instances of it could not be told apart."""
+_PLUGIN_OF_FAMILY = re.compile(r"(?:external|rhcs)/(?!.*\.\.)\w[\w.-]{0,127}", re.ASCII)
+"""Scripts that Linux-HA's program finds in a folder of its own, and starts through a shell."""
+_BUILT_IN_PLUGINS = frozenset({
+    "apcmaster", "apcmastersnmp", "apcsmart", "baytech", "bladehpi", "cyclades", "drac3", "ibmhmc",
+    "ipmilan", "meatware", "null", "nw_rpc100s", "rcd_serial", "rps10", "ssh", "suicide", "wti_mpc",
+    "wti_nps",
+})  # fmt: skip
+"""Known by name, so that no other program that is called so (`ssh`) is taken for the agent."""
+
+
+def is_fence_plugin(agent_type: str) -> bool:
+    """Say whether a fence device's type is one of Linux-HA's: `external/ipmi`, `meatware`."""
+    return agent_type in _BUILT_IN_PLUGINS or _PLUGIN_OF_FAMILY.fullmatch(agent_type) is not None
+
+
+def is_agent_type(standard: str, text: str) -> bool:
+    """Say whether an agent of this class can be called so: no path, wherever it is looked for."""
+    return is_plain_name(text) or (standard == "stonith" and is_fence_plugin(text))
 
 
 class AgentNameError(InvalidRequestError, ValueError):
@@ -32,9 +51,10 @@ class AgentName:
 
     def __post_init__(self) -> None:
         """Raise AgentNameError for what would lead to another folder than that of agents."""
-        for part in (self.provider, self.type):
-            if part and not is_plain_name(part):
-                raise AgentNameError(part)
+        if self.provider and not is_plain_name(self.provider):
+            raise AgentNameError(self.provider)
+        if self.type and not is_agent_type(self.standard, self.type):
+            raise AgentNameError(self.type)
 
     def __str__(self) -> str:
         """Return the name as people write it."""

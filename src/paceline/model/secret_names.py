@@ -1,6 +1,7 @@
 """Which names say that their value is secret, and texts without such values."""
 
 import re
+from collections.abc import Iterable
 
 MASK = "********"
 _SECRET_NAME = re.compile("passw|secret|credential|token|key$", re.IGNORECASE)
@@ -21,6 +22,13 @@ def mask_secrets(text: bytes) -> bytes:
     A token that is a number is Corosync's time limit, and stays.
     """
     return _OPTION.sub(_mask, _NAMED.sub(_mask, text))
+
+
+def without_values(text: str, secrets: Iterable[str]) -> str:
+    """Return a text without these values, wherever they stand."""
+    for secret in sorted(filter(None, secrets), key=len, reverse=True):
+        text = text.replace(secret, MASK)
+    return text
 
 
 def _mask(match: re.Match[bytes]) -> bytes:

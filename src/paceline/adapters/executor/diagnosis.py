@@ -11,6 +11,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline.model.secret_names import without_values
+
 FILES_MAX = 50
 """How many diagnoses are kept; the oldest go first."""
 PROCESSES_MAX = 500
@@ -39,12 +41,12 @@ class DiagnosisFolder:
         """Use `folder`; it is made when first needed."""
         self._folder = folder
 
-    def save(self, name: str, pid: int) -> str:
+    def save(self, name: str, pid: int, secrets: tuple[str, ...] = ()) -> str:
         """Save the state of the processes below `pid`; return the file's path. Blocks.
 
         Raises OSError where nothing can be written.
         """
-        text = describe_tree(pid)
+        text = without_values(describe_tree(pid), secrets)
         self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         stamp = time.strftime("%Y%m%dT%H%M%S", time.gmtime())
         path = self._folder / f"{stamp}-{_UNSAFE.sub('_', name)[:100]}-{pid}.txt"

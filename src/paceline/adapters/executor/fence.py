@@ -1,15 +1,18 @@
 """Fence agents: options on standard input as `name=value`, answers by exit status and output.
 
 Source: "Fence Agent API" (FenceAgentAPI.md of ClusterLabs/fence-agents) and the `pcmk_*`
-parameters in pacemaker-fenced(7).
+parameters in pacemaker-fenced(7). Linux-HA's plug-ins are made to look alike (`fence_plugins`).
 """
 
 import re
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
+from paceline.adapters.executor.fence_plugins import PROGRAM, PROGRAM_IN_WORDS, PluginCall
 from paceline.adapters.executor.processes import OUTPUT_BYTES_MAX, Command
+from paceline.model.agent_name import is_fence_plugin
 from paceline.model.identifiers import NodeName
 
 CONTROL_PREFIX = "pcmk_"
@@ -25,10 +28,27 @@ _AGENT_NAME = re.compile(r"[A-Za-z0-9_.-]+")
 
 
 def find_fence_agent(folders: Iterable[Path], agent_type: str) -> Path | None:
-    """Return where the agent is; None where it is not installed or no name for a program."""
-    if not _AGENT_NAME.fullmatch(agent_type):
+    """Return where the agent's program is; None where it is not installed or no such name."""
+    name = PROGRAM if is_fence_plugin(agent_type) else agent_type
+    if not _AGENT_NAME.fullmatch(name):
         return None
-    return next((f / agent_type for f in folders if (f / agent_type).is_file()), None)
+    return next((folder / name for folder in folders if (folder / name).is_file()), None)
+
+
+def missing_program(agent_type: str) -> str:
+    """Return in words what a node lacks where the agent is not found."""
+    if is_fence_plugin(agent_type):
+        return f"{PROGRAM_IN_WORDS}, which runs {agent_type},"
+    return f"fence agent {agent_type}"
+
+
+def find_plugin_call(
+    agent_type: str, task: str, parameters: tuple[tuple[str, str], ...]
+) -> PluginCall | None:
+    """Return how a plug-in does this task; None for a fence agent."""
+    if not is_fence_plugin(agent_type):
+        return None
+    return PluginCall(agent_type, agent_options(task, dict(parameters)))
 
 
 def fence_command(
@@ -40,15 +60,28 @@ def fence_command(
     parameters: tuple[tuple[str, str], ...],
     timeout_ms: int,
     base: Mapping[str, str],
+    plugin: PluginCall | None = None,
 ) -> Command:
-    """Return how to run a fence agent for this task; `target` is for the diagnosis."""
-    return Command(
+    """Return how to run a fence agent for this task; `target` is for the diagnosis.
+
+    Raises PluginCallError.
+    """
+    command = Command(
         argv=(str(path),),
         environment={**base, **_AS_FENCER, OPERATION_VARIABLE: operation_id},
         timeout_ms=timeout_ms,
         name=f"{path.name}_{task}_{target or 'device'}",
         input=_input(agent_options(task, dict(parameters))),
         output_bytes_max=LIST_BYTES_MAX if task == "list" else OUTPUT_BYTES_MAX,
+    )
+    if plugin is None:
+        return command
+    return replace(
+        command,
+        argv=plugin.words(path),
+        environment={**plugin.environment, **command.environment},
+        input=b"",
+        secrets=plugin.secrets,
     )
 
 

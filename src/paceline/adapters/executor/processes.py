@@ -50,6 +50,8 @@ class Command:
     input: bytes = b""
     output_bytes_max: int = OUTPUT_BYTES_MAX
     """How much of what it prints is kept; the end, where it prints more."""
+    secrets: tuple[str, ...] = ()
+    """What a diagnosis leaves out of the words of its children."""
 
     def __repr__(self) -> str:
         """Return the words only: input and environment may hold secrets."""
@@ -144,7 +146,7 @@ class RunningProcess:
         """Save what the tree does, in a thread: reading /proc can block on a stuck process."""
         self._has_timed_out = True
         saving = self._loop.run_in_executor(
-            None, self._diagnosis_folder.save, self._command.name, self.pid
+            None, self._diagnosis_folder.save, self._command.name, self.pid, self._command.secrets
         )
         saving.add_done_callback(self._examined)
         self._timer = self._loop.call_later(EXAMINE_SECONDS_MAX, self._end_group)

@@ -11,9 +11,16 @@ import msgspec
 
 from paceline.adapters.executor.diagnosis import DiagnosisFolder
 from paceline.adapters.executor.environment import AgentFolders, base_environment
-from paceline.adapters.executor.fence import CONTROL_PREFIX, fence_command, find_fence_agent
+from paceline.adapters.executor.fence import (
+    CONTROL_PREFIX,
+    fence_command,
+    find_fence_agent,
+    find_plugin_call,
+    missing_program,
+)
 from paceline.adapters.executor.fence_actions import METADATA_MS_MAX as FENCE_METADATA_MS_MAX
 from paceline.adapters.executor.fence_actions import FenceActions
+from paceline.adapters.executor.fence_plugins import PluginCallError
 from paceline.adapters.executor.lsb import lsb_command
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
 from paceline.adapters.executor.operation_log import (
@@ -49,6 +56,7 @@ from paceline.adapters.secret_values import (
     without_secrets,
 )
 from paceline.cib.read_attributes import number_or
+from paceline.model.agent_name import is_fence_plugin
 from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.operation import FenceOperation, Operation
@@ -206,11 +214,17 @@ class AgentRunner:
                 on_answer=on_answer,
             )
 
-        path = find_fence_agent(self._folders.fence, operation.agent_type)
+        path = self._find_agent_to_ask(operation.agent_type)
         if path is None:
             run(True)
         else:
             self._fence_actions.when_known(path, operation.task, run)
+
+    def _find_agent_to_ask(self, agent_type: str) -> Path | None:
+        """Return the agent whose metadata names its actions. That of a plug-in names none."""
+        if is_fence_plugin(agent_type):
+            return None
+        return find_fence_agent(self._folders.fence, agent_type)
 
     def _ask_fence_metadata(self, path: Path, on_text: Callable[[bytes | None], None]) -> None:
         command = fence_command(
@@ -313,7 +327,7 @@ class AgentRunner:
         action = operation.action
         resource = action.resource
         done = Answer(outcome=OperationOutcome.DONE, rc=0)
-        path = find_fence_agent(self._folders.fence, agent_type)
+        path = self._find_agent_to_ask(agent_type)
         if path is not None:
             self._fence_actions.look(path)
         if action.task == "stop":
@@ -369,25 +383,28 @@ class AgentRunner:
     ) -> None:
         path = find_fence_agent(self._folders.fence, agent_type)
         if path is None:
-            self._later(on_answer, not_installed(f"fence agent {agent_type}"))
+            self._later(on_answer, not_installed(missing_program(agent_type)))
             return
         try:
             parameters = self._with_secrets(device, task, parameters)
-        except MissingSecretError as problem:
+            own_limit = dict(parameters).get(f"{CONTROL_PREFIX}{task}_timeout", "")
+            plugin = find_plugin_call(agent_type, task, parameters)
+            command = fence_command(
+                path,
+                operation_id=operation_id,
+                task=task,
+                target=target,
+                parameters=parameters,
+                timeout_ms=_duration_ms(own_limit, timeout_ms),
+                base=self._base,
+                plugin=plugin,
+            )
+        except (MissingSecretError, PluginCallError) as problem:
             self._later(on_answer, not_run(str(problem)))
             return
-        own_limit = dict(parameters).get(f"{CONTROL_PREFIX}{task}_timeout", "")
-        command = fence_command(
-            path,
-            operation_id=operation_id,
-            task=task,
-            target=target,
-            parameters=parameters,
-            timeout_ms=_duration_ms(own_limit, timeout_ms),
-            base=self._base,
-        )
 
         def ended(how: Ended) -> None:
+            how = plugin.as_agent(how) if plugin else how
             on_answer(answer_of_fence_agent(how, timeout_ms=command.timeout_ms))
 
         self._start(operation_id, task, command, ended, on_answer)
