@@ -1,15 +1,26 @@
 """How a wait is told: on a terminal, elsewhere, and beside what the command prints."""
 
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from tests.commands.command_line import TerminalInMemory
+from tests.commands.told_waits import ToldWaits
 
 from paceline.api.speaking import ERASE, AwaitedDaemon, SpeakingTerminal, WaitText
+from paceline.api.wiring import make_engine_tools, make_node
 from paceline.model.errors import UnreachableError
 from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
 from paceline.ports.waits import SILENT
+
+
+class Echo:
+    """A daemon that answers how long it may take."""
+
+    def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
+        return {"ms": timeout_ms}
 
 
 def test_terminal_has_one_line_that_fits() -> None:
@@ -59,10 +70,25 @@ def test_inner_wait_is_told_where_the_outer_knows_nothing_and_gives_way_to_outpu
 
 @pytest.mark.parametrize(("limit_ms", "first_ms"), [(None, 60_000), (0, 60_000), (1000, 1000)])
 def test_limit_shortens_only_readings_before_a_change(limit_ms: int | None, first_ms: int) -> None:
-    class Echo:
-        def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
-            return {"ms": timeout_ms}
-
     daemon = AwaitedDaemon(Echo(), SILENT, limit_ms)
     given = [daemon.ask({"do": kind})["ms"] for kind in ("state", "configure", "state")]
     assert given == [first_ms, 60_000, 60_000]
+
+
+def test_look_for_reasons_does_not_hang_with_the_daemon() -> None:
+    daemon = AwaitedDaemon(Echo(), SILENT, None)
+    with ThreadPoolExecutor() as beside:
+        assert beside.submit(daemon.ask, {"do": "state"}).result() == {"ms": 0}
+
+
+def test_other_programs_are_named_without_their_words(tmp_path: Path) -> None:
+    names = ("booth", "sbd", "corosync-qdevice-tool", "corosync-cfgtool")
+    for name in names:
+        (tmp_path / name).symlink_to("/bin/true")
+    environment, waits = {"PATH": str(tmp_path)}, ToldWaits()
+    node = make_node(environment, waits)
+    node.booth.ask("grant", "booth", ticket="T")
+    node.sbd.header("disk")
+    node.quorum_device.device_text(is_full=False)
+    make_engine_tools(environment, waits).reload()
+    assert waits.told == [f"`{name}` has not ended yet." for name in names]

@@ -12,6 +12,7 @@ from paceline.ports.agents import AgentMetadataError
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
 from paceline.ports.peers import Peers
+from paceline.ports.waits import SILENT, Waits
 
 EMPTY = """<cib epoch="1"><configuration><crm_config/><nodes>
 <node id="1" uname="worker1"/><node id="2" uname="worker2"/></nodes>
@@ -188,11 +189,16 @@ class CommandLine:
         self._style = style
         self.now_ms = NOW_MS
         self.open_peers: Callable[[], Peers] = _not_here
+        self.waits: Waits = SILENT
 
     def __call__(self, line: str) -> tuple[int, str, str]:
         terminal = TerminalInMemory()
         session = Session(
-            program="pcs", user="root", cwd="/", environment={"PACELINE_STYLE": self._style}
+            program="pcs",
+            user="root",
+            cwd="/",
+            environment={"PACELINE_STYLE": self._style},
+            waits=self.waits,
         )
         status = run_words(
             shlex.split(line), session=session, terminal=terminal, make_ports=self._ports

@@ -24,6 +24,7 @@ from paceline.model.plain_text import without_colours
 from paceline.model.plan import ActionKind, Agent, PlannedAction
 from paceline.model.secret_names import without_values
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun
+from paceline.ports.waits import SILENT, Waits
 
 OPERATION_ID = OperationId("by-hand")
 RC_TIMED_OUT = 198
@@ -34,7 +35,7 @@ RUNTIME_DIR_DEFAULT = "/run/paceline"
 class AgentsByHand:
     """Runs the agents of this machine."""
 
-    def __init__(self, environment: Mapping[str, str]) -> None:
+    def __init__(self, environment: Mapping[str, str], waits: Waits = SILENT) -> None:
         """Look where the environment says (OCF_ROOT, PACELINE_FENCE_DIR, PACELINE_RUNTIME_DIR)."""
         runtime = Path(environment.get("PACELINE_RUNTIME_DIR") or RUNTIME_DIR_DEFAULT)
         self._folders = AgentFolders(
@@ -46,6 +47,7 @@ class AgentsByHand:
             secrets=node_paths(environment).secrets,
         )
         self._base = base_environment(self._folders, environment)
+        self._waits = waits
 
     def run(self, run: AgentRun) -> AgentAnswer:
         """Run it to its end or its time limit.
@@ -62,7 +64,11 @@ class AgentsByHand:
         if not Path(command.argv[0]).is_file():
             raise AgentMetadataError(f"Agent {run.agent_type} not found")
         done = run_bounded(
-            command.argv, command.environment, command.timeout_ms, stdin=command.input
+            command.argv,
+            command.environment,
+            command.timeout_ms,
+            stdin=command.input,
+            waits=self._waits,
         )
         out, err = (
             without_values(without_colours(each.decode(errors="replace")), command.secrets)

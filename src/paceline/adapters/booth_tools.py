@@ -6,6 +6,7 @@ from pathlib import Path
 
 from paceline.adapters.run_command import run_bounded
 from paceline.model.errors import UnreachableError
+from paceline.ports.waits import SILENT, Waits
 
 PROGRAM = "booth"
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -19,9 +20,10 @@ NOT_RUNNING = 7
 class BoothProgram:
     """Runs the program with the environment of the one who asks."""
 
-    def __init__(self, environment: Mapping[str, str]) -> None:
+    def __init__(self, environment: Mapping[str, str], waits: Waits = SILENT) -> None:
         """Look for the program in PATH, then where systems put it."""
         self._path = f"{environment.get('PATH', '')}:{SEARCH_PATH}"
+        self._waits = waits
 
     def ask(self, command: str, name: str, *, ticket: str = "", site: str = "") -> str:
         """Run `booth COMMAND -c NAME [-s SITE] [TICKET]`."""
@@ -31,7 +33,7 @@ class BoothProgram:
         at_site = ("-s", site) if site else ()
         words = (found, command, "-c", name, *at_site, *((ticket,) if ticket else ()))
         limit_ms = ASK_MS_MAX if ticket else LOOK_MS_MAX
-        done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, limit_ms)
+        done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, limit_ms, waits=self._waits)
         if done.rc != 0 and (command, done.rc) != ("status", NOT_RUNNING):
             said = "\n".join((done.err or done.out).decode(errors="replace").splitlines())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")

@@ -6,9 +6,10 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from paceline.adapters.run_command import run_bounded
+from paceline.adapters.run_command import Completed, run_bounded
 from paceline.model.corosync_conf import Section, parse_corosync_conf, render_corosync_conf
 from paceline.model.errors import UnreachableError
+from paceline.ports.waits import SILENT, Waits
 
 PROGRAM = "corosync-quorumtool"
 RELOAD_PROGRAM = "corosync-cfgtool"
@@ -35,9 +36,10 @@ NOT_QUORATE_RC = 2
 class QuorumTool:
     """Runs the tool with the environment of the one who asks."""
 
-    def __init__(self, environment: Mapping[str, str]) -> None:
+    def __init__(self, environment: Mapping[str, str], waits: Waits = SILENT) -> None:
         """Look for the tool in PATH, then where systems put it."""
         self._path = f"{environment.get('PATH', '')}:{SEARCH_PATH}"
+        self._waits = waits
         self._program = shutil.which(PROGRAM, path=self._path)
 
     def members_text(self) -> str:
@@ -55,13 +57,13 @@ class QuorumTool:
         """
         if self._program is None:
             raise UnreachableError(f"{PROGRAM} is not installed")
-        done = run_bounded((self._program, "-p", "-s"), {"LC_ALL": "C"}, ASK_MS_MAX)
+        done = self._ask(self._program, "-p", "-s")
         return (done.out or done.err).decode(errors="replace")
 
     def links_text(self) -> str:
         """Run `corosync-cfgtool -s`. Raises UnreachableError."""
         found = shutil.which(RELOAD_PROGRAM, path=self._path)
-        out = run_bounded((found, "-s"), {"LC_ALL": "C"}, ASK_MS_MAX).out if found else b""
+        out = self._ask(found, "-s").out if found else b""
         if not out:
             raise UnreachableError(f"{RELOAD_PROGRAM} says nothing of links")
         return out.decode(errors="replace")
@@ -71,7 +73,7 @@ class QuorumTool:
         found = shutil.which(RELOAD_PROGRAM, path=self._path)
         if found is None:
             raise UnreachableError(f"{RELOAD_PROGRAM} is not installed")
-        done = run_bounded((found, "-R"), {"LC_ALL": "C"}, ASK_MS_MAX)
+        done = self._ask(found, "-R")
         words = " ".join((done.out + done.err).decode(errors="replace").split())
         if done.rc != 0:
             raise UnreachableError(f"Corosync did not reload its configuration: {words}")
@@ -89,7 +91,7 @@ class QuorumTool:
             key.write_bytes(bytes(KEY_BYTES))
             conf = conf.with_sections("totem", (totem.with_options((("keyfile", str(key)),)),))
             file.write_text(render_corosync_conf(conf))
-            done = run_bounded((found, "-t", "-c", str(file)), {"LC_ALL": "C"}, ASK_MS_MAX)
+            done = self._ask(found, "-t", "-c", str(file))
         faults = FAULT_LINE.findall((done.out + done.err).decode(errors="replace"))
         return faults[0] if done.rc != 0 and faults and faults[0] != NOT_A_MEMBER else ""
 
@@ -110,7 +112,7 @@ class QuorumTool:
         found = shutil.which(program, path=self._path)
         if found is None:
             raise UnreachableError(f"{program} is not installed")
-        done = run_bounded((found, *words), {"LC_ALL": "C"}, ASK_MS_MAX)
+        done = self._ask(found, *words)
         said = " ".join((done.out + done.err).decode(errors="replace").split())
         if done.rc != 0:
             raise UnreachableError(f"{program} failed: {said}")
@@ -119,8 +121,11 @@ class QuorumTool:
     def _run(self, option: str) -> str:
         if self._program is None:
             raise UnreachableError(f"{PROGRAM} is not installed")
-        done = run_bounded((self._program, option), {"LC_ALL": "C"}, ASK_MS_MAX)
+        done = self._ask(self._program, option)
         text = done.out.decode(errors="replace")
         if done.rc not in (0, 1, NOT_QUORATE_RC) or not text.strip():
             raise UnreachableError("cluster is not currently running on this node")
         return text
+
+    def _ask(self, *words: str) -> Completed:
+        return run_bounded(words, {"LC_ALL": "C"}, ASK_MS_MAX, waits=self._waits)

@@ -17,6 +17,7 @@ from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.run_command import run_bounded
 from paceline.model.errors import UnreachableError
 from paceline.ports.node_calls import FILE_BYTES_MAX
+from paceline.ports.waits import SILENT, Waits
 
 ARBITER_KEYS = "corosync-qnetd-certutil"
 DEVICE_KEYS = "corosync-qdevice-net-certutil"
@@ -37,11 +38,14 @@ _CLUSTER = re.compile(r"[A-Za-z0-9_.-]{1,64}")
 class NssTools:
     """Runs the tools with the environment of the one who asks."""
 
-    def __init__(self, paths: NodePaths, environment: Mapping[str, str]) -> None:
+    def __init__(
+        self, paths: NodePaths, environment: Mapping[str, str], waits: Waits = SILENT
+    ) -> None:
         """Remember where the databases are; nothing is run yet."""
         self._arbiter = paths.corosync / "qnetd" / "nssdb"
         self._device = paths.corosync / "qdevice" / "net" / "nssdb"
         self._path = f"{environment.get('PATH', '')}:{SEARCH_PATH}"
+        self._waits = waits
         self._signing = threading.Lock()
 
     # ---- the arbiter ----
@@ -147,7 +151,7 @@ class NssTools:
         if found is None:
             raise UnreachableError(f"{program} is not installed")
         environment = {"LC_ALL": "C", "PATH": self._path}
-        done = run_bounded((found, *words), environment, limit_ms)
+        done = run_bounded((found, *words), environment, limit_ms, waits=self._waits)
         if done.rc != 0:
             said = " ".join((done.err or done.out).decode(errors="replace").split())
             raise UnreachableError(said or f"{program} failed with exit status {done.rc}")

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from paceline.adapters.urgency import loading_first, make_ordinary
+from paceline.ports.waits import SILENT, Waits
 
 OUTPUT_BYTES_MAX = 4 * 1024 * 1024
 TERM_GRACE_MS = 2_000
@@ -56,11 +57,13 @@ def run_bounded(
     stdin: bytes = b"",
     *,
     output_bytes_max: int = OUTPUT_BYTES_MAX,
+    waits: Waits = SILENT,
 ) -> Completed:
     """Run `argv` (the first word is a path) and return what came of it.
 
     What cannot be started at all ends with 127 and the reason in `err`. Input is limited to what a
-    pipe holds (64 KB): raises ValueError beyond.
+    pipe holds (64 KB): raises ValueError beyond. `waits` is told the program's name, and none of
+    its words: they may hold secrets.
     """
     if len(stdin) >= CHUNK_BYTES:
         raise ValueError("more input than a pipe holds")
@@ -90,7 +93,8 @@ def run_bounded(
             ours.remove(descriptor)
         out = _Stream(descriptor=out_read, size_max=output_bytes_max)
         err = _Stream(descriptor=err_read)
-        rc, has_timed_out = _wait(pid, (out, err), timeout_ms)
+        with waits.saying(f"`{os.path.basename(argv[0])}` has not ended yet."):
+            rc, has_timed_out = _wait(pid, (out, err), timeout_ms)
         return Completed(
             rc=rc, out=b"".join(out.chunks), err=b"".join(err.chunks), has_timed_out=has_timed_out
         )

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from paceline.adapters.run_command import run_bounded
 from paceline.model.errors import UnreachableError
+from paceline.ports.waits import SILENT, Waits
 
 PROGRAM = "sbd"
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -20,9 +21,10 @@ _FOUND = re.compile(r"^\[\d+\] (/\S+)", re.MULTILINE)
 class SbdProgram:
     """Runs the program with the environment of the one who asks."""
 
-    def __init__(self, environment: Mapping[str, str]) -> None:
+    def __init__(self, environment: Mapping[str, str], waits: Waits = SILENT) -> None:
         """Look for the program in PATH, then where systems put it."""
         self._path = f"{environment.get('PATH', '')}:{SEARCH_PATH}"
+        self._waits = waits
 
     def is_installed(self) -> bool:
         """Say whether the program is there."""
@@ -69,7 +71,7 @@ class SbdProgram:
         if found is None:
             raise UnreachableError(f"{PROGRAM} is not installed")
         environment = {"LC_ALL": "C", "PATH": self._path}
-        done = run_bounded((found, *words), environment, limit_ms, stdin)
+        done = run_bounded((found, *words), environment, limit_ms, stdin, waits=self._waits)
         if done.rc != 0:
             said = " ".join((done.err or done.out).decode(errors="replace").split())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")

@@ -138,7 +138,9 @@ class NodePeers:
                 return issued
             return replace(host, token=issued.tokens[0][1], fingerprint=greeting.fingerprint)
 
-        return dict(zip((host.name for host in lent), self._pool.map(trade, lent), strict=True))
+        with self._waits.saying("Not all nodes have given this one a token yet."):
+            traded = tuple(self._pool.map(trade, lent))
+        return dict(zip((host.name for host in lent), traded, strict=True))
 
     def ask(
         self,

@@ -284,6 +284,7 @@ def _run_one(
             ours=environment,
             theirs=asked.environment,
             is_root=asker.uid == 0,
+            columns=asked.columns,
         )
         terminal.send(last)
         return 0

@@ -8,13 +8,15 @@ import _thread
 import contextlib
 import time
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
-from paceline.commands.dispatch.rendering import with_program
-from paceline.commands.dispatch.run import Terminal
 from paceline.model.errors import PacelineError
 from paceline.model.json import JsonRecord
-from paceline.ports.daemon import Daemon
+from paceline.ports.daemon import AnswerLostError, Daemon
 from paceline.ports.waits import PREFIX, Look, Reasons, Waits
+
+if TYPE_CHECKING:  # slow to load for the small tools
+    from paceline.commands.dispatch.run import Terminal
 
 QUIET_S = 1.0
 """A shorter wait is not worth a word."""
@@ -47,7 +49,9 @@ class WaitText:
 
     def tell(self, reasons: Reasons, spent_s: float) -> str:
         """Return what is to be printed now; often nothing."""
-        from paceline.model.plain_text import one_line  # slow to load, and few commands wait
+        # Slow to load, and few commands wait.
+        from paceline.commands.dispatch.rendering import with_program
+        from paceline.model.plain_text import one_line
 
         sentences, text = [], ""
         for each in reasons:
@@ -94,7 +98,7 @@ class SpeakingTerminal:
     """The `Terminal` of one command, and its `Waits`."""
 
     def __init__(
-        self, terminal: Terminal, *, program: str, columns: int, quiet_s: float = QUIET_S
+        self, terminal: "Terminal", *, program: str, columns: int, quiet_s: float = QUIET_S
     ) -> None:
         """Speak on standard error, which has so many `columns`; 0 where it is no terminal."""
         self._terminal, self._quiet_s = terminal, quiet_s
@@ -177,28 +181,48 @@ class SpeakingTerminal:
 
 def _reasons_of(blocks: tuple[str | Look, ...]) -> Reasons:
     for what in filter(None, blocks):
-        with contextlib.suppress(PacelineError):  # no cluster answers, yet or any more
+        try:
             if found := (what,) if isinstance(what, str) else what():
                 return found
+        except AnswerLostError:
+            return (OF_DAEMON["state"],)
+        except PacelineError:  # no cluster answers, yet or any more
+            continue
     return ()
+
+
+def tool_daemon(daemon: Daemon, waits: Waits, columns: int) -> Daemon:
+    """Return the daemon for a low-level tool.
+
+    A slow reading is told on a terminal only: scripts parse what `cibadmin -Q 2>&1` prints.
+    """
+    return AwaitedDaemon(daemon, waits, None, tells_readings=columns > 0)
 
 
 class AwaitedDaemon:
     """The daemon, for a command: it is told where an answer takes long."""
 
-    def __init__(self, daemon: Daemon, waits: Waits, limit_ms: int | None) -> None:
+    def __init__(
+        self, daemon: Daemon, waits: Waits, limit_ms: int | None, *, tells_readings: bool = True
+    ) -> None:
         """A reading is given up some seconds (the client's slack) after `limit_ms` of the command.
 
         Not so once something was changed: the command may have to take that back.
         """
         self._daemon, self._waits, self._limit_ms = daemon, waits, limit_ms
+        self._untold = ("watch",) if tells_readings else ("watch", "state")
+        self._owner = _thread.get_ident()
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 60_000) -> JsonRecord:
         """Send one request, and return the answer. Raises as the daemon."""
         kind = str(request.get("do"))
+        if _thread.get_ident() != self._owner and kind == "state":
+            timeout_ms = 0  # A look for reasons: nothing is told while it hangs.
         if kind == "configure":
             self._limit_ms = None
         if kind == "state" and self._limit_ms:
             timeout_ms = min(timeout_ms, max(0, self._limit_ms - self._waits.spent_ms()))
-        with self._waits.saying("" if kind == "watch" else OF_DAEMON.get(kind, OF_DAEMON_ELSE)):
+        with self._waits.saying(
+            "" if kind in self._untold else OF_DAEMON.get(kind, OF_DAEMON_ELSE)
+        ):
             return self._daemon.ask(request, timeout_ms=timeout_ms)

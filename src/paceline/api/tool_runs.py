@@ -11,12 +11,14 @@ from typing import NoReturn
 from paceline.adapters.agent_metadata import InstalledAgents
 from paceline.adapters.cib_live import LiveCib
 from paceline.adapters.daemon_client import DaemonClient
+from paceline.api.speaking import SpeakingTerminal, tool_daemon
 from paceline.api.wiring import make_node, make_peers
 from paceline.commands.dispatch.run import Terminal
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
-from paceline.commands.tools.table import TOOLS, Runs, load_tool
+from paceline.commands.tools.table import TOOLS, Runs, load_tool, tells_waits
 from paceline.model.errors import InPlaceError
+from paceline.ports.waits import SILENT
 
 AGENT_PREFIXES = ("OCF_RES", "PACELINE_STYLE")
 """What agents say to their tools: which resource they act for, on which node."""
@@ -30,11 +32,14 @@ def run_served_tool(
     ours: Mapping[str, str],
     theirs: Mapping[str, str],
     is_root: bool,
+    columns: int,
 ) -> Mapping[str, str | int | bool]:
     """Run the tool, show what it says, and return the last line of the conversation."""
     if not is_root or TOOLS[name].runs is Runs.ALONE:
         return {"in_place": True}
-    daemon = DaemonClient(ours)
+    terminal = speaking = SpeakingTerminal(terminal, program="pcs", columns=columns)
+    waits = speaking if tells_waits(name, words, theirs) else SILENT
+    daemon = tool_daemon(DaemonClient(ours), waits, columns)
     asked = {key: value for key, value in theirs.items() if key.startswith(AGENT_PREFIXES)}
     ports = ToolPorts(
         daemon=daemon,
@@ -45,8 +50,9 @@ def run_served_tool(
         write_err=lambda text: terminal.err(f"{text}\n"),
         now_ms=lambda: time.time_ns() // 1_000_000,
         load_agents=lambda: InstalledAgents(ours),
-        open_node=lambda: make_node(ours),
-        open_peers=lambda: make_peers(ours),
+        open_node=lambda: make_node(ours, waits),
+        open_peers=lambda: make_peers(ours, waits),
+        waits=waits,
     )
     try:
         said = guard(load_tool(name), name, words, ports)

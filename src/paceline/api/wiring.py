@@ -63,14 +63,14 @@ def make_ports(places: Places) -> Ports:
         now_ms=lambda: time.time_ns() // 1_000_000,
         open_node=lambda: make_node(session.environment, session.waits),
         open_peers=lambda: make_peers(session.environment, session.waits),
-        open_engine_tools=lambda: make_engine_tools(session.environment),
+        open_engine_tools=lambda: make_engine_tools(session.environment, session.waits),
         open_alerts=make_alerts,
         open_drbd=lambda: make_drbd(session.environment),
         open_report_files=lambda: make_report_files(session.environment),
         open_checkpoints=lambda: make_checkpoints(session.environment),
         open_past=lambda: make_past(session.environment),
-        open_past_of=lambda node: make_past_of(node, session.environment),
-        open_agent_runner=lambda: make_agent_runner(session.environment),
+        open_past_of=lambda node: make_past_of(node, session.environment, session.waits),
+        open_agent_runner=lambda: make_agent_runner(session.environment, session.waits),
     )
 
 
@@ -101,10 +101,10 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         certificates=NodeCertificates(paths, name=look.name()),
         look=look,
         random_bytes=os.urandom,
-        quorum_device=NssTools(paths, environment),
-        sbd=SbdProgram(environment),
+        quorum_device=NssTools(paths, environment, waits),
+        sbd=SbdProgram(environment, waits),
         cluster_text=StatusProgram(environment),
-        booth=BoothProgram(environment),
+        booth=BoothProgram(environment, waits),
         past=make_past(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
@@ -125,11 +125,11 @@ def make_past(environment: Mapping[str, str]) -> "Past":
     return PastReader(node_paths(environment).history)
 
 
-def make_past_of(node: str, environment: Mapping[str, str]) -> "Episodes":
+def make_past_of(node: str, environment: Mapping[str, str], waits: Waits) -> "Episodes":
     """Return what another member keeps of the past."""
     from paceline.api.past_ports import PeerEpisodes
 
-    return PeerEpisodes(make_peers(environment), node)
+    return PeerEpisodes(make_peers(environment, waits), node)
 
 
 def make_editor(environment: Mapping[str, str]) -> "Editor":
@@ -139,11 +139,12 @@ def make_editor(environment: Mapping[str, str]) -> "Editor":
     return UserEditor(environment)
 
 
-def make_managers(environment: Mapping[str, str]) -> "Managers":
+def make_managers(environment: Mapping[str, str], waits: Waits) -> "Managers":
     """Return Pacemaker and Paceline on this machine, for commands that run in place."""
     from paceline.adapters.managers.machine import LocalManagers
+    from paceline.adapters.managers.system import run_program
 
-    return LocalManagers(environment)
+    return LocalManagers(environment, lambda words: run_program(words, waits))
 
 
 def make_processors() -> "Processors":
@@ -153,18 +154,18 @@ def make_processors() -> "Processors":
     return on_all_processors
 
 
-def make_agent_runner(environment: Mapping[str, str]) -> "AgentRunner":
+def make_agent_runner(environment: Mapping[str, str], waits: Waits) -> "AgentRunner":
     """Return what runs agents by hand."""
     from paceline.adapters.agent_runs import AgentsByHand
 
-    return AgentsByHand(environment)
+    return AgentsByHand(environment, waits)
 
 
-def make_engine_tools(environment: Mapping[str, str]) -> "EngineTools":
+def make_engine_tools(environment: Mapping[str, str], waits: Waits) -> "EngineTools":
     """Return Corosync's own tools."""
     from paceline.adapters.engine_tools import QuorumTool
 
-    return QuorumTool(environment)
+    return QuorumTool(environment, waits)
 
 
 def make_alerts() -> "Alerts":

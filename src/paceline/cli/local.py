@@ -8,30 +8,10 @@ from dataclasses import replace
 
 from paceline.api.speaking import SpeakingTerminal
 from paceline.api.wiring import make_editor, make_managers, make_ports, make_processors
-from paceline.cli.service_link import ask_user, error_columns
+from paceline.cli.service_link import error_columns
+from paceline.cli.terminal import LocalTerminal
 from paceline.commands.dispatch.run import Places, Session, run_words
-from paceline.commands.request.contract import Ports, UsageError
-
-
-class LocalTerminal:
-    """The terminal of this process."""
-
-    def out(self, text: str) -> None:
-        """Write to standard output at once."""
-        sys.stdout.write(text)
-        sys.stdout.flush()
-
-    def err(self, text: str) -> None:
-        """Write to standard error at once."""
-        sys.stderr.write(text)
-        sys.stderr.flush()
-
-    def ask(self, prompt: str, *, is_secret: bool) -> str:
-        """Ask the user. Raises UsageError at end of input."""
-        answer = ask_user(prompt, is_secret=is_secret)
-        if answer is None:
-            raise UsageError("there is nobody to answer the question; give the answer as an option")
-        return answer
+from paceline.commands.request.contract import Ports
 
 
 def run_locally(program: str, words: Sequence[str]) -> int:
@@ -55,7 +35,7 @@ def _ports_here(places: Places) -> Ports:
         make_ports(places),
         open_editor=lambda: make_editor(environment),
         open_processors=make_processors,
-        open_managers=lambda: make_managers(environment),
+        open_managers=lambda: make_managers(environment, places.session.waits),
     )
 
 

@@ -6,10 +6,11 @@ import sys
 import time
 from typing import TYPE_CHECKING, BinaryIO
 
-from paceline.adapters.daemon_client import DaemonClient
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.options import ToolError
 from paceline.ports.cib_store import CibStore
+from paceline.ports.daemon import Daemon
+from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:
     from paceline.ports.agents import AgentLibrary, AgentRunner
@@ -20,7 +21,7 @@ INPUT_BYTES_MAX = 512 * 1024 * 1024
 """Settled, 5000 resources on 32 nodes are a CIB of 80 MB."""
 
 
-def tool_ports(daemon: DaemonClient, name: str) -> ToolPorts:
+def tool_ports(daemon: Daemon, name: str, waits: Waits = SILENT) -> ToolPorts:
     """Return the outside as a tool that runs in place reaches it."""
     return ToolPorts(
         daemon=daemon,
@@ -34,9 +35,10 @@ def tool_ports(daemon: DaemonClient, name: str) -> ToolPorts:
         now_ms=lambda: time.time_ns() // 1_000_000,
         pause=lambda wait_ms: time.sleep(wait_ms / 1000),
         load_agents=_load_agents,
-        load_runner=_load_runner,
-        open_node=_open_node,
-        open_peers=_open_peers,
+        load_runner=lambda: _load_runner(waits),
+        open_node=lambda: _open_node(waits),
+        open_peers=lambda: _open_peers(waits),
+        waits=waits,
         original_cib=_cluster(daemon, name) if os.environ.get("CIB_shadow") else None,  # noqa: SIM112  # Pacemaker's name
     )
 
@@ -47,22 +49,22 @@ def _load_agents() -> "AgentLibrary":
     return InstalledAgents(os.environ)
 
 
-def _load_runner() -> "AgentRunner":
+def _load_runner(waits: Waits) -> "AgentRunner":
     from paceline.adapters.agent_runs import AgentsByHand
 
-    return AgentsByHand(os.environ)
+    return AgentsByHand(os.environ, waits)
 
 
-def _open_node() -> "Node":
+def _open_node(waits: Waits) -> "Node":
     from paceline.api.wiring import make_node
 
-    return make_node(os.environ)
+    return make_node(os.environ, waits)
 
 
-def _open_peers() -> "Peers":
+def _open_peers(waits: Waits) -> "Peers":
     from paceline.api.wiring import make_peers
 
-    return make_peers(os.environ)
+    return make_peers(os.environ, waits)
 
 
 def _write_file(path: str, content: bytes) -> None:
@@ -114,7 +116,7 @@ def cib_path() -> str:
     return shadow_path(environment, shadow)
 
 
-def _store(daemon: DaemonClient, name: str) -> CibStore:
+def _store(daemon: Daemon, name: str) -> CibStore:
     """Return the file that stands for the cluster, or the running cluster."""
     path = cib_path()
     if path:
@@ -124,7 +126,7 @@ def _store(daemon: DaemonClient, name: str) -> CibStore:
     return _cluster(daemon, name)
 
 
-def _cluster(daemon: DaemonClient, name: str) -> CibStore:
+def _cluster(daemon: Daemon, name: str) -> CibStore:
     from paceline.adapters.cib_live import LiveCib
 
     return LiveCib(daemon, user=_user(), client=name)

@@ -7,10 +7,10 @@ from typing import NoReturn
 from paceline.adapters.daemon_client import DaemonClient
 from paceline.cli.short_life import escape_unprintable, leave, load_libraries
 from paceline.cli.tool_ports import cib_path, tool_ports
-from paceline.commands.tools.contract import Said, Tool
+from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.exit_statuses import EXIT_NOT_PERMITTED
 from paceline.commands.tools.running import guard
-from paceline.commands.tools.table import HELP_WORDS, TOOLS, Runs, is_served, load_tool
+from paceline.commands.tools.table import HELP_WORDS, TOOLS, Runs, is_served, load_tool, tells_waits
 from paceline.model.rights import Right
 
 SENT_PREFIXES = ("OCF_RES", "PACELINE_STYLE")
@@ -50,12 +50,25 @@ def run_once(name: str, words: list[str]) -> int:
             return status
     if TOOLS[name].runs is Runs.SERVED_RECORDS:
         load_libraries()
-    ports = tool_ports(DaemonClient(), name)
+    ports = _ports(name, words)
     try:
         return _show(guard(_load(name), name, words, ports))
     except BrokenPipeError:
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
         return 1
+
+
+def _ports(name: str, words: list[str]) -> ToolPorts:
+    """Return the outside of a tool; an agent's loads nothing for telling what it waits for."""
+    if sys.stderr is None or not tells_waits(name, words, os.environ):
+        return tool_ports(DaemonClient(), name)
+    from paceline.api.speaking import SpeakingTerminal, tool_daemon
+    from paceline.cli.service_link import error_columns
+    from paceline.cli.terminal import LocalTerminal
+
+    columns = error_columns()
+    waits = SpeakingTerminal(LocalTerminal(), program="pcs", columns=columns)
+    return tool_ports(tool_daemon(DaemonClient(), waits, columns), name, waits)
 
 
 def _load(name: str) -> Tool:

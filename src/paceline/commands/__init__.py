@@ -45,7 +45,7 @@ To add a command:
    - lines that must be seen while it works go to `request.progress(text)`, questions to
      `request.ask(prompt, is_secret)`;
    - what may take a second is done `with request.waits.saying(what)`; calls to the daemon, to other
-     nodes and to services say so by themselves;
+     nodes, to services and to other programs say so by themselves;
    - one that shows something has JSON too (`request/output_format.py`).
 
 2. Declare it: a `Command(words=..., handler=..., needs=..., right=..., help=..., ...)` in the

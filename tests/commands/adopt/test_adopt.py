@@ -4,6 +4,7 @@ import itertools
 
 import pytest
 from tests.commands.adopt.two_managers import CIB, TICKET, UNITS, Cluster, KilledError, configured
+from tests.commands.told_waits import ToldWaits
 
 from paceline.model.status import TicketStatus
 from paceline.ports.managers import Side, Step
@@ -37,6 +38,25 @@ def test_a_cluster_moves_there_and_back_and_typing_it_twice_does_no_harm() -> No
     cluster = Cluster()
     for side in (Side.PACELINE, Side.PACELINE, Side.PACEMAKER):
         complete(cluster, side)
+
+
+def test_each_long_step_says_what_it_waits_for() -> None:
+    one = Cluster().nodes[0]
+    one.waits = waits = ToldWaits()
+    one.ok("adopt node")
+    assert {
+        "Both schedulers are asked what they would do.",
+        "Pacemaker has not stopped yet.",
+        "Paceline has not started yet.",
+    } <= set(waits.told)
+
+
+def test_who_waits_for_rest_is_told_what_is_missing() -> None:
+    cluster = Cluster()
+    one, other = cluster.nodes
+    one.waits, other.is_probed = (waits := ToldWaits()), False
+    assert one("adopt node")[0] == 1
+    assert waits.told[-1] == "Pacemaker has to come to rest: it has yet to probe A on n2."
 
 
 @pytest.mark.parametrize("side", Side)

@@ -8,6 +8,7 @@ from paceline.adapters.run_command import run_bounded
 from paceline.adapters.service_control import SEARCH_PATH
 from paceline.model.errors import UnreachableError
 from paceline.ports.managers import Units
+from paceline.ports.waits import SILENT, Waits
 
 PROGRAM_MS_MAX = 300_000
 """The longest is a daemon's stop, which stops no resource here."""
@@ -17,12 +18,16 @@ Run = Callable[[tuple[str, ...]], tuple[int, str]]
 """Runs a program: its exit status, and its output or, where it failed, its complaint."""
 
 
-def run_program(words: tuple[str, ...]) -> tuple[int, str]:
+def run_program(words: tuple[str, ...], waits: Waits = SILENT) -> tuple[int, str]:
     """Run a program without the user's environment: `CIB_file` would put a file for the cluster."""
     program = shutil.which(words[0], path=SEARCH_PATH) or words[0]
     environment = {"PATH": SEARCH_PATH, "LC_ALL": "C"}
     done = run_bounded(
-        (program, *words[1:]), environment, PROGRAM_MS_MAX, output_bytes_max=CIB_BYTES_MAX
+        (program, *words[1:]),
+        environment,
+        PROGRAM_MS_MAX,
+        output_bytes_max=CIB_BYTES_MAX,
+        waits=waits,
     )
     said = done.out if done.rc == 0 else done.err or done.out
     return done.rc, said.decode(errors="replace")

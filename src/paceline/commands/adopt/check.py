@@ -57,7 +57,9 @@ def check_cluster(request: Request, managers: Managers, source: Side, root: Elem
     for obstacle in _obstacles(root):
         findings.error("cannot-move", obstacle)
     findings.stop_if_errors()
-    if _tell_differences(request, managers, root):
+    with request.waits.saying("Both schedulers are asked what they would do."):
+        is_different = _tell_differences(request, managers, root)
+    if is_different:
         findings.error("decided-otherwise", "the schedulers do not agree", is_forceable=True)
     findings.stop_if_errors()
 

@@ -38,19 +38,23 @@ def finish(request: Request, ports: Ports) -> Outcome:
         raise refusal("interrupted", text)
     _check_nodes(request, ring, side)
     members = [node for node in ring if node.is_member]
-    status = status_in(parse_cib(wait_for_rest(ports, managers, side, members).document))
+    rested = wait_for_rest(request, ports, managers, side, members)
+    status = status_in(parse_cib(rested.document))
     for ticket in origin.tickets:
         if all(ticket.ticket != known.ticket for known in status.tickets):
             manager.set_ticket(ticket)
     read = manager.read()
     root = released(parse_cib(read.document))
-    if steps := changing(manager.decide(serialize(root)), root):
+    with request.waits.saying(f"{side} is asked what it would do once in charge."):
+        steps = changing(manager.decide(serialize(root)), root)
+    if steps:
         text = f"once in charge, {side} would {in_words(steps)}"
         request.findings.error("would-act", text, is_forceable=True)
     if managers.read_ring() != ring:
         request.findings.error("ring-changed", "a node has just come or gone: type the same again")
     request.findings.stop_if_errors()
-    manager.change(read, serialize(root))
+    with request.waits.saying(f"{side} has not taken the end of the hold yet."):
+        manager.change(read, serialize(root))
     lines = [f"{side} is in charge: maintenance and fencing are as they were before the move"]
     if side is Side.PACELINE:
         lines.append(INTRODUCE.format(nodes=" ".join(node.name for node in ring)))

@@ -77,27 +77,29 @@ def in_words(steps: Iterable[Step]) -> str:
 
 
 def wait_for_rest(
-    ports: Ports, managers: Managers, side: Side, nodes: Sequence[RingNode]
+    request: Request, ports: Ports, managers: Managers, side: Side, nodes: Sequence[RingNode]
 ) -> CibSnapshot:
     """Return a manager's CIB once these nodes have joined, are probed, and no agent works there.
 
     Raises UnreachableError after REST_MS_MAX.
     """
     manager, deadline_ms = managers.get(side), ports.now_ms() + REST_MS_MAX
-    while True:
-        try:
-            read = manager.read()
-            unrest = _find_unrest(manager, read.document, nodes)
-            if not unrest:
-                return read
-        except UnreachableError as problem:  # It has only just been started.
-            unrest = str(problem)
-        if ports.now_ms() > deadline_ms:
-            raise UnreachableError(
-                f"{side} has not come to rest in {REST_MS_MAX // 1000} s: {unrest}. "
-                "Look at 'crm_mon -1', and type the same again"
-            )
-        managers.pause()
+    unrest = "it has not answered yet"
+    with request.waits.saying(lambda: [f"{side} has to come to rest: {unrest}."] if unrest else []):
+        while True:
+            try:
+                read = manager.read()
+                unrest = _find_unrest(manager, read.document, nodes)
+                if not unrest:
+                    return read
+            except UnreachableError as problem:  # It has only just been started.
+                unrest = str(problem)
+            if ports.now_ms() > deadline_ms:
+                raise UnreachableError(
+                    f"{side} has not come to rest in {REST_MS_MAX // 1000} s: {unrest}. "
+                    "Look at 'crm_mon -1', and type the same again"
+                )
+            managers.pause()
 
 
 def _find_unrest(manager: Manager, cib: bytes, nodes: Sequence[RingNode]) -> str:

@@ -53,13 +53,14 @@ def _move(request: Request, ports: Ports, target: Side) -> Outcome:
                 "Pacemaker and Paceline both run on this node: stop the one that was started last",
             )
         _hold(request, ports, managers, source, ring)
-        managers.keep_luggage(_pack(ports, managers, source, here))
+        managers.keep_luggage(_pack(request, ports, managers, source, here))
     luggage = _find_luggage(managers)
     if luggage is None:
         return Outcome(text=f"{here.name} runs {get_running(managers)} already")
     request.progress(f"{here.name}: {source} stops and {target} starts; services run on...")
-    managers.get(source).stop()
-    _arrive(ports, managers, target, here, luggage)
+    with request.waits.saying(f"{source} has not stopped yet."):
+        managers.get(source).stop()
+    _arrive(request, ports, managers, target, here, luggage)
     rest = ", ".join(node.name for node in managers.read_ring() if node.sides != (target,))
     then = f"on {rest}: {COMMAND_TO[target]}" if rest else "on one node: paceline adopt finish"
     return Outcome(text=f"{here.name} runs {target}. Next, {then}")
@@ -85,10 +86,11 @@ def _hold(
     else:
         _check_under_way(request, source, ring, root, origin)
     if origin != before or not is_intact(root):
-        manager.change(read, serialize(held(root, origin)))
+        with request.waits.saying(f"{source} has not taken the hold yet."):
+            manager.change(read, serialize(held(root, origin)))
         request.progress("The cluster is held: nothing is started, stopped, recovered or fenced")
     if before is None:
-        wait_for_rest(ports, managers, source, ring)
+        wait_for_rest(request, ports, managers, source, ring)
 
 
 def _check_under_way(
@@ -125,10 +127,12 @@ def _find_luggage(managers: Managers) -> Luggage | None:
     return replace(luggage, attributes={})
 
 
-def _pack(ports: Ports, managers: Managers, source: Side, here: RingNode) -> Luggage:
+def _pack(
+    request: Request, ports: Ports, managers: Managers, source: Side, here: RingNode
+) -> Luggage:
     """Return what this node takes along. What an interrupted attempt packed comes first."""
     earlier = _find_luggage(managers)
-    cib = wait_for_rest(ports, managers, source, (here,)).document
+    cib = wait_for_rest(request, ports, managers, source, (here,)).document
     root = parse_cib(cib)
     if not is_intact(root):
         raise refusal("hold-broken", "somebody has just ended the hold: type the same again")
@@ -143,7 +147,12 @@ def _pack(ports: Ports, managers: Managers, source: Side, here: RingNode) -> Lug
 
 
 def _arrive(
-    ports: Ports, managers: Managers, target: Side, here: RingNode, luggage: Luggage
+    request: Request,
+    ports: Ports,
+    managers: Managers,
+    target: Side,
+    here: RingNode,
+    luggage: Luggage,
 ) -> None:
     """Start the other manager with the luggage.
 
@@ -153,9 +162,12 @@ def _arrive(
     if luggage.given_to is not target and not manager.is_running():
         is_first = not any(target in node.sides for node in managers.read_ring())
         managers.keep_luggage(replace(luggage, given_to=None))
-        manager.prepare(luggage.cib.encode(), here.node_id, is_first=is_first)
+        with request.waits.saying(f"This node is being prepared for {target}."):
+            manager.prepare(luggage.cib.encode(), here.node_id, is_first=is_first)
         managers.keep_luggage(replace(luggage, given_to=target))
-    manager.start(luggage.units)
-    if is_held(parse_cib(wait_for_rest(ports, managers, target, (here,)).document)):
-        manager.set_attributes(luggage.attributes)
+    with request.waits.saying(f"{target} has not started yet."):
+        manager.start(luggage.units)
+    if is_held(parse_cib(wait_for_rest(request, ports, managers, target, (here,)).document)):
+        with request.waits.saying(f"{target} has not taken the attributes of this node yet."):
+            manager.set_attributes(luggage.attributes)
     managers.keep_luggage(None)

@@ -28,7 +28,8 @@ def report(request: Request, ports: Ports) -> Outcome:
     name = request.arguments[0].removesuffix(".tar.xz")
     now_ms = ports.now_ms()
     since_ms, until_ms = _times(request, now_ms=now_ms)
-    parts = list(ports.open_report_files().collect(since_ms, until_ms))
+    with request.waits.saying("The logs and files of this node are being collected."):
+        parts = list(ports.open_report_files().collect(since_ms, until_ms))
     parts.append(("version", f"Paceline {__version__}\n".encode()))
     try:
         parts.extend(_state(ports))

@@ -11,6 +11,7 @@ from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.commands.request.places import places_of, states_of, where_it_runs
 from paceline.model.durations import parse_duration_ms
 from paceline.model.json import JsonRecord
+from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.waits import Reasons
 
 if TYPE_CHECKING:
@@ -24,15 +25,16 @@ SLICE_MS_MAX = 10_000
 
 def saying_obstacles(request: Request, ports: Ports) -> AbstractContextManager[None]:
     """Tell what the cluster waits for, while the block runs."""
+    return request.waits.saying(lambda: obstacles_of(ports.cib.read(), ports.now_ms()))
 
-    def look() -> Reasons:
-        # These bring the scheduler, which loads slowly.
-        from paceline.commands.request.snapshots import cluster_of
-        from paceline.display.reasons.obstacles import obstacles
 
-        return obstacles(cluster_of(ports.cib.read(), ports.now_ms()))
+def obstacles_of(snapshot: CibSnapshot, now_ms: int) -> Reasons:
+    """Return what the cluster waits for."""
+    # These bring the scheduler, which loads slowly.
+    from paceline.commands.request.snapshots import cluster_of
+    from paceline.display.reasons.obstacles import obstacles
 
-    return request.waits.saying(look)
+    return obstacles(cluster_of(snapshot, now_ms))
 
 
 def wait_until_idle(request: Request, ports: Ports, limit_ms: int) -> JsonRecord:

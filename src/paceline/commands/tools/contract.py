@@ -14,6 +14,7 @@ from paceline.model.json import JsonRecord
 from paceline.model.node_name import is_same_name
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
+from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and few tools run agents
     from paceline.ports.agents import AgentLibrary, AgentRunner
@@ -73,6 +74,7 @@ class ToolPorts(NamedTuple):
     """All nodes' services."""
     pause: Callable[[int], None] = _refuse_to_pause
     """Waits so many milliseconds: in the user's own process only."""
+    waits: Waits = SILENT
 
 
 Tool = Callable[[Sequence[str], ToolPorts], Said]

@@ -5,13 +5,13 @@ scheduler judge) are run by the node service, which has everything loaded; where
 where a tool turns out to need a file of the user's, they run in place.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from enum import Enum
 from importlib import import_module
 from typing import NamedTuple
 
 from paceline.commands.tools.contract import Tool
-from paceline.commands.tools.options import Usage
+from paceline.commands.tools.options import HelpAsked, ToolError, Usage, parse_options
 from paceline.model.rights import Right
 
 
@@ -86,6 +86,21 @@ def is_served(name: str, words: Sequence[str]) -> bool:
     if TOOLS[name].runs is Runs.ALONE or HELP_WORDS & set(words):
         return False
     return name != "crm_attribute" or not is_transient(words)
+
+
+def tells_waits(name: str, words: Sequence[str], environment: Mapping[str, str]) -> bool:
+    """Say whether a tool tells what it waits for.
+
+    Not to an agent or to DLM, and not where XML or few words are wanted: programs often read both
+    outputs as one.
+    """
+    if name == "dlm_stonith" or any(key.startswith("OCF_RES") for key in environment):
+        return False
+    try:
+        given = parse_options(words, load_usage(name).all_options)
+    except (HelpAsked, ToolError):
+        return False
+    return not given.has("quiet") and given.get("output-as", "text") == "text"
 
 
 def is_transient(words: Sequence[str]) -> bool:

@@ -402,8 +402,11 @@ def declare_failed(given: Given, ports: ToolPorts) -> Answer:
 
 def _settle(ports: ToolPorts, limit_ms: int) -> bool:
     """Wait until the cluster has nothing more to do; say whether it came to that."""
+    from paceline.commands.request.waiting import obstacles_of  # few calls wait
+
     question: JsonRecord = {"do": "wait", "until": "idle", "timeout_ms": limit_ms}
-    return ports.daemon.ask(question, timeout_ms=limit_ms).get("ok") is True
+    with ports.waits.saying(lambda: obstacles_of(ports.cib.read(), ports.now_ms())):
+        return ports.daemon.ask(question, timeout_ms=limit_ms).get("ok") is True
 
 
 def wait(given: Given, ports: ToolPorts) -> Answer:
