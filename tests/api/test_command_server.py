@@ -155,3 +155,9 @@ def test_answers_reach_the_command_one_by_one_until_nobody_is_there() -> None:
         for _ in ("end of his input", "end of the connection"):
             with pytest.raises(UsageError, match="nobody to answer"):
                 terminal.ask("Sure? ", is_secret=False)
+
+
+@root_only
+def test_command_is_not_begun_when_its_time_is_over(server: Path) -> None:
+    answers = _run(server, _words("node", "standby", "--wait=1", typed_ms=-3_600_000))
+    assert "nothing was done" in str(answers) and answers[-1] == {"exit": 1}

@@ -92,3 +92,24 @@ def test_other_programs_are_named_without_their_words(tmp_path: Path) -> None:
     node.quorum_device.device_text(is_full=False)
     make_engine_tools(environment, waits).reload()
     assert waits.told == [f"`{name}` has not ended yet." for name in names]
+
+
+def test_overdue_command_goes_on_unheard_and_with_its_whole_time() -> None:
+    heard, has_gone = TerminalInMemory(), threading.Event()
+    terminal = SpeakingTerminal(heard, program="paceline", columns=0)
+    terminal.count_from(-3_600_000)
+    terminal.keep_limit(5000, has_gone.set)
+    assert has_gone.wait(60)
+    terminal.out("done\n")
+    terminal.err("Warning\n")
+    assert heard.screen.startswith("Error: the command has not ended after 5 s.")
+    assert heard.screen.endswith("look:  paceline status; paceline config\n")
+    assert (terminal.spent_ms(), terminal.end()) == (0, False)
+
+
+def test_time_stands_still_when_it_is_the_users_turn() -> None:
+    terminal = SpeakingTerminal(TerminalInMemory(), program="pcs", columns=0)
+    with terminal.users_turn():
+        before_ms = terminal.spent_ms()
+        threading.Event().wait(0.01)
+        assert terminal.spent_ms() == before_ms

@@ -31,7 +31,7 @@ from paceline.adapters.accounts import CLUSTER_GROUP
 from paceline.adapters.as_user import UserIds
 from paceline.api.asker import find_asker, read_asker, read_credentials
 from paceline.api.command_places import CommandPlaces
-from paceline.api.speaking import SpeakingTerminal
+from paceline.api.speaking import GRACE_MS, SpeakingTerminal
 from paceline.api.tool_runs import run_served_tool
 from paceline.api.user_ports import make_user_ports
 from paceline.api.wiring import make_node, make_peers, make_ports
@@ -41,7 +41,7 @@ from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.dispatch.table import all_commands
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.commands.tools.table import TOOLS
-from paceline.model.errors import InPlaceError
+from paceline.model.errors import InPlaceError, refusal
 
 LOG = logging.getLogger("paceline.api")
 
@@ -85,6 +85,8 @@ class CommandRequest(Struct, frozen=True, kw_only=True):
     is_terminal: bool = False
     columns: int = 0
     """Of its standard error; 0 where that is no terminal."""
+    typed_ms: int = 0
+    """With `--wait=N`: when it was typed, by the monotonic clock."""
 
 
 class CommandAnswer(Struct, frozen=True, kw_only=True):
@@ -276,7 +278,7 @@ def _run_one(
             terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"
         )
     if asked.program in TOOLS and len(asked.words) <= WORDS_MAX:
-        _end_with(link)
+        _end_with(link, unless=lambda: False)
         last = run_served_tool(
             asked.program,
             asked.words,
@@ -290,9 +292,11 @@ def _run_one(
         return 0
     if len(asked.words) > WORDS_MAX or _names_a_file(asked.words):
         return _refuse(terminal, "this command works on a file and has to run in place")
-    _end_with(link)
     program = asked.program if asked.program in PROGRAMS else "pcs"
     speaking = SpeakingTerminal(terminal, program=program, columns=asked.columns)
+    if asked.typed_ms:
+        speaking.count_from(asked.typed_ms)
+    _end_with(link, unless=speaking.is_overdue)
     session = Session(
         program=program,
         waits=speaking,
@@ -305,6 +309,10 @@ def _run_one(
     def ports_for(places: Places) -> Ports:
         if places.command.is_in_place:
             raise InPlaceError
+        if places.limit_ms:
+            if speaking.spent_ms() >= places.limit_ms + GRACE_MS:
+                raise refusal("not-in-time", "the node service was too slow; nothing was done")
+            speaking.keep_limit(places.limit_ms, lambda: terminal.send({"exit": 1}))
         if asker.uid == 0:
             return make_ports(places)
         ids = UserIds(uid=asker.uid, gid=asker.gid, groups=asker.groups)
@@ -315,7 +323,8 @@ def _run_one(
     except InPlaceError:
         terminal.send({"in_place": True})
         return 0
-    terminal.send({"exit": status})
+    if speaking.end():
+        terminal.send({"exit": status})
     return status
 
 
@@ -339,13 +348,14 @@ def _environment(ours: Mapping[str, str], theirs: Mapping[str, str]) -> dict[str
     return {**kept, **{name: value for name, value in theirs.items() if name in FROM_CLIENT}}
 
 
-def _end_with(link: socket.socket) -> None:
+def _end_with(link: socket.socket, *, unless: Callable[[], bool]) -> None:
     """End this process when the client goes away (Ctrl-C there ends the command here)."""
 
     def watch() -> None:
         poller = select.poll()
         poller.register(link, select.POLLRDHUP | select.POLLHUP)
         poller.poll()
-        os._exit(1)
+        if not unless():
+            os._exit(1)
 
     threading.Thread(target=watch, daemon=True).start()

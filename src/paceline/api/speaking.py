@@ -2,12 +2,16 @@
 
 The command blocks in whatever it waits for, so a thread beside it does the telling. It begins with
 the first wait; all that the command prints passes here, so that the line can give way to it.
+
+`--wait=N` is kept here, too. A command ends by itself after N where it can. One that hangs in the
+middle of its steps is not broken off, which could leave a resource stopped or held on a node: its
+user is let go, and it goes on unheard.
 """
 
 import _thread
 import contextlib
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from paceline.model.errors import PacelineError
@@ -25,6 +29,13 @@ LOOK_SHARE = 20
 """A look at a large cluster takes long: so many times its processor time pass before the next."""
 NEWS_S, REMINDER_S = 5.0, 30.0
 """Without a terminal: the least time between two tellings, and between two that are the same."""
+GRACE_MS = 2000
+"""After the time of `--wait=N`, for a command to take back what it did and say its last word."""
+OVERDUE = (
+    "Error: the command has not ended after {limit_s:g} s. It goes on in the background, and what "
+    "it changes may still take effect.\n{reason}"
+    "  before you type it again, look:  {program} status; {program} config\n"
+)
 LINES_MAX = 10
 ERASE = "\r\x1b[K"
 OF_DAEMON = {
@@ -102,8 +113,12 @@ class SpeakingTerminal:
     ) -> None:
         """Speak on standard error, which has so many `columns`; 0 where it is no terminal."""
         self._terminal, self._quiet_s = terminal, quiet_s
-        self._text = WaitText(columns, program)
+        self._text, self._program = WaitText(columns, program), program
         self._began_s = self._waits_since_s = time.monotonic()
+        self._asked_s: float | None = None
+        self._limit_ms = 0
+        self._last_reason = ""
+        self._has_let_go = False
         self._owner = _thread.get_ident()
         self._blocks: tuple[str | Look, ...] = ()
         self._is_speaking = False
@@ -113,22 +128,73 @@ class SpeakingTerminal:
         """Show text on standard output."""
         with self._lock:
             self._say(self._text.erase())
-            self._terminal.out(text)
+            if not self._has_let_go:
+                self._terminal.out(text)
 
     def err(self, text: str) -> None:
         """Show text on standard error."""
         with self._lock:
-            self._terminal.err(self._text.erase() + text)
+            if not self._has_let_go:
+                self._terminal.err(self._text.erase() + text)
 
     def ask(self, prompt: str, *, is_secret: bool) -> str:
         """Ask the user; nothing is told while he thinks. Raises UsageError."""
-        with self._lock:
+        with self.users_turn(), self._lock:
             self._say(self._text.erase())
             return self._terminal.ask(prompt, is_secret=is_secret)
 
     def spent_ms(self) -> int:
-        """Return how long ago the command began."""
-        return int((time.monotonic() - self._began_s) * 1000)
+        """Return how long the user has waited; 0 once he has gone, so that no step is cut short."""
+        return 0 if self._has_let_go else self._waited_ms()
+
+    def _waited_ms(self) -> int:
+        return int(((self._asked_s or time.monotonic()) - self._began_s) * 1000)
+
+    @contextlib.contextmanager
+    def users_turn(self) -> Iterator[None]:
+        """Count no time while the block runs."""
+        self._asked_s = asked_s = time.monotonic()
+        try:
+            yield
+        finally:
+            self._began_s += time.monotonic() - asked_s
+            self._asked_s = None
+
+    def count_from(self, typed_ms: int) -> None:
+        """Count from this moment of the monotonic clock, where the command was typed earlier."""
+        self._began_s = min(self._began_s, typed_ms / 1000)
+
+    def keep_limit(self, limit_ms: int, let_go: Callable[[], None]) -> None:
+        """Say so and call `let_go` where the command is overdue; it ends the user's waiting."""
+        self._limit_ms = limit_ms
+        _thread.start_new_thread(self._watch_limit, (let_go,))
+
+    def is_overdue(self) -> bool:
+        """Say whether the time is over, so that the command goes on without its user."""
+        return bool(self._limit_ms) and self._waited_ms() >= self._limit_ms + GRACE_MS
+
+    def end(self) -> bool:
+        """Note that the command has ended; say whether its user is still there."""
+        with self._lock:
+            self._limit_ms = 0
+            return not self._has_let_go
+
+    def _watch_limit(self, let_go: Callable[[], None]) -> None:
+        while self._limit_ms:
+            time.sleep(RENEW_S)
+            with self._lock:
+                if self.is_overdue():
+                    self._say(self._text.erase() + self._overdue_text())
+                    self._has_let_go = True
+                    with contextlib.suppress(OSError):  # he has gone by himself
+                        let_go()
+                    return
+
+    def _overdue_text(self) -> str:
+        from paceline.model.plain_text import one_line  # slow to load
+
+        reason = f"  last seen: {one_line(self._last_reason)}\n" if self._last_reason else ""
+        return OVERDUE.format(limit_s=self._limit_ms / 1000, reason=reason, program=self._program)
 
     @contextlib.contextmanager
     def saying(self, what: str | Look = "") -> Iterator[None]:
@@ -151,6 +217,7 @@ class SpeakingTerminal:
                 self._blocks = outer
                 if not outer:
                     self._say(self._text.erase())
+                    self._last_reason = ""
 
     def _speak(self) -> None:
         """Tell until nothing is waited for."""
@@ -161,7 +228,7 @@ class SpeakingTerminal:
             with self._lock:
                 blocks, since_s = self._blocks, self._waits_since_s
                 self._is_speaking = bool(blocks)
-            if not blocks:
+            if not blocks or self._has_let_go:
                 return
             if time.monotonic() - since_s < self._quiet_s:
                 continue
@@ -172,9 +239,11 @@ class SpeakingTerminal:
             with self._lock:
                 if self._blocks and since_s == self._waits_since_s:
                     self._say(self._text.tell(reasons, self.spent_ms() / 1000))
+                    first = reasons[0] if reasons else ""
+                    self._last_reason = first if isinstance(first, str) else first.message
 
     def _say(self, text: str) -> None:
-        if text:
+        if text and not self._has_let_go:
             with contextlib.suppress(OSError):  # nobody reads it: no reason to end the command
                 self._terminal.err(text)
 

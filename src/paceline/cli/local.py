@@ -15,7 +15,7 @@ from paceline.commands.request.contract import Ports
 
 
 def run_locally(program: str, words: Sequence[str]) -> int:
-    """Run the words here and return the exit status."""
+    """Run the words here and return the exit status; with `--wait=N` in a child process."""
     terminal = SpeakingTerminal(LocalTerminal(), program=program, columns=error_columns())
     session = Session(
         program=program,
@@ -25,7 +25,18 @@ def run_locally(program: str, words: Sequence[str]) -> int:
         is_terminal=sys.stdin.isatty(),
         waits=terminal,
     )
-    return run_words(words, session=session, terminal=terminal, make_ports=_ports_here)
+
+    def ports_for(places: Places) -> Ports:
+        if places.limit_ms and places.cib_file is None:
+            from paceline.adapters.foreground import go_on_in_child  # few commands have a limit
+
+            terminal.keep_limit(places.limit_ms, go_on_in_child())
+        return _ports_here(places)
+
+    try:
+        return run_words(words, session=session, terminal=terminal, make_ports=ports_for)
+    finally:
+        terminal.end()
 
 
 def _ports_here(places: Places) -> Ports:

@@ -2,6 +2,7 @@
 
 import os
 import sys
+import time
 from collections.abc import Iterator, Sequence
 
 from paceline.adapters.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket
@@ -12,6 +13,15 @@ COLUMNS_DEFAULT = 80
 CHUNK_BYTES = 1 << 16
 SENT_ENVIRONMENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "OCF_ROOT", "PATH", "TZ"})
 SENT_PREFIXES = ("PACELINE_",)
+PATIENCE_MS = 4000
+"""After the time of `--wait=N`. A service that works has ended the command by then."""
+LAST_LOOK_S = 0.1
+LIMIT_MS_MAX = 10**12
+"""A socket takes no time limit of any length."""
+NO_ANSWER = (
+    "Error: the node service has not answered in time; what was asked may still take effect\n"
+    "  look:  systemctl status paceline-api; pcs status; pcs config\n"
+)
 
 
 def ask_service(
@@ -20,16 +30,39 @@ def ask_service(
     """Let the node's service run the words; None where none answers, or it leaves them to us."""
     folder = os.environ.get("PACELINE_RUNTIME_DIR") or RUNTIME_DIR_DEFAULT
     link = RawSocket(AF_UNIX, SOCK_STREAM)
+    limit_ms = _limit_ms(words)
+    if limit_ms:
+        link.settimeout((limit_ms + PATIENCE_MS) / 1000)
     try:
         link.connect(f"{folder}/api.sock")
     except OSError:
         link.close()
         return None
     try:
-        _send(link, _request(program, words, sent_prefixes))
+        request = _request(program, words, sent_prefixes)
+        if limit_ms:
+            request["typed_ms"] = time.monotonic_ns() // 1_000_000
+        _send(link, request)
         return _show_answers(link)
+    except TimeoutError:
+        sys.stderr.write(NO_ANSWER)
+        return 1
     finally:
         link.close()
+
+
+def _limit_ms(words: Sequence[str]) -> int:
+    """Return the time of `--wait=N`; 0 where there is none."""
+    options = words[: words.index("--")] if "--" in words else words
+    given = [word.partition("=")[2] for word in options if word.startswith("--wait=")]
+    if not given:
+        return 0
+    from paceline.model.durations import parse_duration_ms  # slow to load
+
+    try:
+        return min(parse_duration_ms(given[-1]), LIMIT_MS_MAX)
+    except ValueError:  # the service says what is wrong with it
+        return 0
 
 
 def _request(
@@ -62,10 +95,16 @@ def _send(link: RawSocket, record: dict[str, object]) -> None:
 
 
 def _lines(link: RawSocket) -> Iterator[bytes]:
-    """Yield complete lines as they come, until the service closes the connection."""
+    """Yield complete lines as they come, until the service closes the connection.
+
+    The link's time limit is for all waiting together. Raises TimeoutError.
+    """
     rest = b""
     while True:
+        began_s = time.monotonic()
         chunk = link.recv(CHUNK_BYTES)
+        if left_s := link.gettimeout():
+            link.settimeout(max(left_s - (time.monotonic() - began_s), LAST_LOOK_S))
         if not chunk:
             return
         *lines, rest = (rest + chunk).split(b"\n")

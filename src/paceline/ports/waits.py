@@ -27,7 +27,11 @@ class Waits(Protocol):
         ...
 
     def spent_ms(self) -> int:
-        """Return how long ago the command began."""
+        """Return how much of the time of `--wait=N` is used; none once nobody waits any more."""
+        ...
+
+    def users_turn(self) -> AbstractContextManager[None]:
+        """Count no time while the block runs: it is the user who is waited for."""
         ...
 
 
@@ -41,6 +45,10 @@ class SilentWaits:
     def spent_ms(self) -> int:
         """Count no time: each wait has its whole limit."""
         return 0
+
+    def users_turn(self) -> AbstractContextManager[None]:
+        """Do nothing."""
+        return nullcontext()
 
 
 SILENT: Waits = SilentWaits()

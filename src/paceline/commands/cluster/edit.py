@@ -43,7 +43,8 @@ def edit(request: Request, ports: Ports) -> Outcome:
     keep_comments(element, document)
     shown = serialize(element).decode()
     try:
-        after = ports.open_editor().edit(shown, ending=".xml")
+        with request.waits.users_turn():
+            after = ports.open_editor().edit(shown, ending=".xml")
         new = parse_text(after.encode())
     except OSError as problem:
         raise refusal("not-edited", f"Unable to edit: {problem}") from problem
