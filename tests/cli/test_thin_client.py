@@ -1,5 +1,6 @@
 """The thin client: what it sends where, and how it shows the answers."""
 
+import io
 import json
 import subprocess
 import sys
@@ -48,6 +49,19 @@ def test_a_broken_connection_is_unknown_not_done(capsys: pytest.CaptureFixture[s
     theirs.close()
     assert _show_answers(ours) == 1
     assert "unknown" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("last_word", [b"", b'{"ask":"Sure?"}\n'])
+def test_a_service_that_dies_unread_is_an_error_in_words(
+    last_word: bytes, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys, "stdin", io.StringIO("yes\n"))
+    ours, theirs = socketpair()
+    ours.sendall(b"never read\n")
+    theirs.sendall(last_word)
+    theirs.close()
+    assert _show_answers(ours) == 1
+    assert "closed the connection" in capsys.readouterr().err
 
 
 def test_client_loads_only_what_starts_fast() -> None:

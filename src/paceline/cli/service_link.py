@@ -91,7 +91,10 @@ def error_columns() -> int:
 
 
 def _send(link: RawSocket, record: dict[str, object]) -> None:
-    link.sendall(dumps(record).encode() + b"\n")
+    try:
+        link.sendall(dumps(record).encode() + b"\n")
+    except ConnectionError:  # reading tells of it, after what the service has still said
+        return
 
 
 def _lines(link: RawSocket) -> Iterator[bytes]:
@@ -102,7 +105,10 @@ def _lines(link: RawSocket) -> Iterator[bytes]:
     rest = b""
     while True:
         began_s = time.monotonic()
-        chunk = link.recv(CHUNK_BYTES)
+        try:
+            chunk = link.recv(CHUNK_BYTES)
+        except ConnectionError:  # it died before it had read all
+            return
         if left_s := link.gettimeout():
             link.settimeout(max(left_s - (time.monotonic() - began_s), LAST_LOOK_S))
         if not chunk:
