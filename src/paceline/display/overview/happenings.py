@@ -84,7 +84,7 @@ def with_events(detail: Detail, events: Sequence[PastEvent]) -> Detail:
     rows = tuple(
         Row(
             time_ms=each.time_ms,
-            level=Level.BROKEN if each.kind in _FAULTS else Level.OFF,
+            level=Level.BROKEN if each.kind in FAULT_KINDS else Level.OFF,
             what=each.text,
             said=f"because {each.cause}" if each.cause else "",
         )
