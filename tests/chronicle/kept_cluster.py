@@ -97,6 +97,12 @@ class KeptCluster(Bus):
         self.now_ms += NOTICE_MS
         self.crash(node)
 
+    def reboot_unseen(self, node: str) -> None:
+        """It is back before any view was made without it."""
+        self.states = {place: rc for place, rc in self.states.items() if place[1] != node}
+        self.crash(node)
+        self.start(node)
+
     def rest(self) -> None:
         """Let all work end, and a second pass."""
         self.settle()

@@ -148,7 +148,7 @@ class Chronicler:
             self._begin_flight(flight)
         if glance.wanted and self._wanted is None:
             self._wanted = (self._now_ms, glance.wanted)
-        for outage in self._services.follow(change, lambda n: self._gone_ms.get(n, self._now_ms)):
+        for outage in self._services.follow(change, self._get_gone_ms):
             self._tell_outage(outage)
         episode = self._episode
         if episode is not None and glance.view:
@@ -159,6 +159,13 @@ class Chronicler:
                 self._tell("episode-ended", f"episode {episode.number} is over")
                 self._pages.episodes[episode.number] = episode.as_value(self._now_ms)
                 self._episode = None
+
+    def _get_gone_ms(self, node: str) -> int:
+        """Return when what is missed on a node ended: a fenced one may be back before its loss."""
+        if node in self._gone_ms:
+            return self._gone_ms[node]
+        fenced_ms = self._episode and self._episode.find_fencing_ms(node, self._now_ms)
+        return fenced_ms or self._now_ms
 
     # Causes
 

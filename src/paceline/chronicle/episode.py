@@ -33,6 +33,8 @@ class OpenEpisode:
         self.had_quorum = True
         self._steps: list[Step] = []
         self._flying: dict[str, int] = {}
+        self._fencings: dict[str, int] = {}
+        """The number of each node's last fencing step."""
         self._outages: dict[tuple[Service, int], Outage] = {}
         self._expected_ms: dict[Service, int | None] = {}
         self._decision = 0
@@ -65,6 +67,13 @@ class OpenEpisode:
         gone_ms = max([time_ms - notice_ms, *signs])
         self._add(Step(number=0, task=NOTICE, node=node, began_ms=gone_ms, ended_ms=time_ms))
         return gone_ms
+
+    def find_fencing_ms(self, node: str, time_ms: int) -> int | None:
+        """Return when the fencing of a node began that goes on, or ends well at this time."""
+        if node not in self._fencings:
+            return None
+        step = self._steps[self._fencings[node] - 1]
+        return step.began_ms if step.ended_ms in (0, time_ms) and not step.problem else None
 
     def decide(
         self, actions: Sequence[PlannedAction], *, moment: int, wanted_ms: int, time_ms: int
@@ -107,6 +116,8 @@ class OpenEpisode:
                 waited_for=self._ends[end - 1] if end else self._decision * is_planned,
             )
         )
+        if task_of(action) == FENCE:
+            self._fencings[action.node] = self._flying[flight.ref]
 
     def end(self, flight: Flight, time_ms: int, problem: str) -> None:
         """End the step of an action."""

@@ -12,7 +12,13 @@ from tests.chronicle.kept_cluster import KeptCluster, Prompt
 
 from paceline.commands.request.past import read_time_ms
 from paceline.foresight.input import snapshot_of_input
-from paceline.replica.requests import ClearHistory, DeclareFailed, SetAttributes, Shutdown
+from paceline.replica.requests import (
+    ClearHistory,
+    DeclareFailed,
+    FenceNode,
+    SetAttributes,
+    Shutdown,
+)
 from paceline.scheduler import schedule
 
 
@@ -84,6 +90,17 @@ def test_node_that_is_back_before_the_fail_over_ends_lists_it_too(cluster: KeptC
     cluster.start("b")
     cluster.rest()
     assert "b was lost" in Prompt(cluster, "b").ok("history")
+
+
+def test_outage_counts_from_the_fencing_of_a_node_that_is_back_before_it_is_missed(
+    cluster: KeptCluster,
+) -> None:
+    cluster.ask("a", FenceNode(target="b", task="reboot", client="pcs"))
+    cluster.settle()
+    cluster.tick(700)
+    cluster.reboot_unseen("b")
+    cluster.rest()
+    assert "ip, web away up to 1.6 s" in last_line(cluster)
 
 
 def test_node_that_has_written_nothing_since_its_boot_asks_the_others(cluster: KeptCluster) -> None:
