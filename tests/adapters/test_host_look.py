@@ -119,12 +119,9 @@ def test_program_that_fails_tells_nothing(look: LocalHostLook, programs: Program
 
 
 def _is_taken(port: int) -> bool:
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as link:
-        try:
-            link.bind(("", port))
-        except OSError:
-            return True
-    return False
+    """Not by binding it: that would take it from the listener, now and then."""
+    tables = (table.read_text() for table in Path("/proc/net").glob("udp*"))
+    return any(f":{port:04X} " in table for table in tables)
 
 
 ADDRESSES_HERE = ("127.0.0.1", "::1") if socket.has_dualstack_ipv6() else ("127.0.0.1",)
