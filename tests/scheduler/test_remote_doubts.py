@@ -41,9 +41,13 @@ def history(**resources: str) -> str:
     return f"<lrm><lrm_resources>{rows}</lrm_resources></lrm>"
 
 
-def plan_of(node: str, reach: Reach, *, near: str, far: str = "", wish: str = "") -> Plan:
+def plan_of(
+    node: str, reach: Reach, *, near: str, far: str = "", wish: str = "", fencing: str = "true"
+) -> Plan:
     """Return the plan; `app` likes the member."""
-    document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/>
+    document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config>
+        <cluster_property_set id="c"><nvpair id="f" name="stonith-enabled" value="{fencing}"/>
+        </cluster_property_set></crm_config>
         <nodes><node id="1" uname="near"/></nodes><resources>{node}<primitive id="app" {DUMMY}/>
         <primitive id="power" class="stonith" type="fence_ipmilan"/></resources><constraints>
         <rsc_location id="near" rsc="app" node="near" score="5"/>
@@ -79,6 +83,12 @@ def test_a_start_waits_for_a_lost_node_where_nobody_probes() -> None:
 def test_a_service_does_not_wait_for_a_node_that_is_down_however_it_likes_it() -> None:
     near = history(far="stopped", app="stopped")
     assert waits(REMOTE, Reach.DOWN, near=near, wish='score="100"')["start app"] == set()
+
+
+def test_without_fencing_a_stop_behind_a_broken_connection_waits_for_the_new_one() -> None:
+    given = {"near": history(far="failed", app="stopped"), "far": history(app="runs")}
+    plan = waits(REMOTE, Reach.LOST, **given, wish='score="-INFINITY"', fencing="false")
+    assert (plan["stop far"], plan["stop app"]) == (set(), {"stop far", "start far"})
 
 
 def test_no_service_elsewhere_waits_for_a_guest_that_boots() -> None:

@@ -17,6 +17,7 @@ from paceline.scheduler.parameters import (
     resource_parameters,
     timeout_ms_of,
 )
+from paceline.scheduler.remote import is_line_broken
 from paceline.scheduler.spread import describe, is_possible, is_required
 from paceline.scheduler.work import (
     ROLE_NAMES,
@@ -301,8 +302,8 @@ def _router(action: Action, node: Node | None) -> str:
     ended = connection.assigned
     if began is None or ended is None:
         where = began or ended
-    elif began is ended:
-        where = began
+    elif began is ended or is_line_broken(node):
+        where = ended
     else:
         is_before_move = action.task in ("stop", "demote", "migrate_to", "cancel")
         where = began if is_before_move else ended

@@ -79,6 +79,13 @@ def is_lost(node: Node) -> bool:
     return node.reach is Reach.LOST
 
 
+def is_line_broken(node: Node) -> bool:
+    """Say whether only a new connection reaches a remote node that is not to be fenced."""
+    connection = node.remote_resource
+    is_failed = connection is not None and connection.failed
+    return is_failed and is_lost(node) and not (node.is_guest or node.is_unclean)
+
+
 def is_in_use(node: Node) -> bool:
     """Say whether a running cluster had hold of the node, and has not seen it empty since."""
     return node.reach in (Reach.HELD, Reach.IDLE, Reach.LOST)
@@ -194,6 +201,8 @@ def connection_state(connection: Resource) -> ConnectionState:
             return ConnectionState.UNKNOWN
         return ConnectionState.FAILED
     if host is None or host.is_unclean or not host.is_online:
+        return ConnectionState.UNKNOWN
+    if connection.remote_node is not None and is_line_broken(connection.remote_node):
         return ConnectionState.UNKNOWN
     if connection.partial_target is not None and len(connection.running_on) > 1:
         return ConnectionState.MIGRATING
