@@ -29,6 +29,7 @@ The phases, in the order in which they run (`reading` calls those that only read
     spread         requirement and impossibility spread along the ties
     migration      moves that can be migrations become so
     notifications  clones tell their instances
+    loops          orders that go in a circle are cut
     plan           the required and possible actions as values
 
 They share `work`, the data of one run, with `rules` (does a condition hold now?) and `actions`

@@ -1,7 +1,7 @@
 """Phase: the plan as values: the required and possible actions with what they wait for.
 
 What is only optional, or impossible, is left out, and so are the waits for it. Orders that go in a
-circle are cut where the circle closes, and reported. Each action gets all that who carries it out
+circle are cut, and reported (`loops`). Each action gets all that who carries it out
 must know: parameters, time limit, expected result. Where everything will be then is told too.
 """
 
@@ -12,13 +12,14 @@ from paceline.scheduler.bundles import host_meta
 from paceline.scheduler.digests import digest_of, only, without
 from paceline.scheduler.failures import find_operation, on_fail_of, operation_meta
 from paceline.scheduler.history import OUTDATED
+from paceline.scheduler.loops import cut_loops
 from paceline.scheduler.parameters import (
     operation_parameters,
     resource_parameters,
     timeout_ms_of,
 )
 from paceline.scheduler.remote import is_line_broken
-from paceline.scheduler.spread import describe, is_possible, is_required
+from paceline.scheduler.spread import is_possible, is_required
 from paceline.scheduler.work import (
     ROLE_NAMES,
     Action,
@@ -53,8 +54,7 @@ def make_plan(work: Work) -> Plan:
         action.number = number
         action.in_graph = True
     edges = {action.number: _inputs(action) for action in chosen}
-    _drop_ties_of_loops(chosen, edges)
-    _note_loops(work, {action.number: action for action in chosen}, _break_loops(edges))
+    cut_loops(work, chosen, edges)
     actions = tuple(_planned(work, action, edges[action.number]) for action in chosen)
     return Plan(
         actions=actions,
@@ -115,72 +115,6 @@ def _applies(first: Action, then: Action, kind: int) -> bool:
     if kind & Tie.IF_FIRST_UNMIGRATABLE:
         return not first.is_migrating
     return first.node is then.node
-
-
-def _drop_ties_of_loops(chosen: list[Action], edges: dict[int, list[int]]) -> None:
-    """Drop, the last one first, the ties that hold only where they close no loop."""
-    for action in reversed(chosen):
-        for first, kind in action.after:
-            if (
-                kind & Tie.IF_NO_LOOP
-                and first.in_graph
-                and (_waits_for(first.number, action.number, edges))
-            ):
-                edges[action.number].remove(first.number)
-
-
-def _waits_for(number: int, other: int, edges: dict[int, list[int]]) -> bool:
-    """Say whether a step waits for another, through any number of steps."""
-    seen: set[int] = set()
-    queue = [number]
-    while queue:
-        each = queue.pop()
-        if each == other:
-            return True
-        if each not in seen:
-            seen.add(each)
-            queue.extend(edges[each])
-    return False
-
-
-def _note_loops(work: Work, actions: dict[int, Action], broken: list[tuple[int, int]]) -> None:
-    for first, then in broken:
-        work.note(
-            "warning",
-            "order-loop",
-            f"The orders go in a circle: {describe(actions[then])} would have to wait for"
-            f" {describe(actions[first])}, which waits for it, and does not wait",
-        )
-
-
-def _break_loops(edges: dict[int, list[int]]) -> list[tuple[int, int]]:
-    """Take out the ties that close a loop, and return them: a configuration may ask for one."""
-    state: dict[int, int] = {}
-    broken: list[tuple[int, int]] = []
-    for root in edges:
-        if state.get(root):
-            continue
-        stack: list[tuple[int, int]] = [(root, 0)]
-        state[root] = 1
-        while stack:
-            number, index = stack.pop()
-            inputs = edges[number]
-            while index < len(inputs):
-                other = inputs[index]
-                mark = state.get(other, 0)
-                if mark == 1:
-                    broken.append((other, number))
-                    del inputs[index]
-                    continue
-                index += 1
-                if mark == 0:
-                    stack.append((number, index))
-                    stack.append((other, 0))
-                    state[other] = 1
-                    break
-            else:
-                state[number] = 2
-    return broken
 
 
 def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
@@ -397,4 +331,4 @@ def _apply_actions(rsc: Resource, roles: dict[NodeName, Role], actions: list[Act
                 roles[name] = Role.PROMOTED
 
 
-__all__ = ["describe", "digest_of", "make_plan", "only", "resource_parameters", "without"]
+__all__ = ["digest_of", "make_plan", "only", "resource_parameters", "without"]

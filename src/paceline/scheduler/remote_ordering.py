@@ -40,14 +40,17 @@ def order_remote_actions(work: Work) -> None:
 
 
 def _stay_until_connected(rsc: Resource, node: Node) -> None:
-    """What moves to the node leaves its old one only when the connection is there."""
+    """What moves to the node leaves its old one only when the connection is there.
+
+    Not where the connection has to wait for that: a guest that moves is emptied first.
+    """
     connection = node.remote_resource
     if connection is None:
         return
     for stop in rsc.actions_of("stop"):
         if stop.node is not node:
             for start in connection.actions_of("start"):
-                tie(start, stop, Tie.ORDER)
+                tie(start, stop, Tie.ORDER | Tie.IF_NO_LOOP)
 
 
 def _after_start(of: Resource, action: Action, flags: int = 0) -> None:
