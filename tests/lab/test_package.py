@@ -96,11 +96,11 @@ def make_wheel(folder: Path) -> str:
 
 
 def make_git_url(folder: Path) -> str:
-    """Return that of a copy of what is committed here."""
-    if not (CHECKOUT / ".git").exists():
-        pytest.skip("this is no clone")
-    words = ["clone", "--quiet", "--bare", "--depth=1", CHECKOUT.as_uri(), str(folder)]
-    subprocess.run(["git", *words], check=True)
+    """Return that of a new repository: of a shallow one pip fetches each file by itself."""
+    git = ["git", f"--git-dir={folder}", "-c", "user.name=test", "-c", "user.email=test@localhost"]
+    subprocess.run([*git, "init", "--quiet", "--bare"], check=True)
+    for words in (["add", "--all"], ["commit", "--quiet", "--no-gpg-sign", "--message=all"]):
+        subprocess.run([*git, f"--work-tree={CHECKOUT}", *words], cwd=CHECKOUT, check=True)
     return f"git+{folder.as_uri()}"
 
 
