@@ -116,14 +116,20 @@ def play(count: int) -> tuple[Recorded, list[int]]:
         reaches = [node.reach for node in member.status().nodes]
         return member.is_idle() and reaches.count(Reach.HELD) == count
 
+    def set_attributes(name: str) -> None:
+        nodes = list(world.remotes)
+        for number in range(ATTRIBUTES):
+            request = SetAttributes(node=nodes[number % count], values=((name, str(number)),))
+            daemon.submit(RequestId(f"{name}-{number}"), request, lambda answer: None)
+
     _run_until(world, is_settled)
+    # The next entries free the plans that formed the cluster, bit by bit: a cost of that start.
+    set_attributes("warm")
+    _run_ms(world, IDLE_MS)
     marks = [len(member.heard)]
     _run_ms(world, IDLE_MS)
     marks.append(len(member.heard))
-    names = list(world.remotes)
-    for number in range(ATTRIBUTES):
-        request = SetAttributes(node=names[number % count], values=(("load", str(number)),))
-        daemon.submit(RequestId(f"load-{number}"), request, lambda answer: None)
+    set_attributes("load")
     for resource, node, _ in world.services.running():
         if node in world.remotes:
             world.services.stop(resource, node)
