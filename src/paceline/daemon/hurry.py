@@ -1,8 +1,8 @@
 """When Corosync need not wait for its token: the only other node was just switched off.
 
 While a node is silent the ring passes nothing on, not even the news of its fencing. A hurried ring
-asks at once who is there. A node that lives answers and stays, so a device that lies or only shuts
-out loses nobody by it. With a third node it is not safe: `docs/adr/0015`.
+asks at once who is there. That can lose a node that lives, so it is done only where the one node to
+be lost is fenced already: `docs/adr/0015`.
 """
 
 from paceline.model.identifiers import NodeId, NodeName, OperationId

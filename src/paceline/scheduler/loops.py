@@ -21,7 +21,7 @@ def cut_loops(work: Work, chosen: list[Action], edges: Edges) -> None:
     for root in edges:
         while circle := _find_circle(root, edges, clear):
             ties = [(actions[first], actions[then]) for first, then in circle]
-            first, then = next((each for each in ties if _is_between_two(*each)), ties[0])
+            first, then = min(ties, key=lambda each: _harm_of_cutting(*each))
             edges[then.number].remove(first.number)
             work.note(
                 "warning",
@@ -31,10 +31,14 @@ def cut_loops(work: Work, chosen: list[Action], edges: Edges) -> None:
             )
 
 
-def _is_between_two(first: Action, then: Action) -> bool:
-    if first.resource is None or then.resource is None:
-        return False
-    return first.resource.top is not then.resource.top
+def _harm_of_cutting(first: Action, then: Action) -> int:
+    """Rank a tie: between strangers, between members of a group or clone, all others."""
+    one, other = first.resource, then.resource
+    if one is None or other is None or one is other:
+        return 2
+    if one.top is not other.top:
+        return 0
+    return 2 if first.is_summary or then.is_summary else 1
 
 
 def _find_circle(root: int, edges: Edges, clear: set[int]) -> list[tuple[int, int]]:
