@@ -413,6 +413,39 @@ def test_node_is_off_only_when_the_agent_says_so_itself(
     asyncio.run(play())
 
 
+def test_fence_device_is_not_checked_while_a_node_is_fenced(
+    site: Site, make_operation: OperationMaker
+) -> None:
+    """The lost node had the devices, so their starts stand in the plan that fences it."""
+    asked, may_end = site.folder / "asked", site.folder / "may-end"
+    site.agent(
+        "fence_test",
+        f"""case $(grep action=) in
+        *=off) until [ -e {may_end} ]; do sleep 0.01; done; echo off >>{asked};;
+        *=monitor) echo monitor >>{asked};;
+        esac""",
+        kind="fence",
+    )
+    site.agent("agent", "sleep 0.2")
+
+    async def play() -> None:
+        executor = site.executor()
+        executor.fence(
+            FenceOperation(
+                operation_id=OperationId("f1"), device=ResourceId("dev"), agent_type="fence_test",
+                task="off", target=NodeName("worker2"), parameters=(), timeout_ms=20_000,
+            )
+        )  # fmt: skip
+        executor.execute(make_operation("start", "fence_test", agent_class="stonith"))
+        executor.execute(make_operation("start", resource="Other"))
+        await site.wait_for(1)
+        may_end.touch()
+        await site.wait_for(3)
+
+    asyncio.run(play())
+    assert asked.read_text().split() == ["off", "monitor"]
+
+
 def test_fence_device_is_asked_one_thing_after_the_other(site: Site) -> None:
     running = site.folder / "running"
     site.agent("fence_test", f"mkdir {running} && sleep 0.05 && rmdir {running}", kind="fence")

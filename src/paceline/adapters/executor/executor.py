@@ -61,7 +61,7 @@ class AgentExecutor:
         self._runner = AgentRunner(
             folders=folders, clock=clock, incarnation=incarnation, node_id=node_id, loop=self._loop
         )
-        self._devices = DeviceTurns()
+        self._devices = DeviceTurns(self._loop)
         self._recurring: dict[RecurringKey, Recurring] = {}
         self._is_closing = False
         self._beginning: deque[Callable[[], None]] = deque()
@@ -202,14 +202,17 @@ class AgentExecutor:
     ) -> None:
         """Queue a run; `begin` is called with its turn, and not before others that have theirs."""
         action = operation.action
-        self._lanes.ask(
-            Turn(
-                action.resource,
-                is_recurring,
-                action.priority,
-                lambda turn: self._begin_soon(partial(begin, turn)),
-            )
+        turn = Turn(
+            action.resource,
+            is_recurring,
+            action.priority,
+            lambda turn: self._begin_soon(partial(begin, turn)),
         )
+        is_device = action.agent is not None and action.agent.agent_class == "stonith"
+        if is_device and (is_recurring or action.task == "start"):
+            self._devices.ask_to_check(partial(self._lanes.ask, turn))
+        else:
+            self._lanes.ask(turn)
 
     def _say_cancelled(self, operation: Operation) -> None:
         now_ms = self._clock.wall_ms()
