@@ -1,26 +1,36 @@
 """A machine's baseboard controller: OpenIPMI's `ipmi_sim`, which speaks IPMI over the network.
 
 It is a member of the lab with addresses of its own, so it can be cut off or crash like any other.
-For the power it calls this module's `main`, which asks the keeper.
+For the power it calls a script, which asks this module's `main` through two named pipes, and that
+asks the keeper. `main` stays: an off is three questions, and a start of Python for each would be
+most of a fencing's time.
 
 Source: ipmi_lan(5), ipmi_sim_cmd(5).
 """
 
+import os
 import sys
 from collections.abc import Mapping
 from pathlib import Path
 
 from paceline.lab import layout, wire
 from paceline.lab.spawning import spawn
-from paceline.lab.wire import Request
+from paceline.lab.wire import Request, WireError
 
 USER = "admin"
 PASSWORD = "secret"
 _FOLDER = Path("/run/ipmi")
+_ASKED, _TOLD = _FOLDER / "asked", _FOLDER / "told"
 _PORT = 623
 _SWITCH_TIMEOUT_S = 30.0
-_VERBS = {("power", "0"): "off", ("power", "1"): "on", ("reset", "1"): "reboot"}
+_VERBS = {"get power": "status", "set power 0": "off", "set power 1": "on", "set reset 1": "reboot"}
 
+_POWER = f"""\
+echo "$*" >{_ASKED}
+read -r status words <{_TOLD}
+[ -z "$words" ] || echo "$words"
+exit "$status"
+"""
 _SETTINGS = """\
 name "{node}"
 set_working_mc 0x20
@@ -53,8 +63,13 @@ def start(member: str, environment: Mapping[str, str]) -> None:
     """Start the simulator in the member that is a controller. Raises OSError."""
     node = layout.controlled_by(member)
     _FOLDER.mkdir()
-    words = prepare(_FOLDER, node, power=f"/usr/sbin/paceline-lab-power {node}")
-    spawn(words, environment=environment, files=(0, 1, 2))
+    os.mkfifo(_ASKED)
+    os.mkfifo(_TOLD)
+    power = _FOLDER / "power"
+    power.write_text(_POWER)
+    simulator = prepare(_FOLDER, node, power=f"/bin/sh {power}")
+    for words in (["/usr/sbin/paceline-lab-power", node], simulator):
+        spawn(words, environment=environment, files=(0, 1, 2))
 
 
 def prepare(folder: Path, node: str, *, power: str, port: int = _PORT) -> list[str]:
@@ -71,16 +86,21 @@ def prepare(folder: Path, node: str, *, power: str, port: int = _PORT) -> list[s
 
 
 def main() -> int:
-    """Answer the simulator: `NODE get power`, `NODE set power 0|1`, `NODE set reset 1`."""
-    match sys.argv[1:]:
-        case [node, "get", "power"]:
-            verb = "status"
-        case [node, "set", what, value] if (what, value) in _VERBS:
-            verb = _VERBS[what, value]
-        case _:
-            return 1
-    request = Request(verb=verb, words=(node,))
-    answer = wire.ask(layout.NODE_RUN / "power.sock", request, timeout_s=_SWITCH_TIMEOUT_S)
-    if answer.out:
-        print(f"power:{int(answer.out == 'on')}")
-    return 1 if answer.err else 0
+    """Answer the simulator's questions about the node that is named, one after the other."""
+    while True:
+        question = _ASKED.read_text().strip()
+        _TOLD.write_text(_answer(sys.argv[1], question) + "\n")
+
+
+def _answer(node: str, question: str) -> str:
+    """Return the exit status of the simulator's script, and what it is to print."""
+    if question not in _VERBS:
+        return "1"
+    request = Request(verb=_VERBS[question], words=(node,))
+    try:
+        answer = wire.ask(layout.NODE_RUN / "power.sock", request, timeout_s=_SWITCH_TIMEOUT_S)
+    except (OSError, WireError):
+        return "1"
+    if answer.err:
+        return "1"
+    return f"0 power:{int(answer.out == 'on')}" if answer.out else "0"
