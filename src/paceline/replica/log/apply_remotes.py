@@ -18,7 +18,7 @@ from paceline.replica.log.apply_results import put_result
 from paceline.replica.log.entries import HoldChange, HoldStep, Reported
 from paceline.replica.log.happenings import RemoteChanged
 from paceline.replica.log.history_rows import MONITORS, pending_row
-from paceline.replica.log.plan_run import START_LIKE, executor_of, is_sent_to
+from paceline.replica.log.plan_run import START_LIKE, executor_of
 from paceline.replica.log.tables import RemoteRow, State
 from paceline.replica.log.unheard_migrations import find_arrivals, forget_arrivals
 from paceline.replica.remote.messages import CONNECTION_AGENT
@@ -115,9 +115,14 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
     if change.step is HoldStep.LOST:
         return _lose(state, node)
     is_empty = all(map(is_stopped, _rows_by_resource(state, node).values()))
-    if change.step is HoldStep.CLOSED and is_empty and not is_sent_to(state, node):
+    if change.step is HoldStep.CLOSED and is_empty and not _is_sent_to(state, node):
         return put_down(state, node)
     return _move(state, node, Reach.IDLE)
+
+
+def _is_sent_to(state: State, node: NodeName) -> bool:
+    """Say whether a resource is on its way to a node, whose history does not show it yet."""
+    return any(flight.action.migrate_target == node for flight in state.flights.values())
 
 
 def _take_deeds(state: State, change: HoldChange) -> None:

@@ -62,11 +62,6 @@ def executor_of(action: PlannedAction) -> NodeName:
     return action.router or action.node
 
 
-def is_sent_to(state: State, node: NodeName) -> bool:
-    """Say whether a resource is on its way to a node, whose history does not show it yet."""
-    return any(flight.action.migrate_target == node for flight in state.flights.values())
-
-
 def is_same_work(left: PlannedAction, right: PlannedAction) -> bool:
     """Say whether an action in flight is what a new plan asks for, so that it is carried over."""
     return (
@@ -186,7 +181,7 @@ class PlanRun:
                 elif (
                     _place(action) in moved
                     or flights.is_busy(action)
-                    or self._leaves_early(action)
+                    or self._leaves_early(action, flights)
                     or (is_mistaken and action.task in START_LIKE)
                 ):
                     states[action.id] = ActionState.HELD
@@ -218,10 +213,10 @@ class PlanRun:
         is_limited = action.kind is ActionKind.RESOURCE
         return (-action.priority if is_limited else UNLIMITED, action_id)
 
-    def _leaves_early(self, action: PlannedAction) -> bool:
+    def _leaves_early(self, action: PlannedAction, flights: "_Flights") -> bool:
         """Say whether a node would be let go while something else is in flight there."""
         if action.task == "stop" and NodeName(action.resource) in self._state.remotes:
-            return is_sent_to(self._state, NodeName(action.resource))
+            return action.resource in flights.migrate_targets
         return action.task == SHUTDOWN_TASK and any(
             _is_there(flight.action, action.node)
             and not any(is_same_work(flight.action, other) for other in self.actions.values())
@@ -418,6 +413,7 @@ class _Flights:
         self._at: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
         """And by node; a migration at both its ends."""
         self._carried: set[str] = set()
+        self.migrate_targets = frozenset(flight.action.migrate_target for flight in flights)
         for flight in flights:
             self._about.setdefault(_subject(flight.action), []).append(flight)
             action = flight.action
