@@ -18,6 +18,7 @@ PROGRAMS = "/usr/local/lib/pacemaker-remote/usr/sbin"
 THEIRS = f"export HA_SBIN_DIR={PROGRAMS} PATH={PROGRAMS}:$PATH; "
 START = THEIRS + "setsid pacemaker-remoted </dev/null >/dev/null 2>&1 & echo $! >/run/remoted.pid"
 KEY = "/etc/pacemaker/authkey"
+OWN_KEY = "/run/far.key"
 LOG = "/var/log/paceline/paceline.log"
 AGENT = """#!/bin/sh
 state=/run/noted.$OCF_RESOURCE_INSTANCE
@@ -41,7 +42,8 @@ from paceline.replica.remote.messages import Beat, Hold, Take
 orders = asyncio.Queue()
 orders.put_nowait(Take(hold=Hold(epoch=0, position=0, member="another", node="{FAR}")))
 orders.put_nowait(Beat())
-asyncio.run(serve_line(("192.168.222.33", 3121), open("{KEY}", "rb").read(), tools=None,
+keys = [open("{OWN_KEY}", "rb").read()]
+asyncio.run(serve_line(("192.168.222.33", 3121), keys, tools=None,
     next_order=orders.get, on_message=lambda heard: isinstance(heard, Beat) and os._exit(0)))
 """
 SETUP = (
@@ -90,18 +92,34 @@ def _tasks(lab: Lab, resource: str, name: str = FAR) -> list[str]:
     return lab.node(name).shell(f"cat /run/noted.{resource}.log").out.split()
 
 
-def test_it_is_connected_with_the_clusters_key_only(lab: Lab) -> None:
+def _begin_anew_with(lab: Lab, members_file: str) -> None:
+    key = _do(lab, f"base64 -w0 {members_file}")
+    run(lab.node(FAR), f"kill -9 $(cat /run/remoted.pid); echo {key} | base64 -d >{KEY}")
+    _wait_for(lab, FAR, "ss -ltn | grep -c :3121", "0")
+    run(lab.node(FAR), START)
+
+
+def test_it_is_connected_with_the_clusters_key_and_not_with_a_strange_one(lab: Lab) -> None:
     far = lab.node(FAR)
     run(far, f"mkdir -p /etc/pacemaker; head -c 256 /dev/urandom >{KEY}; {START}")
     _wait_for(lab, FAR, "ss -ltn", ":3121")
     _do(lab, f"pcs cluster node add-remote {FAR} op monitor interval=30s timeout=20s")
     _wait_for(lab, "worker1", f"cat {LOG}", f"with this cluster's {KEY}?")
     assert not far.shell(THEIRS + "crm_node -n").is_ok
-    key = _do(lab, f"base64 -w0 {KEY}")
-    run(far, f"kill -9 $(cat /run/remoted.pid); echo {key} | base64 -d >{KEY}")
-    _wait_for(lab, FAR, "ss -ltn | grep -c :3121", "0")
-    run(far, START)
+    _begin_anew_with(lab, KEY)
     _wait_for(lab, FAR, THEIRS + "crm_node -n", FAR)
+
+
+def test_it_is_connected_with_a_key_of_its_own_and_not_with_anothers(lab: Lab) -> None:
+    _do(lab, f"pcs resource disable {FAR} --wait; pcs cluster authkey remote other >{OWN_KEY}")
+    _begin_anew_with(lab, OWN_KEY)
+    _do(lab, f"pcs constraint location add far {FAR} worker1 100")
+    _do(lab, f": >{LOG}; pcs resource enable {FAR}")
+    _wait_for(lab, "worker1", f"cat {LOG}", f"with this cluster's {KEY}?")
+    _do(lab, f"pcs cluster authkey remote {FAR} >{OWN_KEY}")
+    _begin_anew_with(lab, OWN_KEY)
+    _wait_for(lab, FAR, THEIRS + "crm_node -n", FAR)
+    _do(lab, "pcs constraint delete far")
     _do(lab, f"pcs stonith create power fence_lab pcmk_host_list=worker2,{FAR}")
     _do(lab, "pcs property set stonith-enabled=true")
 

@@ -14,7 +14,7 @@ import pytest
 from on_machines import boots, cluster_of_machines, done, wait_for
 
 import paceline
-from paceline.lab.lab import Lab
+from paceline.lab.lab import Lab, Member
 
 pytestmark = [pytest.mark.machines, pytest.mark.long]
 
@@ -78,6 +78,11 @@ def _wait_for_page(lab: Lab, place: str, text: str) -> None:
     wait_for(lab.client, f"curl -sS -m 5 http://{place}/", text)
 
 
+def _check_own_key(host: Member, inside: str, replica: str) -> None:
+    key = done(host, f"{inside} cat /etc/pacemaker/authkey")
+    assert key == done(host, f"pcs cluster authkey remote {replica}")
+
+
 def test_replicas_answer_at_their_addresses_from_their_folders(lab: Lab) -> None:
     done(
         lab.nodes[0],
@@ -108,6 +113,7 @@ def test_a_service_inside_is_promoted_through_pacemakers_remoted(lab: Lab) -> No
     assert "Unpromoted db-1" in shown
     done(lab.nodes[0], f"test -e {LOGS}/db-0/pcmk-init.log")
     wait_for(lab.nodes[0], "podman logs db-podman-0", "rsc:store action:promote")
+    _check_own_key(lab.nodes[0], "podman exec db-podman-0", "db-0")
 
 
 def test_containers_run_on_when_the_daemon_is_killed(lab: Lab) -> None:
@@ -187,6 +193,7 @@ def test_docker_runs_our_service_in_the_place_of_pacemakers(lab: Lab) -> None:
     assert "Promoted own-0" in _settled(lab)
     assert done(host, "crm_attribute -N worker2 -l reboot -n master-kept -G -q").strip() == "10"
     assert "promote kept" in done(host, f"cat {LOGS}/own-0/paceline/paceline.log")
+    _check_own_key(host, "docker exec own-docker-0", "own-0")
     orphan = "p=$(sleep 1 >/dev/null & echo $!); while kill -0 $p; do sleep 1; done"
     done(host, f"docker exec own-docker-0 sh -c '{orphan}'")
     done(host, "pcs resource disable own --wait=150")  # Docker would kill it after 190 s.

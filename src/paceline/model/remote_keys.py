@@ -2,7 +2,8 @@
 
 There is a key of all members, and one for each remote node. `/etc/pacemaker/authkey` of a remote
 node holds its own and the members' certificate: with that it can pose as nobody else. Where the
-cluster's key itself was copied there, the node shows the key of `ANY_NODE`.
+cluster's key itself was copied there, the node shows the key of `ANY_NODE`. To Pacemaker's
+`pacemaker-remoted` either file is a pre-shared key, byte for byte.
 
 Source: RFC 5869, RFC 8410.
 """
@@ -38,7 +39,9 @@ def member_credentials(cluster_key: bytes, node: str) -> Credentials:
 
 
 def node_key_file(cluster_key: bytes, node: str) -> bytes:
-    """Return the key file for one remote node. Raises ValueError for a key that is too short."""
+    """Return the key file for one remote node. Raises ValueError for what is no cluster's key."""
+    if cluster_key.startswith(_OWN):
+        raise ValueError("it is the key of one remote node, not the cluster's")
     own = _derive(cluster_key, ONE_NODE, node)
     return b"".join((_OWN, *own, _TRUSTED, _derive(cluster_key, MEMBER)[1]))
 

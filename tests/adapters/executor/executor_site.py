@@ -31,6 +31,7 @@ class Site:
             runtime=folder / "run",
             diagnosis=folder / "diagnosis",
             secrets=folder / "secrets",
+            remote_key=folder / "authkey",
             systemd=folder / "systemd",
         )
 

@@ -1,8 +1,9 @@
-"""Corosync's key on all nodes: a new one, or a user's own."""
+"""Corosync's key on all nodes: a new one, or a user's own. The key of one remote node."""
 
 import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 
+from paceline.model.remote_keys import node_key_file
 from paceline.ports.node_calls import FileName
 
 
@@ -49,3 +50,9 @@ def test_a_file_that_is_no_key_changes_nothing(pcs: ClusterLine, words: str, mes
 def test_an_odd_length_can_be_forced(pcs: ClusterLine) -> None:
     pcs.ok("cluster authkey corosync odd --force")
     assert _keys(pcs) == [b"k" * 200] * 2
+
+
+def test_a_remote_nodes_key_is_printed_byte_for_byte(pcs: ClusterLine) -> None:
+    """To pacemaker-remoted the whole file is the key."""
+    cluster_key = pcs.network.nodes["n1"].files[FileName.REMOTE_AUTHKEY]
+    assert pcs.ok("cluster authkey remote far1").encode() == node_key_file(cluster_key, "far1")

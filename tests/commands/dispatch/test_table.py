@@ -78,6 +78,7 @@ GRAVE = (
     "quorum unblock", "quorum expected-votes", "quorum update", "quorum device delete",
     "cluster start", "cluster stop", "cluster kill", "cluster destroy", "cluster setup",
     "cluster node add", "cluster node remove", "cluster node clear", "cluster authkey corosync",
+    "cluster authkey remote",
     "cluster uidgid add", "host auth", "host deauth", "pcsd deauth", "pcsd sync-certificates",
     "qdevice destroy", "booth ticket grant", "booth ticket revoke", "config restore",
 )  # fmt: skip

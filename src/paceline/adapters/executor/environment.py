@@ -24,6 +24,8 @@ class AgentFolders:
     runtime: Path = Path("/run/paceline")
     diagnosis: Path = Path("/var/log/paceline/diagnosis")
     secrets: Path = Path("/var/lib/paceline/cluster/secrets")
+    remote_key: Path = Path("/etc/pacemaker/authkey")
+    """The cluster's key for remote nodes, of which those of containers are made."""
     systemd: Path = Path("/run/systemd/system")
     """Where systemd keeps what is only for this boot; it exists where systemd is pid 1."""
 

@@ -36,6 +36,7 @@ from paceline.adapters.executor.processes import (
     keep_descriptors_ours,
 )
 from paceline.adapters.executor.reloading import Reloads
+from paceline.adapters.executor.replica_keys import find_replica, with_own_key
 from paceline.adapters.executor.results import (
     Answer,
     answer_of_fence_agent,
@@ -186,6 +187,8 @@ class AgentRunner:
                 agent.agent_type, self._folders.lsb, self._folders.systemd
             )
         match agent_class:
+            case "ocf" if replica := find_replica(operation):
+                self._spawn_task(self._run_container(operation, agent, replica, on_answer))
             case "ocf":
                 self._run_ocf(operation, agent, on_answer)
             case "lsb":
@@ -273,6 +276,17 @@ class AgentRunner:
             return
         command = ocf_command(operation, root, self._base, node_id=self._node_id)
         self._run_command(operation, command, on_answer, is_lsb=False)
+
+    async def _run_container(
+        self, operation: Operation, agent: Agent, replica: str, on_answer: AnswerHandler
+    ) -> None:
+        try:
+            operation = await asyncio.to_thread(with_own_key, operation, replica, self._folders)
+        except (OSError, ValueError) as problem:
+            why = f"cannot make the key of {replica} of {self._folders.remote_key}: {problem}"
+            on_answer(not_runnable_here(why))
+        else:
+            self._run_ocf(operation, agent, on_answer)
 
     def _run_lsb(self, operation: Operation, agent: Agent, on_answer: AnswerHandler) -> None:
         if not _is_program(script_path(self._folders.lsb, agent.agent_type)):

@@ -29,6 +29,8 @@ from paceline.replica.remote.messages import ToMember, ToNode
 THREADS = 4
 """For keys and names; not the daemon's own, which a silent name server must not use up."""
 _Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+_Keys = tuple[bytes, bytes]
+"""The files that a `pacemaker-remoted` may have: the cluster's key, and the node's own."""
 
 
 @dataclass(slots=True)
@@ -84,10 +86,11 @@ class Dialer:
     async def _serve(self, dial: Dial, line: _Line) -> None:
         try:
             loop = asyncio.get_running_loop()
-            key, context, addresses = await loop.run_in_executor(self._threads, self._prepare, dial)
+            prepared = loop.run_in_executor(self._threads, self._prepare, dial)
+            keys, context, addresses = await prepared
             address, streams = await _open(addresses, dial.port, context)
             if streams is None:
-                await self._serve_pacemakers(dial, line, address, key)
+                await self._serve_pacemakers(dial, line, address, keys)
             else:
                 await self._serve_ours(dial, line, streams)
         except (OSError, ValueError, OverflowError) as problem:
@@ -112,13 +115,13 @@ class Dialer:
             else:
                 line.keep(asyncio.ensure_future(self._respond(dial.node, message, line.writer)))
 
-    async def _serve_pacemakers(self, dial: Dial, line: _Line, address: str, key: bytes) -> None:
+    async def _serve_pacemakers(self, dial: Dial, line: _Line, address: str, keys: _Keys) -> None:
         def ask(request: bytes) -> Awaitable[bytes]:
             return self._answer(dial.node, Question(name=os.urandom(12).hex(), request=request))
 
         await serve_line(
             (address, dial.port),
-            key,
+            keys,
             next_order=line.unsent.get,
             on_message=partial(self._hear, dial),
             tools=Tools(dial.node, ask),
@@ -127,15 +130,17 @@ class Dialer:
     def _hear(self, dial: Dial, message: ToMember) -> None:
         self._handler(LineHeard(line=dial.line, node=dial.node, message=message))
 
-    def _prepare(self, dial: Dial) -> tuple[bytes, ssl.SSLContext, list[str]]:
-        # It brings `cryptography`, which a cluster without remote nodes need not load.
+    def _prepare(self, dial: Dial) -> tuple[_Keys, ssl.SSLContext, list[str]]:
+        # They bring `cryptography`, which a cluster without remote nodes need not load.
         from paceline.adapters.remote.tls import member_context
+        from paceline.model.remote_keys import node_key_file
 
         key = self._read_key()
         if key is None:
             raise ValueError("this member has no key for remote nodes (/etc/pacemaker/authkey)")
         found = socket.getaddrinfo(dial.address, None, type=socket.SOCK_STREAM)
-        return key, member_context(key, dial.node), [str(each[4][0]) for each in found]
+        keys = key, node_key_file(key, dial.node)
+        return keys, member_context(key, dial.node), [str(each[4][0]) for each in found]
 
     async def _respond(
         self, node: NodeName, question: Question, writer: asyncio.StreamWriter

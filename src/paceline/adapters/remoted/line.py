@@ -6,7 +6,8 @@ that nobody knows how it ended.
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AsyncExitStack, suppress
 
 from msgspec.structs import replace
 
@@ -16,7 +17,7 @@ from paceline.adapters.executor.recurring import Recurring, RecurringKey, wait_m
 from paceline.adapters.executor.results import operation_result
 from paceline.adapters.remoted.memory import Memory
 from paceline.adapters.remoted.operations import Operations
-from paceline.adapters.remoted.psk import open_stream
+from paceline.adapters.remoted.psk import HandshakeError, PskStream, open_stream
 from paceline.adapters.remoted.tool_sessions import ToolSessions
 from paceline.adapters.remoted.tools import Tools
 from paceline.adapters.remoted.wire import TLS_USER, Wire
@@ -31,22 +32,34 @@ _THE_LINE = 1
 
 async def serve_line(
     place: tuple[str, int],
-    key: bytes,
+    keys: Sequence[bytes],
     *,
     next_order: Callable[[], Awaitable[ToNode]],
     on_message: Callable[[ToMember], None],
     tools: Tools,
 ) -> None:
-    """Serve the line to an address and port until it is cancelled. Raises OSError at its end."""
+    """Serve the line to an address and port until it is cancelled. Raises OSError at its end.
+
+    `keys` are tried in their order: the service does not say which it has.
+    """
     take = await next_order()
     if not isinstance(take, Take):
         raise ConnectionError("a line begins by taking the node")
-    async with open_stream(*place, TLS_USER, key) as stream:
+    async with AsyncExitStack() as opened:
+        stream = await _open(place, keys, opened)
         try:
             async with asyncio.TaskGroup() as tasks:
                 await _Hands(Wire(stream), tasks, tools, on_message).obey(take, next_order)
         except ExceptionGroup as problems:
             raise problems.exceptions[0] from None
+
+
+async def _open(place: tuple[str, int], keys: Sequence[bytes], opened: AsyncExitStack) -> PskStream:
+    *first, last = keys
+    for key in first:
+        with suppress(HandshakeError):
+            return await opened.enter_async_context(open_stream(*place, TLS_USER, key))
+    return await opened.enter_async_context(open_stream(*place, TLS_USER, last))
 
 
 class _Hands:

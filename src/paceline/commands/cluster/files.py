@@ -3,6 +3,7 @@
 from pathlib import PurePosixPath
 
 from paceline.cib.wording import quoted
+from paceline.commands.cluster.remote_host import key_for
 from paceline.commands.corosync.spreading import spread
 from paceline.commands.peers.asking import ask_all, check_all_present
 from paceline.commands.peers.introducing import introduce
@@ -66,6 +67,13 @@ def renew_authkey(request: Request, ports: Ports) -> Outcome:
     for name in done:
         request.progress(f"{name}: successful distribution of the file 'corosync authkey'")
     return Outcome()
+
+
+def show_remote_key(request: Request, ports: Ports) -> Outcome:
+    """`cluster authkey remote NODE`: the key file of one remote or guest node."""
+    if len(request.arguments) != 1:
+        raise UsageError
+    return Outcome(text=key_for(ports, request.arguments[0]).content.decode().removesuffix("\n"))
 
 
 def _read_key(request: Request, ports: Ports) -> bytes:
@@ -186,6 +194,14 @@ COMMANDS = (
         arguments="[<path>]",
         options=("request-timeout", "force"),
         help="Send a new key for Corosync, or a file's, to all nodes while the cluster is down.",
+    ),
+    Command(
+        words="cluster authkey remote",
+        handler=show_remote_key,
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="<node>",
+        help="Print the key of one remote or guest node, for its /etc/pacemaker/authkey.",
     ),
     Command(
         words="cluster corosync",
