@@ -1,7 +1,7 @@
 """A bundle's container gets the key of its own node, where its parameters mount the cluster's.
 
-With the cluster's key, root in a container could give orders to every remote node. The parameters
-stay as Pacemaker has them, as their digest does: else containers would restart at a move-in.
+With the cluster's key, root in a container could give orders to every remote node. The plan's
+parameters stay word for word as Pacemaker has them, and so does their digest.
 """
 
 import re

@@ -413,7 +413,7 @@ class _Flights:
         self._at: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
         """And by node; a migration at both its ends."""
         self._carried: set[str] = set()
-        self.migrate_targets = frozenset(flight.action.migrate_target for flight in flights)
+        self.migrate_targets: frozenset[str] = frozenset(f.action.migrate_target for f in flights)
         for flight in flights:
             self._about.setdefault(_subject(flight.action), []).append(flight)
             action = flight.action
