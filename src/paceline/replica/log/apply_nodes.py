@@ -5,12 +5,11 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
 from paceline.model.status import FencingRecord, OperationOutcome
-from paceline.replica.log.apply_remotes import lose_holders
+from paceline.replica.log.apply_remotes import forget_arrivals, lose_holders
 from paceline.replica.log.entries import GraceOver, Guarded, Left
 from paceline.replica.log.happenings import Happening, NodeChanged, NodeLeft
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.tables import Answered, NodeRow, Presence, State, Watchdog
-from paceline.replica.log.unheard_migrations import forget_arrivals
 from paceline.replica.log.views import Proposal, View, configured_nodes
 from paceline.replica.requests import Outcome, RequestAnswer
 

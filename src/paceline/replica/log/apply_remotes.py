@@ -2,6 +2,7 @@
 
     any --taken--> held --released--> idle, or down where it was closed and nothing runs
     held --its line, or its holder, is lost--> lost;      any --fenced--> down
+    held --closed before a migration to it was heard of--> lost
 
 The history of a remote node is shared state, and only its holder's results change it. A holder that
 is lost may have done anything there: "stopped" counts no more until the node itself was asked.
@@ -20,7 +21,7 @@ from paceline.replica.log.happenings import RemoteChanged
 from paceline.replica.log.history_rows import MONITORS, pending_row
 from paceline.replica.log.plan_run import START_LIKE, executor_of
 from paceline.replica.log.tables import RemoteRow, State
-from paceline.replica.log.unheard_migrations import find_arrivals, forget_arrivals
+from paceline.replica.log.unheard_migrations import find_arrivals, is_awaited
 from paceline.replica.remote.messages import CONNECTION_AGENT
 
 WITH_REMOTES = 3
@@ -114,15 +115,36 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
         return ()
     if change.step is HoldStep.LOST:
         return _lose(state, node)
-    is_empty = all(map(is_stopped, _rows_by_resource(state, node).values()))
-    if change.step is HoldStep.CLOSED and is_empty and not _is_sent_to(state, node):
-        return put_down(state, node)
+    if change.step is HoldStep.CLOSED:
+        if is_awaited(state, node):
+            return _lose(state, node)
+        if all(map(is_stopped, _rows_by_resource(state, node).values())):
+            return put_down(state, node)
     return _move(state, node, Reach.IDLE)
 
 
-def _is_sent_to(state: State, node: NodeName) -> bool:
-    """Say whether a resource is on its way to a node, whose history does not show it yet."""
-    return any(flight.action.migrate_target == node for flight in state.flights.values())
+def is_let_go(state: State, node: NodeName) -> bool:
+    """Say whether a remote node's history is relied on, while no probe will come to mend it."""
+    row = state.remotes.get(node)
+    if row is None or row.reach is not Reach.HELD:
+        return row is not None and row.reach is Reach.IDLE
+    return any(
+        flight.action.task == "stop" and NodeName(flight.action.resource) == node
+        for flight in state.flights.values()
+        if flight.executor == row.holder
+    )
+
+
+def forget_arrivals(state: State, gone: NodeName) -> None:
+    """Forget what was known of a resource where a node may have sent it before it ended."""
+    for resource, target in find_arrivals(state, (gone,)):
+        _doubt(state, NodeName(target), resource)
+
+
+def _doubt(state: State, node: NodeName, resource: str) -> tuple[RemoteChanged, ...]:
+    """Have a resource probed on a node; one that cannot be asked must not seem empty for that."""
+    state.forget_resource(node, resource)
+    return _lose(state, node) if is_let_go(state, node) else ()
 
 
 def _take_deeds(state: State, change: HoldChange) -> None:
@@ -169,15 +191,18 @@ def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChang
     if not len(state.remotes):
         return []
     gone = [row.name for row in state.nodes.values() if row.name not in staying]
-    for resource, target in find_arrivals(state, gone):
-        if NodeName(target) in state.remotes:
-            state.forget_resource(NodeName(target), resource)
+    doubted = [
+        change
+        for resource, target in find_arrivals(state, gone)
+        if NodeName(target) in state.remotes
+        for change in _doubt(state, NodeName(target), resource)
+    ]
     taken = {
         NodeName(flight.action.resource)
         for flight in state.flights.values()
         if flight.executor in gone and is_taking(flight.action)
     }
-    return [
+    return doubted + [
         change
         for node, row in state.remotes.items()
         if row.holder in gone or node in taken

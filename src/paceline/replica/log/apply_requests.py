@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from paceline.model.failures import Failures
 from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.apply_nodes import forget_life
-from paceline.replica.log.apply_remotes import put_down
+from paceline.replica.log.apply_remotes import is_let_go, put_down
 from paceline.replica.log.durability import say_version
 from paceline.replica.log.entries import (
     AttributesSet,
@@ -183,9 +183,9 @@ def _clear_history(state: State, entry: HistoryCleared, happened: list[Happening
     meant = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
     nodes = entry.nodes or tuple(sorted({*state.history, *state.nodes.keys()}))
     for node in nodes:
-        table, remote = state.history_of(node), state.remotes.get(node)
+        table = state.history_of(node)
         # What runs on a remote node that nobody can ask is not found again by a probe.
-        is_kept = remote is not None and remote.reach is Reach.IDLE
+        is_kept = is_let_go(state, node)
         for (resource, entry_id), row in () if is_kept else table.items():
             if not meant.include(resource, row.task, row.interval_ms):
                 continue

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.status import OperationOutcome
-from paceline.replica.log.entries import Flight, Owned
+from paceline.replica.log.entries import Owned
 from paceline.replica.log.plan_run import Subject
 from paceline.replica.log.tables import State
 
@@ -20,39 +20,60 @@ class Sent(NamedTuple):
     """A resource that was sent to another node, by an order of this position."""
 
     resource: ResourceId
+    source: NodeName
     target: NodeName
     position: int
     has_ended: bool
 
 
 def find_arrivals(state: State, gone: Container[NodeName]) -> tuple[Subject, ...]:
-    """Return what these nodes were sending away when they were lost, and where to.
+    """Return what these nodes were sending away when they were lost, and where to."""
+    return tuple((each.resource, each.target) for each in _find_unheard(state, gone))
 
-    What was started or stopped there since is known; once the sending ended, so is what was seen.
+
+def is_awaited(state: State, node: NodeName) -> bool:
+    """Say whether a resource is on its way to a node, or has come, and its history does not say so.
+
+    A sending that its source has left behind is over where the node has no word of the resource.
     """
+    if any(flight.action.migrate_target == node for flight in state.flights.values()):
+        return True
+    sent = [each for each in _find_unheard(state, state.history) if each.target == node]
+    changed, seen = _last_positions(state, {node, *(each.source for each in sent)})
+    return any(
+        (each.resource, node) in seen
+        or changed.get((each.resource, each.source), 0) <= each.position
+        for each in sent
+    )
+
+
+def _find_unheard(state: State, senders: Container[NodeName]) -> list[Sent]:
+    """What was started or stopped there since is known; once the sending ended, what was seen."""
     sent = [
-        Sent(flight.action.resource, flight.action.migrate_target, flight.position, False)
+        Sent(action.resource, action.node, action.migrate_target, flight.position, False)
         for flight in state.flights.values()
-        if flight.executor in gone and _is_departure(flight)
+        if flight.executor in senders and (action := flight.action).task == "migrate_to"
     ]
     sent += [
         Sent(
             row.resource,
+            place,
             NodeName(row.migrate_target),
             row.position,
             row.outcome is not OperationOutcome.PENDING,
         )
         for place, table in state.history.items()
-        if place in gone
+        if place in senders
         for row in table.values()
         if row.task == "migrate_to"
     ]
     changed, seen = _last_positions(state, {each.target for each in sent})
-    return tuple(
-        (each.resource, each.target)
+    return [
+        each
         for each in sent
-        if (seen if each.has_ended else changed).get(each[:2], 0) <= each.position
-    )
+        if (seen if each.has_ended else changed).get((each.resource, each.target), 0)
+        <= each.position
+    ]
 
 
 def _last_positions(
@@ -71,12 +92,6 @@ def _last_positions(
     return changed, seen
 
 
-def forget_arrivals(state: State, gone: NodeName) -> None:
-    """Forget what was known of a resource where a node may have sent it before it ended."""
-    for resource, target in find_arrivals(state, (gone,)):
-        state.forget_resource(NodeName(target), resource)
-
-
 def without_arrivals(owned: Owned, arrivals: Container[Subject]) -> Owned:
     """Return what a member says of itself without what it cannot know any more."""
     return replace(
@@ -86,7 +101,3 @@ def without_arrivals(owned: Owned, arrivals: Container[Subject]) -> Owned:
             for place, rows in owned.history
         ),
     )
-
-
-def _is_departure(flight: Flight) -> bool:
-    return flight.action.task == "migrate_to"
