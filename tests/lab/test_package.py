@@ -13,7 +13,7 @@ import pytest
 
 from paceline.lab.systemd_node import SystemdNode, why_not
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 STEP_SECONDS = 40
@@ -104,7 +104,7 @@ def make_git_url(folder: Path) -> str:
     return f"git+{folder.as_uri()}"
 
 
-@pytest.mark.parametrize("make", [make_wheel, pytest.param(make_git_url, marks=pytest.mark.long)])
+@pytest.mark.parametrize("make", [make_wheel, make_git_url])
 def test_install_works_by_pip_and_uninstall_undoes_it(
     nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path, make: Callable[[Path], str]
 ) -> None:
@@ -175,7 +175,6 @@ def test_the_package_is_not_removed_from_a_running_node_and_leaves_nothing_when_
         assert node.run(LEFT_OF_OURS).stdout == ""
 
 
-@pytest.mark.long
 def test_the_rpm_installs_where_rpm_does_without_its_dependencies(
     nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path
 ) -> None:

@@ -11,7 +11,7 @@ from lab_watchdogs import DEVICE, LabWatchdogs
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, LabError
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 RESET_SECONDS = 10
 """Long enough for a machine that has much else to do."""
@@ -86,7 +86,6 @@ def test_frozen_node_is_reset_and_only_then_its_service_starts_elsewhere(
     wait_until(lab, lambda: all_online(lab, other))
 
 
-@pytest.mark.long
 def test_node_that_is_cut_off_stops_its_service_and_is_not_reset_for_nothing(
     guarded: tuple[Lab, LabWatchdogs],
 ) -> None:
