@@ -13,8 +13,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from fuzz_answers import PEER, PEER_SECONDS_MAX, iso_time, peer_environment
-from fuzz_cib import FEATURE_SET, NOW_S, SCORES
 from lxml import etree
+
+from paceline.sim.generators.mixed import FEATURE_SET, NOW_S, SCORES
 
 Element = etree._Element
 EVENTS_MAX = 3

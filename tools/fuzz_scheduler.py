@@ -20,11 +20,12 @@ from functools import partial
 from pathlib import Path
 
 from fuzz_answers import Answer, NoAnswerError, ask_ours, ask_peer, is_peer_installed
-from fuzz_cib import NOW_S, make_cib
 from fuzz_containers import make_container_cib
-from fuzz_scene import ON_PURPOSE
 from fuzz_shrink import shrink
-from fuzz_situations import SITUATIONS, make_situation
+
+from paceline.sim.generators.mixed import NOW_S, make_cib
+from paceline.sim.generators.scene import ON_PURPOSE
+from paceline.sim.generators.situations import SITUATIONS, make_situation
 
 LINES_MAX = 12
 """How many differing waits are listed."""

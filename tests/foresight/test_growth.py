@@ -6,8 +6,6 @@ import sys
 from types import FrameType
 from typing import Any
 
-from fuzz_cib import NOW_S
-from fuzz_scene import ERROR, Scene
 from lxml import etree
 
 from paceline.foresight.dry_run import foresee
@@ -15,6 +13,8 @@ from paceline.foresight.events import Events
 from paceline.foresight.input import snapshot_of_input
 from paceline.foresight.report import Asked, simulation_text
 from paceline.foresight.simulation import simulate
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import ERROR, Scene
 
 FEW, TIMES = 8, 4
 GROWTH_MAX = 2 * TIMES

@@ -8,8 +8,6 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 
-from fuzz_cib import make_cib
-
 from paceline.cib.read import snapshot_of_file
 from paceline.display.reasons.scores import CONTRIBUTIONS, contribution_text, score_blocks
 from paceline.model.explanation import ScoreTable
@@ -17,6 +15,7 @@ from paceline.model.scores import add_scores
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.explain import score_tables
 from paceline.scheduler.run import run
+from paceline.sim.generators.mixed import make_cib
 
 CASES = sorted(path for path in (Path(__file__).parent / "cases").iterdir() if path.is_dir())
 NOW_MS = 1_798_761_600_000

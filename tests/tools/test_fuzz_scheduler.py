@@ -7,11 +7,12 @@ from pathlib import Path
 import fuzz_answers
 import pytest
 from fuzz_answers import answer_of_peer, ask_ours
-from fuzz_cib import NOW_S, make_cib
 from fuzz_scheduler import first_difference
 from fuzz_shrink import shrink
-from fuzz_situations import SITUATIONS, make_situation
 from lxml import etree
+
+from paceline.sim.generators.mixed import NOW_S, make_cib
+from paceline.sim.generators.situations import SITUATIONS, make_situation
 
 GRAPH = b"""<transition_graph>
 <synapse id="0"><action_set><rsc_op id="4" operation="start" on_node="n1"><primitive id="B"/>

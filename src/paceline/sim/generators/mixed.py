@@ -1,4 +1,4 @@
-"""Random small clusters for `fuzz_scheduler`: a configuration and a status that could be true.
+"""Random small clusters: a configuration and a status that could be true.
 
 The same seed gives the same CIB. Most values are the usual ones, so that a CIB has a few strange
 things and not only strange things.
@@ -8,8 +8,9 @@ import random
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from fuzz_themes import apply_themes
 from lxml import etree
+
+from paceline.sim.generators.themes import apply_themes
 
 Element = etree._Element
 NOW_S = 1_767_225_600

@@ -1,10 +1,10 @@
 """The named situations that are about nodes: lost, joining, remote, guests, and their fencing."""
 
-from fuzz_cib import NOW_S
-from fuzz_scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
 from lxml import etree
 
 from paceline.scheduler.digests import digest_of
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
 
 
 def remote_without_home(scene: Scene) -> None:
@@ -33,7 +33,9 @@ def remote_without_home(scene: Scene) -> None:
     elif kind == "broken":
         scene.monitor_fails("far", host, 30_000, ERROR)
     if scene.often(80):
-        scene.seen("far").attrib.update(scene.some((30, "node_fenced", ("0", str(NOW_S - 90)))))
+        scene.seen("far").attrib.update(
+            list(scene.some((30, "node_fenced", ("0", str(NOW_S - 90)))).items())
+        )
         if scene.often(30):
             scene.ran("work", "far", "start")
         elif scene.often(70):

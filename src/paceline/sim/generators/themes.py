@@ -1,4 +1,4 @@
-"""Themes for `fuzz_cib`: each changes a made CIB in one direction, so that its rules meet others.
+"""Themes for `mixed`: each changes a made CIB in one direction, so that its rules meet others.
 
 A theme gets the whole CIB and adds to it, or spoils something; the result must stay valid.
 """
@@ -146,7 +146,9 @@ def _migration_history(shop: Shop) -> None:
     names = {str(each.get("id")) for top in shop.tops() if top.tag != "clone"
              for each in top.iter("primitive")}  # fmt: skip
     names &= {str(each.get("id")) for each in shop.plain()}
-    starts = [row for row in shop.rows("start") if row.getparent().get("id") in names]  # type: ignore[union-attr]
+    starts = [
+        row for row in shop.rows("start") if str(next(row.iterancestors()).get("id")) in names
+    ]
     states = shop.states()
     if not starts or len(states) < 2:
         return
@@ -159,14 +161,14 @@ def _migration_history(shop: Shop) -> None:
     kind = shop.one(("pending", "failed", "arrived", "left", "arrival-failed"))
     move = _copy_row(row, "migrate_to", 90)
     resource.append(move)
-    move.attrib.update(words)
+    move.attrib.update(list(words.items()))
     if kind == "pending":
         _make_pending(move)
     elif kind == "failed":
         _make_failed(move)
     elif kind != "left":
         arrival = _copy_row(row, "migrate_from", 91)
-        arrival.attrib.update(words)
+        arrival.attrib.update(list(words.items()))
         if kind == "arrival-failed":
             _make_failed(arrival)
         parent = target.find("lrm/lrm_resources")
@@ -174,7 +176,8 @@ def _migration_history(shop: Shop) -> None:
             return
         for old in parent.findall(f"lrm_resource[@id='{resource.get('id')}']"):
             parent.remove(old)
-        there = etree.SubElement(parent, "lrm_resource", resource.attrib)
+        there = etree.SubElement(parent, "lrm_resource")
+        there.attrib.update(resource.attrib)
         there.append(arrival)
     row.getparent().remove(row)  # type: ignore[union-attr]
 
@@ -263,7 +266,7 @@ def _shutdown_lock(shop: Shop) -> None:
             shop.attribute(state, "shutdown", str(NOW_S - shop.chance.choice((60, 900))))
         if shop.often(35):
             words = {"in_ccm": "false", "crmd": "offline", "join": "down", "expected": "down"}
-            state.attrib.update(words)
+            state.attrib.update(list(words.items()))
             for resource in state.iter("lrm_resource"):
                 _stop_for_good(shop, resource)
 

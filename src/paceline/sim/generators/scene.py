@@ -1,10 +1,9 @@
-"""A small cluster in the making, for the named situations of `fuzz_scheduler`."""
+"""A small cluster in the making, for the named situations."""
 
 import copy
 import random
 from collections.abc import Mapping, Sequence
 
-from fuzz_cib import FEATURE_SET, NOW_S, UUID
 from lxml import etree
 
 from paceline.cib.read import snapshot_of_file
@@ -12,6 +11,7 @@ from paceline.foresight.world import carry_out
 from paceline.model.plan import PlannedAction
 from paceline.scheduler import schedule
 from paceline.scheduler.digests import digest_of, only
+from paceline.sim.generators.mixed import FEATURE_SET, NOW_S, UUID
 
 Element = etree._Element
 Words = Mapping[str, str]
@@ -215,9 +215,12 @@ class Scene:
     def ran(
         self, name: str, node: str, task: str, *, interval_ms: int = 0, rc: int = OK,
         wanted: int = OK, status: int | None = None, parameters: Words | None = None,
-        reloadable: Sequence[str] = (), **words: str,
+        reloadable: Sequence[str] = (), migration: tuple[str, str] | None = None,
     ) -> Element:  # fmt: skip
-        """Add an operation to what a node remembers, later than all before it."""
+        """Add an operation to what a node remembers, later than all before it.
+
+        `migration` is the source and the target of a migrate_to or migrate_from.
+        """
         stem = name.partition(":")[0]
         resources = self.states[node].find("lrm/lrm_resources")
         assert resources is not None
@@ -248,8 +251,11 @@ class Scene:
             "transition-magic": f"{status}:{rc};{key}", "exec-time": "10", "queue-time": "0",
             "last-rc-change": str(NOW_S - 5000 + self._count), "crm_feature_set": FEATURE_SET,
             "op-digest": digest_of({**given, **(TIMEOUT if interval_ms else {})}),
-            "on_node": node, **words,
+            "on_node": node,
         })  # fmt: skip
+        if migration is not None:
+            row.set("migrate_source", migration[0])
+            row.set("migrate_target", migration[1])
         if reloadable and not interval_ms:
             fixed = sorted(set(given) - set(reloadable))
             row.set("op-force-restart", f" {' '.join(fixed)} ")

@@ -1,14 +1,16 @@
-"""Named situations for `fuzz_scheduler`: small clusters around one rule, each a little different.
+"""Named situations: small clusters around one rule, each a little different.
 
-What `fuzz_cib` throws together seldom meets in one place; here it always does. The same seed gives
+What `mixed` throws together seldom meets in one place; here it always does. The same seed gives
 the same CIB.
 """
 
 import random
 from collections.abc import Callable
 
-import fuzz_node_situations as of_nodes
-from fuzz_scene import (
+from lxml import etree
+
+from paceline.sim.generators import node_situations as of_nodes
+from paceline.sim.generators.scene import (
     DUMMY,
     ERROR,
     NOT_INSTALLED,
@@ -19,7 +21,6 @@ from fuzz_scene import (
     Scene,
     describe,
 )
-from lxml import etree
 
 NO_AGENT = 7
 """The `op-status` of an operation whose agent is not there."""
@@ -72,27 +73,27 @@ def _reload_after_migration(scene: Scene) -> None:
     if own and made.find("operations/op[@name='migrate_from']") is not None:
         scene.touches(25)
     source, target = scene.chance.sample(scene.names, 2)
-    move = {"migrate_source": source, "migrate_target": target}
+    move = (source, target)
     scene.keeps_all = scene.often(40)
     scene.absent("moved", *scene.others({target}))
     if scene.often(30):
         # It was there before, with still other parameters.
-        away = {"migrate_source": target, "migrate_target": source}
+        away = (target, source)
         scene.ran("moved", target, "start")
-        scene.ran("moved", target, "migrate_to", **away)
-        scene.ran("moved", source, "migrate_from", **away)
+        scene.ran("moved", target, "migrate_to", migration=away)
+        scene.ran("moved", source, "migrate_from", migration=away)
         scene.ran("moved", target, "stop")
-        scene.ran("moved", source, "migrate_to", **move)
+        scene.ran("moved", source, "migrate_to", migration=move)
     if scene.often(30):
         scene.ran("moved", target, "monitor", wanted=NOT_RUNNING, parameters=old,
                   reloadable=["free"])  # fmt: skip
     has_left = scene.often(70)
     if has_left:
-        scene.ran("moved", source, "migrate_to", parameters=old, **move)
+        scene.ran("moved", source, "migrate_to", parameters=old, migration=move)
     # Not every release notes at a migration which parameters could be reloaded.
     scene.ran("moved", target, "migrate_from", parameters={**old, **own},
               reloadable=["free", scene.one(("own", ""))] if scene.often(70) else [],
-              **move)  # fmt: skip
+              migration=move)  # fmt: skip
     if has_left and scene.often(80):
         scene.ran("moved", source, "stop", parameters=old)
     if monitors:
@@ -116,17 +117,17 @@ def _cut_migration(scene: Scene) -> None:
     scene.primitive("moved", meta={"allow-migrate": "true"},
                     monitors=("10s",) if scene.often(50) else ())  # fmt: skip
     source, target = scene.chance.sample(scene.names, 2)
-    move = {"migrate_source": source, "migrate_target": target}
+    move = (source, target)
     if scene.often(50):
         scene.absent("moved", target)
-    scene.ran("moved", source, "migrate_to", **move)
+    scene.ran("moved", source, "migrate_to", migration=move)
     kind = scene.one(("lost", "lost", "failed", "failed", "pending", "unknown"))
     if kind == "failed":
-        scene.also_last(scene.ran("moved", target, "migrate_from", rc=ERROR, **move))
+        scene.also_last(scene.ran("moved", target, "migrate_from", rc=ERROR, migration=move))
         if scene.often(50):
             scene.failed("moved", target, "migrate_from", "1")
     elif kind == "pending":
-        scene.ran("moved", target, "migrate_from", rc=193, status=-1, **move)
+        scene.ran("moved", target, "migrate_from", rc=193, status=-1, migration=move)
     elif scene.often(30):
         scene.absent("moved", target)
     for node in (source, target) if kind != "pending" else ():
@@ -239,7 +240,7 @@ def _template_with_role(scene: Scene) -> None:
     for key, (name, role) in zip(("rsc", "with-rsc"), sides, strict=True):
         if has_sets:
             found = etree.SubElement(colocation, "resource_set", id=scene.id(), role=role)
-            found.attrib.update(scene.some((60, "sequential", ("true", "false"))))
+            found.attrib.update(list(scene.some((60, "sequential", ("true", "false"))).items()))
             etree.SubElement(found, "resource_ref", id=name)
         else:
             colocation.attrib.update({key: name, f"{key}-role": role})
@@ -315,7 +316,7 @@ def _sets_of_movers(scene: Scene) -> None:
     for part in (names[:cut], names[cut:]):
         if part:
             found = etree.SubElement(order, "resource_set", id=scene.id())
-            found.attrib.update(scene.some((60, "sequential", ("true", "false"))))
+            found.attrib.update(list(scene.some((60, "sequential", ("true", "false"))).items()))
             for name in part:
                 etree.SubElement(found, "resource_ref", id=name)
 
