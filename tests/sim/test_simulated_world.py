@@ -8,7 +8,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.plan import Plan
 from paceline.sim.clock import Clock
 from paceline.sim.planner import Planner
-from paceline.sim.services import Services
+from paceline.sim.services import AGENT_LIED, Services
 from paceline.sim.world import RunOptions, RunResult, World
 
 
@@ -52,9 +52,9 @@ def test_naive_manager_never_settles_right_when_services_die() -> None:
 
 def test_copy_that_was_called_stopped_is_not_lost_when_its_machine_loses_power() -> None:
     services, ended = Services(Clock()), []
-    services.on_end = lambda node, resource, what, was_promoted: ended.append(resource)
+    services.on_end = lambda copy, what: ended.append(copy.resource)
     for resource in ("a", "b"):
         services.start(resource, NodeName("node1"), "life")
-    services.lie("a", NodeName("node1"))
+    services.excuse("a", NodeName("node1"), AGENT_LIED)
     services.lose_power(NodeName("node1"))
     assert ended == ["b"]

@@ -15,16 +15,18 @@ the service in one moment of `migrate_to`.
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from msgspec.structs import replace
+
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.operation import Operation, OperationResult
-from paceline.model.plan import Agent
+from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.identity import Started
 from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS
 from paceline.sim.disk import After
-from paceline.sim.services import Services
+from paceline.sim.services import AGENT_LIED, Services, identity_of, primitive_of
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
 OCF_OK, OCF_ERROR, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED = 0, 1, 7, 8
@@ -75,7 +77,7 @@ class AgentHost:
         self._chance = chance
         self._runs: list[Run] = []
         self._recurring: dict[tuple[str, str, int], Recurring] = {}
-        self._started: dict[str, Agent] = {}
+        self._started: dict[str, PlannedAction] = {}
         self.troubles: dict[tuple[str, str], Trouble] = {}
         self.after: After = lambda delay_us, act: None
         self.now_us: Callable[[], int] = lambda: 0
@@ -96,9 +98,11 @@ class AgentHost:
             self._recurring[key] = Recurring(self, operation, life, report)
             return
         began_wall_ms, began_us = self.wall_ms(), self.now_us()
-        agent = action.agent
+        agent, started = action.agent, self._started.get(action.resource)
         if action.task == "start" and agent is not None and agent.agent_class != STONITH_CLASS:
-            self._started[str(action.resource)] = agent
+            self._started[str(action.resource)] = action
+        elif started is not None and action.task in ("stop", "demote", "migrate_to"):
+            operation = replace(operation, action=replace(action, parameters=started.parameters))
 
         def end(outcome: OperationOutcome, rc: int) -> None:
             if (outcome, action.task, rc) == (OperationOutcome.DONE, "stop", OCF_OK):
@@ -140,8 +144,9 @@ class AgentHost:
     def started(self) -> tuple[Started, ...]:
         """Return what this boot started and did not stop since, as its book in /run has it."""
         return tuple(
-            Started(resource=ResourceId(resource), agent=agent)
-            for resource, agent in sorted(self._started.items())
+            Started(resource=ResourceId(resource), agent=action.agent)
+            for resource, action in sorted(self._started.items())
+            if action.agent is not None
         )
 
     def has_orphans(self) -> bool:
@@ -175,7 +180,7 @@ class AgentHost:
         operation = run.operation
         task, limit_us = operation.action.task, operation.action.timeout_ms * MS
         run.has_begun, run.began_us = True, self.now_us()
-        trouble = self._take_trouble(str(operation.action.resource), task)
+        trouble = self._take_trouble(primitive_of(operation.action.resource), task)
         low, high = DURATIONS_MS.get(task, (5, 200))
         took_us = self._chance.between(low * MS, high * MS)
         if trouble == "slow":
@@ -198,39 +203,38 @@ class AgentHost:
             effect()
 
     def _take_effect(self, run: Run, trouble: str) -> None:
-        action = run.operation.action
-        resource = self._service(run.operation)
+        action, services, node = run.operation.action, self._services, self._node
+        resource, identity = self._service(run.operation), identity_of(action)
         is_done = trouble in ("", "slow", "hang")
         match action.task:
-            case "start":
-                if is_done or (trouble == "fail" and self._chance.percent(30)):
-                    self._services.start(resource, self._node, run.life)
-                    self.set_score(resource)
-            case "stop":
-                if is_done:
-                    self._services.stop(resource, self._node)
-                elif trouble == "lie":
-                    self._services.lie(resource, self._node)
-            case "promote":
-                if is_done or (trouble == "fail" and self._chance.percent(30)):
-                    self._services.promote(resource, self._node)
-            case "demote":
-                if is_done:
-                    self._services.demote(resource, self._node)
-                elif trouble == "lie":
-                    self._services.lie(resource, self._node)
-            case "migrate_to":
-                target = action.migrate_target
-                if (is_done or trouble == "fail") and self.reaches(target):
-                    self._services.move(resource, self._node, target, run.life)
+            case "start" if is_done or (trouble == "fail" and self._chance.percent(30)):
+                services.start(resource, node, run.life, identity)
+                self._score(action)
+            case "promote" if is_done or (trouble == "fail" and self._chance.percent(30)):
+                services.promote(resource, node, identity)
+            case "stop" if is_done:
+                services.stop(resource, node, identity)
+            case "demote" if is_done:
+                services.demote(resource, node, identity)
+            case "stop" | "demote" if trouble == "lie":
+                services.excuse(resource, node, AGENT_LIED, identity)
+            case "migrate_to" if trouble != "lie" and self.reaches(action.migrate_target):
+                services.move(resource, node, action.migrate_target, run.life, identity)
             case _:
                 pass
+
+    def _score(self, action: PlannedAction) -> None:
+        if any(name == "promoted_max" for name, _ in action.meta):
+            self.set_score(action.resource)
 
     def _end(self, run: Run, trouble: str, *, is_hung: bool) -> None:
         if run.is_over:
             return
         rc = self._exit_status(run, trouble)
-        on_end = run.on_end
+        on_end, action = run.on_end, run.operation.action
+        if rc == OCF_ERROR:
+            for copy in self._services.find(action.resource, self._node):
+                copy.failed_tasks.add(action.task)
         self._finish(run)
         if on_end is not None:
             on_end(OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE, rc)
@@ -247,8 +251,9 @@ class AgentHost:
         action = run.operation.action
         if action.agent == CONNECTION_AGENT:  # Only an older release takes it for a program.
             return OCF_OK if action.task == "stop" else OCF_NOT_INSTALLED
-        resource = self._service(run.operation)
-        is_running = self._services.is_running(resource, self._node)
+        resource, identity = self._service(run.operation), identity_of(action)
+        found = self._services.find(resource, self._node, identity)
+        is_running = bool(found)
         if trouble == "":
             if action.task in ("promote", "demote", "migrate_from") and not is_running:
                 return OCF_NOT_RUNNING if action.task == "demote" else OCF_ERROR
@@ -259,14 +264,12 @@ class AgentHost:
         if action.interval_ms == 0 and not self.wiring.probes_truly:
             return OCF_NOT_RUNNING
         if trouble == "lie":
-            if is_running:
-                self._services.lie(resource, self._node)
+            self._services.excuse(resource, self._node, AGENT_LIED, identity)
             is_running = not is_running
         if not is_running:
             return OCF_NOT_RUNNING
-        self.set_score(resource)
-        is_promoted = self._services.is_promoted(resource, self._node)
-        return OCF_RUNNING_PROMOTED if is_promoted else OCF_OK
+        self._score(action)
+        return OCF_RUNNING_PROMOTED if any(copy.is_promoted for copy in found) else OCF_OK
 
     def _service(self, operation: Operation) -> str:
         """Return the name of what runs; a fence device may run on many nodes at once."""

@@ -335,12 +335,6 @@ def markers(cib: bytes) -> tuple[str, ...]:
     )
 
 
-def is_fencing_on(cib: bytes) -> bool:
-    """Say whether the configuration has fencing on."""
-    pair = etree.fromstring(cib).find(".//nvpair[@name='stonith-enabled']")
-    return pair is None or pair.get("value") != "false"
-
-
 def _is_disabled(root: etree._Element, name: str) -> bool:
     path = f".//primitive[@id='{name}']/meta_attributes/nvpair[@name='target-role']"
     pair = root.find(path)

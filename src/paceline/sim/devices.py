@@ -116,13 +116,6 @@ class FenceDevices:
         self._clock.after_us(SENT_US, send)
         self._clock.after_us(min(answers_us, limit_us), answer)
 
-    def has_done(self, target: NodeName) -> bool:
-        """Say whether a device ever said that it cut the power of a node."""
-        return any(
-            entry.target == target and entry.said == "ok" and entry.task in ("off", "reboot")
-            for entry in self.ledger
-        )
-
     def has_said_off(self, target: NodeName, since_us: int) -> bool:
         """Say whether a device said, at this moment or later, that it cut the power of a node."""
         return any(
@@ -132,6 +125,13 @@ class FenceDevices:
             and entry.task in ("off", "reboot")
             for entry in reversed(self.ledger)
         )
+
+    def note_reported_off(self, node: NodeName) -> None:
+        """Note that a node was reported to be off, which is a lie if it has power."""
+        machine = self._machines.get(node)
+        if machine is not None and machine.is_on:
+            self.lied_about.add(node)
+            self.on_lie(node)
 
     def expose(self, node: NodeName) -> None:
         """A node is seen: if it was said to be off, only what runs by now went on unseen."""
@@ -155,9 +155,7 @@ class FenceDevices:
         if not others:
             return
         entry.acted_us = self._clock.now_us
-        if self._machines[entry.target].is_on:
-            self.lied_about.add(entry.target)
-            self.on_lie(entry.target)
+        self.note_reported_off(entry.target)
         self._machines[self._chance.pick(others)].power_off(f"hit instead of {entry.target}")
 
     def _is_done(self, entry: LedgerEntry) -> bool:

@@ -1,6 +1,6 @@
 """The judge: looks at what really happened, and knows nothing of how the product decides.
 
-S1  with fencing on, a resource that may run once never runs twice, nor is it promoted twice
+S1  no resource runs or is promoted more often than its configuration allows (`copy_judge`)
 S2  nothing starts without quorum, of Corosync and of the daemons
 S3  "fenced" is said only after a device said so; no retry shoots a boot that joined since
 S4  what was acknowledged is never lost, and all readers see one order of it
@@ -27,7 +27,7 @@ from msgspec import structs
 
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
-from paceline.model.plan import ActionKind, Plan
+from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.status import WATCHDOG, ClusterStatus
 from paceline.replica.effects import ComputePlan, Effect, Execute, ExecuteFence, Note, Say, Send
 from paceline.replica.events import Event, FenceFinished, GroupChanged, PlanComputed
@@ -36,7 +36,6 @@ from paceline.replica.remote.messages import Run
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.sim.agents import LATE_REASON
 from paceline.sim.cibs import (
-    CLONE,
     PROMOTABLE,
     TICKETED,
     configured_resources,
@@ -49,20 +48,20 @@ from paceline.sim.cibs import (
 )
 from paceline.sim.clients import FIRST_WORDS, Administrators, Change, holds
 from paceline.sim.clock import Clock
+from paceline.sim.copy_judge import CopyJudge, NodeFacts
+from paceline.sim.daemon import Daemon
 from paceline.sim.devices import FenceDevices
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
-from paceline.sim.services import Copy
+from paceline.sim.services import Copy, Services
+from paceline.sim.terms import Terms, TermsLedger
 from paceline.sim.trace import Trace
 
 VIOLATIONS_MAX = 5
 """How many of each rule are kept."""
 DEPTH_MAX = 5_000
 TIMERS_MAX = 200
-SETTLED_RING_US = 20_000_000
-"""Without fencing two halves may both run a resource, and a while after they met."""
 TOLD_LEVELS = frozenset({"warning", "error"})
-CLONES = frozenset({CLONE, PROMOTABLE})
 OFF_TASKS = ("off", "reboot")
 STARTING_TASKS = frozenset({"start", "promote", "migrate_to"})
 STATUS_BYTES_MAX = 400_000
@@ -84,25 +83,28 @@ class Violation:
         return f"{self.at_us / 1_000_000:.3f} {self.rule}{where}: {self.what}"
 
 
-@dataclass(frozen=True, slots=True)
-class Lost:
-    """When something ended with its machine's power, and in which boot."""
-
-    at_us: int
-    boot: int
-
-
 class Judge:
     """Watches a run; keeps every broken promise."""
 
-    def __init__(
-        self, clock: Clock, trace: Trace, *, is_fencing_on: bool, is_freezing: bool
-    ) -> None:
-        """Begin with nothing broken."""
+    def __init__(self, clock: Clock, trace: Trace, services: Services, planner: Planner) -> None:
+        """Begin with nothing broken, and watch the services and the planner."""
         self._clock = clock
         self._trace = trace
-        self._is_fencing_on = is_fencing_on
-        self.is_freezing = is_freezing
+        self._services = services
+        self._ledger = TermsLedger(clock, planner)
+        nodes = NodeFacts(
+            together_us=lambda one, other: self.together_us(one, other),
+            boots_of=lambda node: self.boots_of(node),
+            sees=lambda one, other: self.sees(one, other),
+            is_wrongly_off=lambda node: (
+                self.devices is not None and node in self.devices.lied_about
+            ),
+            was_reported_off=self._was_reported_off,
+        )
+        self._copies = CopyJudge(clock, services, self._ledger, nodes, self.accuse)
+        services.on_start, services.on_promote = self._saw_start, self._saw_promote
+        services.on_end = self._copies.saw_end
+        planner.on_plan = self._ledger.saw_plan
         self._contents: dict[str, bytes] = {}
         self._versions: dict[NodeName, str] = {}
         self.devices: FenceDevices | None = None
@@ -111,7 +113,7 @@ class Judge:
         self.sees: Callable[[NodeName, NodeName], bool] = lambda one, other: False
         self._fenced_boots: dict[str, int] = {}
         self._reset_us: dict[NodeName, int] = {}
-        """When a node was last counted as reset by its watchdog."""
+        """When a node was last counted as off without a device: by its watchdog or by a person."""
         self.node_count = 0
         self.has_watchdogs = False
         self.spoiled: NodeName | None = None
@@ -121,7 +123,6 @@ class Judge:
         self._orders: dict[str, tuple[str, ...]] = {}
         self._shown: dict[str, set[NodeName]] = {}
         self._beside_lies: set[str] = set()
-        self._lost: dict[str, dict[NodeName, Lost]] = {}
         self.violations: list[Violation] = []
         self.deepest = 0
 
@@ -134,50 +135,29 @@ class Judge:
 
     # While it runs.
 
-    def saw_start(self, node: NodeName, resource: str, copies: dict[NodeName, Copy]) -> None:
-        """S1 and S8, at every start that really happened."""
-        self._trace.tell(node, f"{resource} runs")
-        if resource in CLONES:
-            return
-        self._check_recovery(node, resource)
-        self._check_once(node, resource, copies, "runs")
+    def _saw_start(self, copy: Copy) -> None:
+        self._trace.tell(copy.node, f"{copy.resource} runs")
+        self._copies.saw_active(copy, is_promotion=False)
 
-    def saw_promote(self, node: NodeName, resource: str, copies: dict[NodeName, Copy]) -> None:
-        """S1 for the promoted role."""
-        self._trace.tell(node, f"{resource} is promoted")
-        promoted = {name: copy for name, copy in copies.items() if copy.is_promoted}
-        self._check_recovery(node, f"{resource} promoted")
-        self._check_once(node, resource, promoted, "is promoted")
+    def _saw_promote(self, copy: Copy) -> None:
+        self._trace.tell(copy.node, f"{copy.resource} is promoted")
+        self._copies.saw_active(copy, is_promotion=True)
 
-    def saw_end(self, node: NodeName, resource: str, what: str, was_promoted: bool) -> None:
-        """Keep what a machine without power had, for S8."""
-        if what != "power lost" or resource.startswith("device:"):
-            return
-        if self.devices is not None and node in self.devices.lied_about:
-            return  # A device has said that it is off, and nobody saw it since.
-        lost = Lost(self._clock.now_us, self.boots_of(node))
-        if resource not in CLONES:
-            self._lost.setdefault(resource, {})[node] = lost
-        elif was_promoted:
-            self._lost.setdefault(f"{resource} promoted", {})[node] = lost
+    def saw_confirmed_off(self, node: NodeName) -> None:
+        """Take an administrator's statement that a node is off like a fence device's.
 
-    def _check_recovery(self, node: NodeName, what: str) -> None:
-        """S8: what a lost node had may only run elsewhere when the node is known to be off."""
-        lost, devices = self._lost.pop(what, {}), self.devices
-        if not self._is_fencing_on or devices is None:
-            return
-        for name, when in sorted(lost.items()):
-            is_back = self.boots_of(name) > when.boot and self.sees(node, name)
-            is_off = devices.has_said_off(name, when.at_us) or self._was_reset(name, when.at_us)
-            if name != node and not is_back and not is_off:
-                self.accuse("S8", node, f"{what} is recovered, and nobody said that {name} is off")
+        If it is false, what runs on the node is the administrator's responsibility.
+        """
+        self._reset_us[node] = self._clock.now_us
+        self._services.lie_about(node)
+        if self.devices is not None:
+            self.devices.note_reported_off(node)
 
     def saw_remote_taken(self, name: NodeName) -> None:
         """Who is connected to a remote node knows that its earlier boots are over."""
         if self.devices is not None:
             self.devices.expose(name)
-        for losses in self._lost.values():
-            losses.pop(name, None)
+        self._copies.saw_back(name)
 
     def _saw_group(self, machine: Machine, event: GroupChanged) -> None:
         """Who sees a node with a new boot knows that the one before is over.
@@ -188,28 +168,9 @@ class Judge:
             for member in event.joined:
                 if member.node_id != machine.node_id:
                     self.devices.expose(NodeName(f"node{member.node_id}"))
-        names = [f"node{m.node_id}" for m in event.members if m.node_id != machine.node_id]
-        for losses in self._lost.values():
-            for name, when in list(losses.items()):
-                if name in names and self.boots_of(name) > when.boot:
-                    del losses[name]
-
-    def _check_once(
-        self, node: NodeName, resource: str, copies: dict[NodeName, Copy], does: str
-    ) -> None:
-        lied_about = self.devices.lied_about if self.devices is not None else set()
-        honest = sorted(
-            name
-            for name, copy in copies.items()
-            if not copy.is_lied_about and name not in lied_about
-        )
-        others = [name for name in honest if name != node]
-        if node not in honest or not others:
-            return
-        if not self._is_fencing_on:
-            others = [name for name in others if self.together_us(node, name) > SETTLED_RING_US]
-        if others:
-            self.accuse("S1", node, f"{resource} {does} on {' and '.join(honest)}")
+        for member in event.members:
+            if member.node_id != machine.node_id:
+                self._copies.saw_back(NodeName(f"node{member.node_id}"))
 
     def saw_question(self, configuration: bytes) -> None:
         """Keep what clients asked for: nothing else may ever be in use."""
@@ -227,6 +188,9 @@ class Judge:
             return
         if isinstance(event, GroupChanged):
             self._saw_group(machine, event)
+        if daemon.handled == 1 or self._versions.get(machine.name) != daemon.replica.version:
+            self._ledger.saw_configuration(machine.name, daemon.replica.configuration)
+        self._copies.saw_turn(machine.name, self._ledger.of_node(machine.name))
         for effect in effects:
             if isinstance(effect, Execute):
                 self._saw_execute(machine, effect)
@@ -259,12 +223,7 @@ class Judge:
         daemon, devices = machine.daemon, self.devices
         if answer.outcome is not Outcome.ACKNOWLEDGED or daemon is None:
             return
-        if (
-            change.target
-            and devices is not None
-            and not devices.has_done(change.target)
-            and not self._was_reset(change.target, 0)
-        ):
+        if change.target and not self._was_reported_off(change.target, 0):
             self.accuse("S3", machine.name, f"{change.target} fenced without a device's word")
         if not change.marker and change.words != FIRST_WORDS:
             return
@@ -280,26 +239,32 @@ class Judge:
 
     def _saw_execute(self, machine: Machine, effect: Execute | Run) -> None:
         action = effect.operation.action
-        daemon = machine.daemon
         agent = action.agent
-        if action.task not in STARTING_TASKS or daemon is None:
+        if action.task not in STARTING_TASKS or (agent and agent.agent_class == "stonith"):
             return
-        if agent is not None and agent.agent_class == "stonith":
+        terms = self._ledger.of_action(machine.name, action)
+        self._copies.saw_activation(action, terms)
+        self._check_quorum_to_start(machine, action, terms)
+
+    def _check_quorum_to_start(self, machine: Machine, action: PlannedAction, terms: Terms) -> None:
+        """S2: only `no-quorum-policy` and `requires=nothing` allow a start without quorum."""
+        daemon, what = machine.daemon, f"{action.task} {action.resource}"
+        if daemon is None:
             return
-        quorum = daemon.last_quorum
         if not daemon.is_fresh and len(daemon.members) > 1:
-            what = f"{action.task} {action.resource} after a freeze, and nobody else was heard"
-            self.accuse("S2", machine.name, what)
-        if daemon.has_unheard_loss():
-            what = f"{action.task} {action.resource} while the loss of quorum waits to be heard"
-            self.accuse("S2", machine.name, what)
-        if self._may_start_frozen(machine, str(action.resource)):
+            self.accuse("S2", machine.name, f"{what} after a freeze, and nobody else was heard")
+        policies = {rulebook.no_quorum_policy for rulebook in terms.rulebooks}
+        requires = {rulebook.rules_of(action.resource).requires for rulebook in terms.rulebooks}
+        if "ignore" in policies or "nothing" in requires:
             return
-        if quorum is None or not quorum.is_quorate:
-            self.accuse("S2", machine.name, f"{action.task} {action.resource} without quorum")
-        elif len(daemon.members) < quorum.quorum_votes:
-            members = len(daemon.members)
-            self.accuse("S2", machine.name, f"{action.task} {action.resource}: {members} daemons")
+        if daemon.has_unheard_loss():
+            self.accuse("S2", machine.name, f"{what} while the loss of quorum waits to be heard")
+        if "freeze" in policies and self._ran_among(daemon, action.resource):
+            return
+        if daemon.last_quorum is None or not daemon.last_quorum.is_quorate:
+            self.accuse("S2", machine.name, f"{what} without quorum")
+        elif not _has_quorum(daemon):
+            self.accuse("S2", machine.name, f"{what}: {len(daemon.members)} daemons")
 
     def _saw_fence(self, machine: Machine, effect: ExecuteFence) -> None:
         """S3 by life: what is tried again is meant for the boot that the first try was meant for.
@@ -320,21 +285,17 @@ class Judge:
     def _check_quorum_to_fence(self, machine: Machine, operation: FenceOperation) -> None:
         """S2 for fencing: nobody is shot by daemons that do not hold the votes."""
         daemon = machine.daemon
-        quorum = daemon.last_quorum if daemon is not None else None
         if daemon is None or operation.task not in OFF_TASKS:
             return
-        if quorum is None or not quorum.is_quorate or len(daemon.members) < quorum.quorum_votes:
+        is_ignored = self._ledger.of_node(machine.name).no_quorum_policy == "ignore"
+        if not is_ignored and not _has_quorum(daemon):
             what = f"{len(daemon.members)} daemons fence {operation.target}"
             self.accuse("S2", machine.name, what)
 
-    def _may_start_frozen(self, machine: Machine, resource: str) -> bool:
-        """Say whether `freeze` lets this go on without quorum: it ran among those who are here."""
-        if not self.is_freezing or machine.daemon is None:
-            return False
-        here = {f"node{member.node_id}" for member in machine.daemon.members}
-        last = next(
-            (w for w in reversed(machine.services.witnessed) if w.resource == resource), None
-        )
+    def _ran_among(self, daemon: Daemon, resource: str) -> bool:
+        """Say whether a resource last ran in this daemon's group: `freeze` lets it go on there."""
+        here = {f"node{member.node_id}" for member in daemon.members}
+        last = next((w for w in reversed(self._services.witnessed) if w.resource == resource), None)
         return last is not None and last.node in here
 
     def _saw_version(self, machine: Machine, version: str, configuration: bytes) -> None:
@@ -360,13 +321,13 @@ class Judge:
                 nodes.discard(name)
 
     def _check_fenced(self, machine: Machine) -> None:
-        daemon, devices = machine.daemon, self.devices
-        if daemon is None or devices is None:
+        daemon = machine.daemon
+        if daemon is None:
             return
         for record in daemon.replica.status().fencing:
             if record.state != "done" or record.action == "on":
                 continue
-            if not devices.has_done(record.target) and not self._was_reset(record.target, 0):
+            if not self._was_reported_off(record.target, 0):
                 self.accuse("S3", machine.name, f"{record.target} fenced without a device's word")
 
     def _saw_sent(self, machine: Machine, entry: Entry | EntryError) -> None:
@@ -377,17 +338,19 @@ class Judge:
             return
         self._reset_us[entry.target] = self._clock.now_us
         left = [
-            resource
-            for resource, node, copy in machine.services.running()
-            if node == entry.target and copy.life.rpartition("/")[0] == entry.boot_id
+            copy.resource
+            for copy in self._services.running()
+            if copy.node == entry.target and copy.life.rpartition("/")[0] == entry.boot_id
         ]
         if left:
             what = f"{entry.target} counts as reset, and {' '.join(left)} runs there"
             self.accuse("S3", machine.name, what)
 
-    def _was_reset(self, node: NodeName, since_us: int) -> bool:
-        """Say whether the node was counted as reset by its watchdog, at this moment or later."""
-        return self._reset_us.get(node, -1) >= since_us
+    def _was_reported_off(self, node: NodeName, since_us: int) -> bool:
+        """Say whether a device, a watchdog or a person reported a node off, then or later."""
+        if self._reset_us.get(node, -1) >= since_us:
+            return True
+        return self.devices is not None and self.devices.has_said_off(node, since_us)
 
     def _check_late(self, machine: Machine, status: ClusterStatus) -> None:
         """S10: no status ever shows what a late result said."""
@@ -555,6 +518,14 @@ class Judge:
             if len(nodes) > is_granted:
                 wrong.append(f"{TICKETED} runs on {' '.join(nodes)}, granted: {is_granted}")
         return wrong
+
+
+def _has_quorum(daemon: Daemon) -> bool:
+    """Say whether Corosync reports quorum, and the daemons in the group hold the votes for it."""
+    quorum = daemon.last_quorum
+    if quorum is None or not quorum.is_quorate:
+        return False
+    return len(daemon.members) + quorum.device_votes >= quorum.quorum_votes
 
 
 def _left_to_do(plan: Plan) -> list[str]:

@@ -24,7 +24,6 @@ from paceline.replica.identity import Identity
 from paceline.replica.requests import SetAttributes
 from paceline.sim.agents import LATE_REASON, OCF_ERROR, OCF_OK, AgentHost
 from paceline.sim.chance import Chance
-from paceline.sim.cibs import PROMOTABLE
 from paceline.sim.clock import MS, Act, Clock
 from paceline.sim.daemon import Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices
@@ -382,7 +381,7 @@ class Machine:
     def _set_score(self, resource: str) -> None:
         """An agent sets the promotion score of its resource, where it is not what it should be."""
         daemon = self.daemon
-        if resource != PROMOTABLE or daemon is None or daemon.is_frozen:
+        if daemon is None or daemon.is_frozen:
             return
         name, score = f"master-{resource}", str(SCORE_STEP * int(self.node_id))
         here = next((n for n in daemon.replica.status().nodes if n.name == self.name), None)

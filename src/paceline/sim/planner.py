@@ -41,6 +41,8 @@ class Planner:
         self._explain = explain
         self.is_pure = True
         self.on_difference: Callable[[str], None] = lambda what: None
+        self.on_plan: Callable[[bytes, ClusterStatus, Plan], None] = lambda *given: None
+        """Sees every plan that is handed out, with its configuration and status."""
         self._configurations: OrderedDict[bytes, Configuration] = OrderedDict()
         self._plans: OrderedDict[bytes, tuple[int, Plan]] = OrderedDict()
         """By all input but the time; with the time that each was computed for."""
@@ -50,6 +52,11 @@ class Planner:
 
     def plan(self, configuration: bytes, status: ClusterStatus) -> Plan:
         """Return the plan for a configuration and a status."""
+        plan = self._plan(configuration, status)
+        self.on_plan(configuration, status, plan)
+        return plan
+
+    def _plan(self, configuration: bytes, status: ClusterStatus) -> Plan:
         timeless = _encoder.encode(structs.replace(status, now_ms=0))
         key = hashlib.blake2b(
             configuration + timeless, digest_size=16, usedforsecurity=False
@@ -61,7 +68,7 @@ class Planner:
                 self._check_again(configuration, status, plan)
             return plan
         self.computed += 1
-        snapshot = Snapshot(configuration=self._read(configuration), status=status)
+        snapshot = Snapshot(configuration=self.read(configuration), status=status)
         plan = self._scheduled(snapshot)
         if self.computed % RECHECKED == 0:
             self._check_again(configuration, status, plan)
@@ -74,7 +81,7 @@ class Planner:
         """Say whether there is a reason why a resource does not run."""
         if self._explain is None:
             return True
-        snapshot = Snapshot(configuration=self._read(configuration), status=status)
+        snapshot = Snapshot(configuration=self.read(configuration), status=status)
         found = self._explain(snapshot, resource)
         return found is not None and bool(
             found.causes or found.failures or any(verdict.refusal for verdict in found.verdicts)
@@ -96,7 +103,8 @@ class Planner:
         if _encoder.encode(self._scheduled(fresh)) != _encoder.encode(plan):
             self.on_difference(f"two plans for one input, of {len(plan.actions)} actions")
 
-    def _read(self, configuration: bytes) -> Configuration:
+    def read(self, configuration: bytes) -> Configuration:
+        """Return the parsed configuration; recent ones are cached."""
         found = self._configurations.get(configuration)
         if found is None:
             found = read_configuration(configuration)

@@ -221,8 +221,8 @@ class GuestMachine(RemoteMachine):
             self._services.lie_about(self.name)
         elif what != "moved away" and not self._services.nodes_of(self.resource):
             # Whoever stops or fences its host knows that it has ended: no device says so.
-            for resource, _, _ in self._services.running():
-                self._services.stop(resource, self.name, what="guest ended")
+            for copy in self._services.running():
+                self._services.stop(copy.resource, self.name, what="guest ended")
             super().power_off(f"{self.resource}: {what}")
 
     def power_on(self) -> None:

@@ -1,10 +1,28 @@
-"""The truth: which resource's processes run on which node. The witness writes down every change."""
+"""The ground truth: which services really run on which node, and a record of every change.
+
+A service is identified by its resource's name, its agent and its identifying parameters, as an
+address identifies an IPaddr2. An operation with another agent or other values does not find it.
+"""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from paceline.model.identifiers import NodeName
+from paceline.model.plan import PlannedAction
 from paceline.sim.clock import Clock
+
+IDENTIFYING = frozenset({"key", "ip", "state", "device", "directory"})
+"""The parameters that identify a service. Changing any other one leaves it the same service."""
+AGENT_LIED = "an agent said that it does not run"
+DEVICE_LIED = "its node was reported to be off"
+
+
+def identity_of(action: PlannedAction) -> str:
+    """Return the agent and the identifying parameters with which an action looks for a service."""
+    agent = action.agent
+    name = (agent.agent_class, agent.provider, agent.agent_type) if agent is not None else ()
+    values = [f"{key}={value}" for key, value in action.parameters if key in IDENTIFYING]
+    return " ".join([":".join(filter(None, name)), *values])
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,121 +36,132 @@ class Witnessed:
     resource: str
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Copy:
-    """Processes of a resource on a node. `is_lied_about`: an agent said that it does not run."""
+    """One running service. `resource` is `R`, or `R:1` for an instance of a unique clone."""
 
-    since_us: int
+    resource: str
+    node: NodeName
+    identity: str
     life: str
-    is_lied_about: bool = False
     is_promoted: bool = False
+    excuse: str = ""
+    """Why no cluster manager can be expected to know that it runs; empty for most copies."""
+    failed_tasks: set[str] = field(default_factory=set)
+    """The operations that reported a failure while it ran."""
 
 
 class Services:
-    """All that runs in the world."""
+    """All that runs in the world. Where `identity` is None, a method means every copy there."""
 
     def __init__(self, clock: Clock) -> None:
         """Begin with nothing running."""
         self._clock = clock
-        self._running: dict[str, dict[NodeName, Copy]] = {}
+        self._running: dict[str, list[Copy]] = {}
         self.witnessed: list[Witnessed] = []
-        self.on_start: Callable[[NodeName, str, dict[NodeName, Copy]], None] | None = None
-        self.on_promote: Callable[[NodeName, str, dict[NodeName, Copy]], None] | None = None
-        self.on_end: Callable[[NodeName, str, str, bool], None] | None = None
-        """Is told of ends, but of copies that an agent has called stopped already."""
+        self.on_start: Callable[[Copy], None] = lambda copy: None
+        self.on_promote: Callable[[Copy], None] = lambda copy: None
+        self.on_end: Callable[[Copy, str], None] = lambda copy, what: None
+        """Called when a copy without an excuse ends, with the reason."""
         self.watchers: dict[str, Callable[[str], None]] = {}
         """By resource: is told what became of a copy, as the witness writes it, or "lied about"."""
 
-    def start(self, resource: str, node: NodeName, life: str) -> None:
-        """Processes appear; one that runs already is let be."""
-        copies = self._running.setdefault(resource, {})
-        if node in copies:
-            return
-        copies[node] = Copy(self._clock.now_us, life)
-        self._witness(node, life, "start", resource)
-        if self.on_start is not None:
-            self.on_start(node, resource, copies)
+    def start(self, resource: str, node: NodeName, life: str, identity: str = "") -> None:
+        """Start a service, unless the same one runs there already."""
+        if not self.find(resource, node, identity):
+            copy = Copy(resource, node, identity, life)
+            self._running.setdefault(resource, []).append(copy)
+            self._witness(copy, "start")
+            self.on_start(copy)
 
-    def stop(self, resource: str, node: NodeName, *, what: str = "stop") -> None:
-        """Processes are gone."""
-        copy = self._running.get(resource, {}).pop(node, None)
-        if copy is not None:
-            self._witness(node, copy.life, what, resource)
-            if self.on_end is not None and not copy.is_lied_about:
-                self.on_end(node, resource, what, copy.is_promoted)
+    def stop(
+        self, resource: str, node: NodeName, identity: str | None = None, *, what: str = "stop"
+    ) -> None:
+        """End a service; `what` is the reason that the witness records."""
+        for copy in self.find(resource, node, identity):
+            self._running[resource].remove(copy)
+            self._witness(copy, what)
+            if not copy.excuse:
+                self.on_end(copy, what)
 
-    def promote(self, resource: str, node: NodeName) -> None:
-        """A copy that runs takes the promoted role."""
-        copies = self._running.get(resource, {})
-        copy = copies.get(node)
-        if copy is None or copy.is_promoted:
-            return
-        copy.is_promoted = True
-        self._witness(node, copy.life, "promote", resource)
-        if self.on_promote is not None:
-            self.on_promote(node, resource, copies)
+    def promote(self, resource: str, node: NodeName, identity: str | None = None) -> None:
+        """Give a running service the promoted role."""
+        for copy in self.find(resource, node, identity):
+            if not copy.is_promoted:
+                copy.is_promoted = True
+                self._witness(copy, "promote")
+                self.on_promote(copy)
 
-    def demote(self, resource: str, node: NodeName) -> None:
-        """A copy gives the promoted role up."""
-        copy = self._running.get(resource, {}).get(node)
-        if copy is not None and copy.is_promoted:
-            copy.is_promoted = False
-            self._witness(node, copy.life, "demote", resource)
+    def demote(self, resource: str, node: NodeName, identity: str | None = None) -> None:
+        """Take the promoted role from a service."""
+        for copy in self.find(resource, node, identity):
+            if copy.is_promoted:
+                copy.is_promoted = False
+                self._witness(copy, "demote")
 
-    def move(self, resource: str, source: NodeName, target: NodeName, life: str) -> None:
-        """A copy goes on elsewhere, in one moment, as a live migration's last step does."""
-        if source in self._running.get(resource, {}):
-            self.stop(resource, source, what="moved away")
-            self.start(resource, target, life)
+    def move(
+        self, resource: str, source: NodeName, target: NodeName, life: str, identity: str
+    ) -> None:
+        """Move a service in one moment, as the last step of a live migration does."""
+        if self.find(resource, source, identity):
+            self.stop(resource, source, identity, what="moved away")
+            self.start(resource, target, life, identity)
 
-    def is_promoted(self, resource: str, node: NodeName) -> bool:
-        """Say whether the copy on the node is promoted."""
-        copy = self._running.get(resource, {}).get(node)
-        return copy is not None and copy.is_promoted
-
-    def promoted_nodes(self, resource: str) -> tuple[NodeName, ...]:
-        """Return where the resource is promoted, sorted."""
-        return tuple(
-            node
-            for node, copy in sorted(self._running.get(resource, {}).items())
-            if copy.is_promoted
-        )
-
-    def lie_about(self, node: NodeName) -> None:
-        """A fence device said that the node is off: what runs there runs on unseen."""
-        for resource in self._running:
-            self.lie(resource, node)
-
-    def lie(self, resource: str, node: NodeName) -> None:
-        """An agent said that this copy does not run: no product can know better now."""
-        copy = self._running.get(resource, {}).get(node)
-        if copy is not None:
-            copy.is_lied_about = True
+    def excuse(
+        self, resource: str, node: NodeName, reason: str, identity: str | None = None
+    ) -> None:
+        """Note why the cluster cannot know that a copy runs. The judge no longer counts it."""
+        for copy in self.find(resource, node, identity):
+            copy.excuse = reason
             if resource in self.watchers:
                 self.watchers[resource]("lied about")
 
+    def lie_about(self, node: NodeName) -> None:
+        """Excuse everything on a node that was wrongly reported to be off."""
+        for resource in self._running:
+            self.excuse(resource, node, DEVICE_LIED)
+
     def lose_power(self, node: NodeName) -> None:
-        """Everything on a node is gone."""
+        """End everything on a node."""
         for resource in sorted(self._running):
             self.stop(resource, node, what="power lost")
 
-    def is_running(self, resource: str, node: NodeName) -> bool:
-        """Say whether the resource's processes run on the node."""
-        return node in self._running.get(resource, {})
-
-    def nodes_of(self, resource: str) -> tuple[NodeName, ...]:
-        """Return where the resource's processes run, sorted."""
-        return tuple(sorted(self._running.get(resource, {})))
-
-    def running(self) -> list[tuple[str, NodeName, Copy]]:
-        """Return everything that runs, sorted."""
+    def find(self, resource: str, node: NodeName, identity: str | None = None) -> list[Copy]:
+        """Return the resource's copies on a node."""
         return [
-            (resource, node, copy)
-            for resource, copies in sorted(self._running.items())
-            for node, copy in sorted(copies.items())
+            copy
+            for copy in self._running.get(resource, ())
+            if copy.node == node and identity in (None, copy.identity)
         ]
 
-    def _witness(self, node: NodeName, life: str, what: str, resource: str) -> None:
-        self.witnessed.append(Witnessed(self._clock.now_us, node, life, what, resource))
-        if resource in self.watchers:
-            self.watchers[resource](what)
+    def copies_of(self, primitive: str) -> list[Copy]:
+        """Return the copies of a configured primitive, with all instances of a unique clone."""
+        return [
+            copy
+            for resource, copies in sorted(self._running.items())
+            if primitive_of(resource) == primitive
+            for copy in copies
+        ]
+
+    def promoted_nodes(self, resource: str) -> tuple[NodeName, ...]:
+        """Return the node of each promoted copy, sorted."""
+        return tuple(sorted(c.node for c in self._running.get(resource, ()) if c.is_promoted))
+
+    def nodes_of(self, resource: str) -> tuple[NodeName, ...]:
+        """Return the node of each copy, sorted."""
+        return tuple(sorted(copy.node for copy in self._running.get(resource, ())))
+
+    def running(self) -> list[Copy]:
+        """Return everything that runs, sorted by resource."""
+        return [copy for _, copies in sorted(self._running.items()) for copy in copies]
+
+    def _witness(self, copy: Copy, what: str) -> None:
+        now_us = self._clock.now_us
+        self.witnessed.append(Witnessed(now_us, copy.node, copy.life, what, copy.resource))
+        if copy.resource in self.watchers:
+            self.watchers[copy.resource](what)
+
+
+def primitive_of(resource: str) -> str:
+    """Return the configured name of a resource: `R` for the instance `R:1`."""
+    return resource.partition(":")[0]

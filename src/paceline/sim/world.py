@@ -21,7 +21,6 @@ from paceline.replica.requests import (
 from paceline.sim.agents import Trouble
 from paceline.sim.chance import Chance
 from paceline.sim.cibs import (
-    PROMOTABLE,
     TICKETED,
     draw_options,
     draw_shapes,
@@ -175,16 +174,8 @@ class World:
             waits_for_all=chance.percent(20),
             tell=lambda node_id, text: self.trace.tell("", text),
         )
-        self.judge = Judge(
-            self.clock,
-            self.trace,
-            is_fencing_on=self._cib_options.is_fencing_on,
-            is_freezing=self._cib_options.no_quorum_policy == "freeze",
-        )
         self.services = Services(self.clock)
-        self.services.on_start = self.judge.saw_start
-        self.services.on_promote = self.judge.saw_promote
-        self.services.on_end = self.judge.saw_end
+        self.judge = Judge(self.clock, self.trace, self.services, planner)
         self.planner = planner
         self._make, self._wiring = make, options.wiring
         self._races = 0
@@ -274,7 +265,7 @@ class World:
     def _set_remote_score(self, remote: RemoteMachine, resource: str) -> None:
         """The first remote node is the best place to promote; its agent says so by its holder."""
         daemon = self._by_name[remote.hold.member].daemon if remote.hold is not None else None
-        if resource == PROMOTABLE and remote.name in ("remote1", "guest1") and daemon is not None:
+        if remote.name in ("remote1", "guest1") and daemon is not None:
             values = ((f"master-{resource}", str(10 * SCORE_STEP)),)
             request = SetAttributes(node=remote.name, values=values)
             daemon.submit(RequestId(f"score-{self.clock.now_us}"), request, lambda answer: None)

@@ -1,0 +1,147 @@
+"""The limits and options of one configuration, read for the judge.
+
+The judge must not repeat the scheduler's mistakes, so this module works out inheritance and
+defaults on its own. It shares only the XML reader and the evaluation of rules with the product.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from paceline.cib.read_attributes import number_or, parse_flag
+from paceline.model.configuration import (
+    AttributeSet,
+    Bundle,
+    Clone,
+    Configuration,
+    Group,
+    Primitive,
+)
+from paceline.scheduler.rules import Moment, RuleContext, pick_values
+from paceline.sim.services import primitive_of
+
+UNLIMITED = 1_000_000
+"""The limit of a clone without `clone-max`: only `clone-node-max` bounds it."""
+ENDING_TASKS = ("stop", "demote", "migrate_to", "migrate_from")
+"""The operations after whose success a copy, or its promoted role, is gone from a node."""
+
+
+@dataclass(frozen=True, slots=True)
+class Limit:
+    """How many copies may exist in the whole cluster, and on one node."""
+
+    total: int = 1
+    per_node: int = 1
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ResourceRules:
+    """The rules for one primitive. The defaults apply to one that is not configured."""
+
+    meta: Mapping[str, str]
+    """Its own meta attributes, then the inherited ones, then the defaults."""
+    clone: str = ""
+    """The clone that contains it, if any."""
+    is_promotable: bool = False
+    running: Limit = Limit()
+    promoted: Limit = Limit()
+    ignored_failures: frozenset[str] = frozenset()
+    """Those of `ENDING_TASKS` that have `on-fail=ignore`."""
+
+    @property
+    def requires(self) -> str:
+        """The value of `requires` in lower case; empty for the default."""
+        return self.meta.get("requires", "").lower()
+
+
+NOT_CONFIGURED = ResourceRules(meta={})
+
+
+class Rulebook:
+    """One configuration as the judge understands it."""
+
+    def __init__(self, configuration: Configuration, now_ms: int) -> None:
+        """Read the configuration; its date rules are evaluated once, at `now_ms`."""
+        self.configuration = configuration
+        self._moment = Moment(now_ms)
+        self.options = self.values(configuration.options)
+        fencing = self.options.get("fencing-enabled", self.options.get("stonith-enabled"))
+        self.is_fencing_on = parse_flag(fencing, True)
+        self.has_startup_fencing = parse_flag(self.options.get("startup-fencing"), True)
+        self.no_quorum_policy = self.options.get("no-quorum-policy", "stop").lower()
+        self.primitives: dict[str, Primitive] = {}
+        self.members: dict[str, tuple[str, ...]] = {}
+        """The primitives that the id of a primitive, group or clone stands for, in order."""
+        self.groups: list[Group] = []
+        self._rules: dict[str, ResourceRules] = {}
+        for resource in configuration.resources:
+            if not isinstance(resource, Bundle):
+                self._add(resource, ())
+
+    def rules_of(self, resource: str) -> ResourceRules:
+        """Return the rules for a primitive, or for an instance of one."""
+        return self._rules.get(primitive_of(resource), NOT_CONFIGURED)
+
+    def values(
+        self, sets: tuple[AttributeSet, ...], primitive: Primitive | None = None, task: str = ""
+    ) -> dict[str, str]:
+        """Return the values of those sets whose rules hold; the first set with a name wins."""
+        agent = primitive.agent if primitive is not None else None
+        return pick_values(sets, RuleContext(moment=self._moment, agent=agent, operation=task))
+
+    def _add(self, resource: Primitive | Group | Clone, parents: tuple[Group | Clone, ...]) -> None:
+        """Enter a resource and what it contains; `parents` has the innermost first."""
+        self.members[resource.id] = tuple(each.id for each in _primitives(resource))
+        if isinstance(resource, Primitive):
+            self.primitives[resource.id] = resource
+            self._rules[resource.id] = self._read_rules(resource, parents)
+        elif isinstance(resource, Clone):
+            self._add(resource.child, (resource,))
+        else:
+            self.groups.append(resource)
+            for member in resource.members:
+                self._add(member, (resource, *parents))
+
+    def _read_rules(
+        self, primitive: Primitive, parents: tuple[Group | Clone, ...]
+    ) -> ResourceRules:
+        defaults = self.configuration.resource_defaults
+        inherited = tuple(each for parent in parents for each in parent.meta)
+        meta = self.values((*primitive.meta, *inherited, *defaults), primitive)
+        ignored = frozenset(t for t in ENDING_TASKS if self._on_fail(primitive, t) == "ignore")
+        clone = parents[-1] if parents else None
+        if not isinstance(clone, Clone):
+            return ResourceRules(meta=meta, ignored_failures=ignored)
+        options = self.values((*clone.meta, *clone.child.meta, *defaults))
+
+        def count(name: str, old_name: str = "", default: int = 1) -> int:
+            return number_or(options.get(name, options.get(old_name)), default)
+
+        node_max = count("clone-node-max")
+        is_unique = parse_flag(options.get("globally-unique"), node_max > 1)
+        return ResourceRules(
+            meta=meta,
+            clone=clone.id,
+            is_promotable=clone.is_master_element or parse_flag(options.get("promotable"), False),
+            running=Limit(count("clone-max", default=UNLIMITED), node_max if is_unique else 1),
+            promoted=Limit(
+                count("promoted-max", "master-max"), count("promoted-node-max", "master-node-max")
+            ),
+            ignored_failures=ignored,
+        )
+
+    def _on_fail(self, primitive: Primitive, task: str) -> str:
+        values = self.values(self.configuration.operation_defaults, primitive, task)
+        for operation in primitive.operations:
+            if operation.name == task:
+                values |= self.values(operation.meta, primitive, task) | dict(operation.attributes)
+                break
+        return values.get("on-fail", "").lower()
+
+
+def _primitives(resource: Primitive | Group | Clone) -> Iterator[Primitive]:
+    if isinstance(resource, Primitive):
+        yield resource
+    elif isinstance(resource, Group):
+        yield from resource.members
+    else:
+        yield from _primitives(resource.child)
