@@ -2,10 +2,10 @@
 
 import asyncio
 import pwd
-from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass
 from itertools import count
-from typing import Protocol, assert_never
+from typing import ParamSpec, Protocol, TypeVar, assert_never
 
 import msgspec
 from msgspec.structs import replace
@@ -13,7 +13,6 @@ from msgspec.structs import replace
 from paceline.adapters.remote.frames import Question
 from paceline.cib import hold
 from paceline.cib.remote_share import OwnWork, find_own_work, readable_share, with_own_change
-from paceline.daemon.driver import Driver
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.permissions import (
     NOT_OWN_WORK,
@@ -54,6 +53,7 @@ from paceline.model.plain_text import as_plain_json, as_plain_text
 from paceline.model.rights import Right
 from paceline.model.status import ChangeOrigin
 from paceline.ports.clock import Clock
+from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity
 from paceline.replica.requests import (
     ClearHistory,
@@ -85,6 +85,8 @@ HELD = (
 )
 
 Json = dict[str, object]
+_Arguments = ParamSpec("_Arguments")
+_Result = TypeVar("_Result")
 
 _NOT_REACHED = {
     Goal.IDLE: "the cluster has not settled",
@@ -98,6 +100,57 @@ class Checker(Protocol):
 
     def __call__(self, running: bytes, submitted: bytes, *, is_forced: bool) -> str:
         """Return the problems in sentences, empty where there are none."""
+        ...
+
+
+class RunAside(Protocol):
+    """Runs slow work without stalling the loop, as `asyncio.to_thread` does."""
+
+    def __call__(
+        self,
+        work: Callable[_Arguments, _Result],
+        /,
+        *args: _Arguments.args,
+        **kwargs: _Arguments.kwargs,
+    ) -> Awaitable[_Result]:
+        """Return what the work returns."""
+        ...
+
+
+class Driven(Protocol):
+    """The part of `driver.Driver` that answers need; the simulator has its own."""
+
+    @property
+    def replica(self) -> DrivenReplica:
+        """The replica, for reading."""
+        ...
+
+    @property
+    def changes(self) -> int:
+        """How many events may have changed configuration or status."""
+        ...
+
+    @property
+    def is_leaving(self) -> bool:
+        """Whether the daemon is about to end."""
+        ...
+
+    async def submit(
+        self, request_id: RequestId, request: Request, *, timeout_ms: int
+    ) -> RequestAnswer:
+        """Submit a request and return its answer; `unknown` where none comes in time."""
+        ...
+
+    async def wait_until(self, is_reached: Callable[[], bool], *, timeout_ms: int) -> bool:
+        """Wait until the condition holds; say whether it did in time."""
+        ...
+
+    async def wait_for_whole(self) -> None:
+        """Wait until the replica may be read."""
+        ...
+
+    def internals(self) -> dict[str, str]:
+        """Return the driver's own figures."""
         ...
 
 
@@ -127,7 +180,7 @@ class Answerer:
 
     def __init__(
         self,
-        driver: Driver,
+        driver: Driven,
         *,
         identity: Identity,
         notes: NoteLog,
@@ -135,10 +188,12 @@ class Answerer:
         check_configuration: Checker,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
+        run_aside: RunAside = asyncio.to_thread,
     ) -> None:
         """Answer for this node; `figures` are those of the adapters, for people."""
         self._is_engine_blocked = is_engine_blocked
         self._figures = figures
+        self._run_aside = run_aside
         self._driver = driver
         self._identity = identity
         self._notes = notes
@@ -194,7 +249,7 @@ class Answerer:
         await self._driver.wait_for_whole()
         replica = self._driver.replica
         active = active_on(replica.status(), node)
-        return await asyncio.to_thread(find_own_work, replica.configuration, node, active)
+        return await self._run_aside(find_own_work, replica.configuration, node, active)
 
     async def find_refusal(self, ask: Ask, peer: Peer) -> Json | None:
         """Return the answer to who may not ask this, None to who may.
@@ -216,7 +271,7 @@ class Answerer:
         if isinstance(ask, AskConfigure) and ask.based_on != replica.version:
             # What is looked at here has to be what the change is applied to.
             return refusal("version-moved", "the configuration was changed meanwhile")
-        problem = await asyncio.to_thread(find_refusal, user, replica.configuration, ask)
+        problem = await self._run_aside(find_refusal, user, replica.configuration, ask)
         return refusal("not-permitted", problem) if problem else None
 
     async def _state(self, ask: AskState, peer: Peer) -> bytes:
@@ -229,10 +284,10 @@ class Answerer:
         if peer.remote:
             status = replace(status, local_node=peer.remote) if status is not None else None
             if Part.CONFIGURATION in ask.parts:
-                share = await asyncio.to_thread(readable_share, replica.configuration)
+                share = await self._run_aside(readable_share, replica.configuration)
                 shown = Readable(configuration=share, has_status=True)
         elif user:
-            shown = await asyncio.to_thread(readable_by, user, replica.configuration)
+            shown = await self._run_aside(readable_by, user, replica.configuration)
         if shown.configuration is None:
             return encode_line(refusal("not-permitted", f"user '{user}' may read nothing"))
         if Part.CONFIGURATION in ask.parts:
@@ -294,14 +349,14 @@ class Answerer:
             replica = self._driver.replica
             if ask.based_on != replica.version:
                 return refusal("version-moved", "the configuration was changed meanwhile")
-            whole = await asyncio.to_thread(
+            whole = await self._run_aside(
                 with_own_change, replica.configuration, ask.configuration.encode(), work
             )
             if whole is None:
                 return refusal("not-permitted", NOT_OWN_WORK)
             ask = replace(ask, configuration=whole.decode())
         if isinstance(ask, AskConfigure):
-            problem = await asyncio.to_thread(
+            problem = await self._run_aside(
                 self._check,
                 self._driver.replica.configuration,
                 ask.configuration.encode(),
@@ -309,7 +364,7 @@ class Answerer:
             )
             if problem:
                 return refusal("invalid", problem)
-            if ask.client != hold.CLIENT and await asyncio.to_thread(
+            if ask.client != hold.CLIENT and await self._run_aside(
                 hold.is_broken_by, self._driver.replica.configuration, ask.configuration.encode()
             ):
                 return refusal("held", HELD)
@@ -411,7 +466,7 @@ class Answerer:
             return
         try:
             yield encode_line({"ok": True})
-            while not self._driver.leaving.done():
+            while not self._driver.is_leaving:
                 while subscription.waiting:
                     time_ms, note = subscription.waiting.popleft()
                     record = {**msgspec.structs.asdict(note), "facts": dict(note.facts)}

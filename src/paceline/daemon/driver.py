@@ -297,6 +297,11 @@ class Driver:
 
     # Clients
 
+    @property
+    def is_leaving(self) -> bool:
+        """Say whether the daemon is about to end."""
+        return self.leaving.done()
+
     async def submit(
         self, request_id: RequestId, request: Request, *, timeout_ms: int
     ) -> RequestAnswer:
