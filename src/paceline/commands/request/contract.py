@@ -1,5 +1,6 @@
 """What a command is: its declaration, what it is given, what it gives back."""
 
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum
@@ -159,6 +160,10 @@ class Ports:
     corosync_conf_path: str = "/etc/corosync/corosync.conf"
     now_ms: Callable[[], int]
     """The moment, in milliseconds since 1970."""
+    monotonic_ms: Callable[[], int] = lambda: time.monotonic_ns() // 1_000_000
+    """A clock for deadlines, which never jumps."""
+    pause: Callable[[int], None] = lambda wait_ms: time.sleep(wait_ms / 1000)
+    """Waits so many milliseconds."""
     open_node: Callable[[], "Node"]
     open_peers: Callable[[], "Peers"]
     open_engine_tools: Callable[[], "EngineTools"]
