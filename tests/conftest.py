@@ -11,6 +11,8 @@ from hypothesis import settings
 from tests.budget import budget
 from tests.forgetful_disk import ForgetfulDisk
 
+pytest_plugins = ["tests.suite_plugin"]
+
 ROOT = Path(__file__).parents[1]
 
 settings.register_profile("paceline", budget())

@@ -1,0 +1,145 @@
+"""Divide the tests into jobs, and decide which jobs run at the same time.
+
+A job is one pytest process. Tests on real nodes mostly wait for timers, so many of them fit on one
+processor. The recorded durations say how long each job takes and how much processor time it needs.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import PurePosixPath
+
+REAL_NODE_MARKERS = frozenset({"lab", "real_corosync", "large", "machines"})
+LOAD_PER_PROCESSOR = 0.85
+"""The rest is for bursts: a node that gets no processor for a second is declared lost."""
+SPLIT_ABOVE_S = 150.0
+"""A longer job is split where its tests allow it, so that the run does not end with one job."""
+RECORDED_FROM_S = 1.0
+"""A faster test without real nodes is not recorded: there are thousands of them."""
+HEADER = "seconds\tcpu_seconds\ttest"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Duration:
+    """Wall time and processor time, with the test's fixtures and all processes that it started."""
+
+    wall_s: float
+    cpu_s: float
+
+
+UNRECORDED_REAL = Duration(wall_s=30.0, cpu_s=15.0)
+UNRECORDED_PURE = Duration(wall_s=0.03, cpu_s=0.03)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Case:
+    """A collected test. `shares_fixture`: it uses a fixture that lives as long as its module."""
+
+    id: str
+    markers: frozenset[str] = frozenset()
+    shares_fixture: bool = False
+
+    @property
+    def file(self) -> str:
+        """The path of its module."""
+        return self.id.partition("::")[0]
+
+    @property
+    def is_real(self) -> bool:
+        """Say whether it starts real nodes or real services."""
+        return bool(self.markers & REAL_NODE_MARKERS)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Job:
+    """Tests that run in one process, in order. `load` is the number of processors it keeps busy."""
+
+    name: str
+    tests: tuple[str, ...]
+    is_real: bool
+    wall_s: float
+    load: float
+
+
+def make_jobs(cases: Iterable[Case], durations: Mapping[str, Duration]) -> list[Job]:
+    """Return the jobs, longest first: real-node tests by file, the others by top folder."""
+    groups: dict[str, list[Case]] = {}
+    for case in cases:
+        folder = "/".join(PurePosixPath(case.file).parts[:2]) + "/"
+        groups.setdefault(case.file if case.is_real else folder, []).append(case)
+    jobs = []
+    for name, group in groups.items():
+        parts = _split(group, durations)
+        for number, part in enumerate(parts, start=1):
+            label = f"{name} ({number} of {len(parts)})" if len(parts) > 1 else name
+            jobs.append(_job(label, part, durations))
+    return sorted(jobs, key=lambda job: (-job.wall_s, job.name))
+
+
+def _split(group: Sequence[Case], durations: Mapping[str, Duration]) -> list[list[Case]]:
+    """Cut a long group into parts of similar length; tests that share a fixture stay together."""
+    units: dict[str, list[Case]] = {}
+    for case in group:
+        is_bound = case.shares_fixture and "any_order" not in case.markers
+        units.setdefault(case.file if is_bound else case.id, []).append(case)
+    total_s = _total(group, durations).wall_s
+    part_s = total_s / (total_s // SPLIT_ABOVE_S + 1)
+    parts: dict[int, list[Case]] = {}
+    before_s = 0.0
+    for unit in units.values():
+        unit_s = _total(unit, durations).wall_s
+        number = int((before_s + unit_s / 2) / part_s) if total_s > SPLIT_ABOVE_S else 0
+        parts.setdefault(number, []).extend(unit)
+        before_s += unit_s
+    position = {case.id: index for index, case in enumerate(group)}
+    return [sorted(part, key=lambda case: position[case.id]) for part in parts.values()]
+
+
+def _total(cases: Sequence[Case], durations: Mapping[str, Duration]) -> Duration:
+    each = [
+        durations.get(case.id, UNRECORDED_REAL if case.is_real else UNRECORDED_PURE)
+        for case in cases
+    ]
+    return Duration(wall_s=sum(one.wall_s for one in each), cpu_s=sum(one.cpu_s for one in each))
+
+
+def _job(name: str, cases: Sequence[Case], durations: Mapping[str, Duration]) -> Job:
+    total = _total(cases, durations)
+    return Job(
+        name=name,
+        tests=tuple(case.id for case in cases),
+        is_real=cases[0].is_real,
+        wall_s=total.wall_s,
+        load=total.cpu_s / max(total.wall_s, UNRECORDED_PURE.wall_s),
+    )
+
+
+def find_next(
+    waiting: Sequence[Job], running: Sequence[Job], *, processors: int, labs_max: int
+) -> Job | None:
+    """Return the first waiting job that may start now.
+
+    Real-node jobs start while their loads fit on the processors. The others run at a lower
+    priority and use what is left: one at a time beside labs, one per processor without labs.
+    """
+    labs = [job for job in running if job.is_real]
+    room = processors * LOAD_PER_PROCESSOR - sum(job.load for job in labs)
+    pure_max = max(1, processors // 2) if labs or any(j.is_real for j in waiting) else processors
+    for job in waiting:
+        if not job.is_real:
+            if len(running) - len(labs) < pure_max:
+                return job
+        elif not labs or (len(labs) < labs_max and job.load <= room):
+            return job
+    return None
+
+
+def parse_durations(text: str) -> dict[str, Duration]:
+    """Return the durations of a table that `format_durations` wrote, by test."""
+    rows = (line.split("\t", 2) for line in text.splitlines()[1:])
+    return {test: Duration(wall_s=float(wall), cpu_s=float(cpu)) for wall, cpu, test in rows}
+
+
+def format_durations(durations: Mapping[str, Duration]) -> str:
+    """Return a table with a row per test, sorted by name so that a diff shows what changed."""
+    rows = [f"{one.wall_s:.1f}\t{one.cpu_s:.1f}\t{test}" for test, one in sorted(durations.items())]
+    return "\n".join([HEADER, *rows, ""])
