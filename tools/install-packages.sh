@@ -3,6 +3,7 @@
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
 # only says what is missing, `--large` installs what the tests with other people's programs need too,
 # `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests.
+# Several of these may be given, and are installed together.
 set -eu
 
 PATH=$PATH:/usr/sbin:/sbin
@@ -110,8 +111,9 @@ missing_more_machines() {
     missing_remoted
 }
 
-# What is wanted beyond the ordinary: the list, by the name of a function.
-wanted=missing
+# The lists that were asked for, by the names of their functions.
+lists=missing
+wanted() { for list in $lists; do $list; done | awk '!seen[$1]++'; }
 
 # The lines of `missing`, one field of each, once.
 packages() { printf '%s\n' "$1" | awk -v field="$2" 'NF && !seen[$field]++ { printf "%s ", $field }'; }
@@ -205,7 +207,7 @@ apt_install() {
 }
 
 main() {
-    lines=$($wanted)
+    lines=$(wanted)
     [ -n "$lines" ] || return 0
     say "Missing on this machine:"
     printf '%s\n' "$lines" | awk '{ name = $1; $1 = $2 = ""; sub(/^ +/, ""); printf "  %-18s %s\n", name, $0 }'
@@ -226,14 +228,19 @@ main() {
     else
         fail "neither apt-get nor dnf is here" "Install by hand: $(packages "$lines" 1)"
     fi
-    lines=$($wanted)
+    lines=$(wanted)
     [ -z "$lines" ] || fail "still missing after installation: $(packages "$lines" 1)" \
         "Try by hand: sudo apt-get install $(packages "$lines" 1)"
 }
 
 case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
-    *) case ${1:-} in --browser | --large | --machines | --more-machines) main; wanted=missing_$(say "${1#--}" | tr - _); shift ;; esac
+    *) while :; do
+           case ${1:-} in
+               --browser | --large | --machines | --more-machines) lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
+               *) break ;;
+           esac
+       done
        main "$@"
        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
            fail "Python 3.11 or later is needed, this machine's python3 is older" \
