@@ -20,6 +20,7 @@ from paceline.cib.read import snapshot_of_file
 from paceline.model.agent_name import SERVICES
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.scheduler import schedule
+from paceline.sim.generators.containers import TRANSITION_S
 
 Key = TypeVar("Key", int, str)
 SYSTEM_PATH = "/usr/sbin:/usr/bin"
@@ -142,6 +143,33 @@ def ask_peer(cib: bytes, now_s: int) -> Answer:
     if done.returncode:
         raise NoAnswerError(done.stderr.decode(errors="replace"))
     return answer_of_peer(report, etree.fromstring(graph), _unique_names(cib))
+
+
+def peer_transition(cib: bytes, failure: str) -> bytes:
+    """Return the CIB after the peer's transition; as it was if the peer refuses."""
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = Path(scratch)
+        (folder / "cib.xml").write_bytes(cib)
+        try:
+            subprocess.run(
+                [PEER, "-x", str(folder / "cib.xml"), "-S", "-Q", "-O", str(folder / "out.xml"),
+                 "-t", iso_time(TRANSITION_S), *(["-F", failure] if failure else [])],
+                capture_output=True, timeout=PEER_SECONDS_MAX, check=False,
+                env=peer_environment(scratch),
+            )  # fmt: skip
+            return _without_cancels((folder / "out.xml").read_bytes())
+        except (OSError, subprocess.TimeoutExpired):
+            return cib
+
+
+def _without_cancels(cib: bytes) -> bytes:
+    """Take away what a simulation records of cancellations: a real node does not."""
+    root = etree.fromstring(cib)
+    for entry in list(root.iter("lrm_rsc_op")):
+        parent = entry.getparent()
+        if entry.get("operation") == "cancel" and parent is not None:
+            parent.remove(entry)
+    return etree.tostring(root)
 
 
 def peer_environment(scratch: str) -> dict[str, str]:

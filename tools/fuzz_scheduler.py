@@ -4,10 +4,14 @@
     ./dev fuzz-scheduler --containers           with bundles, guest nodes and remote nodes
     ./dev fuzz-scheduler --situation NAME       around one rule; "all" takes each in turn
     ./dev fuzz-scheduler --cib FILE             one CIB of your own
+    ./dev fuzz-scheduler --rules                check the safety rules only; needs no Pacemaker
 
 Compared are where everything will be (L1), what is done (L2) and, where both do the same, what
 waits for what (L3). What differs is shrunk to a small CIB, and both answers are shown. The
 environment variable CRM_SIMULATE may name the program of another release.
+
+Each of our plans is also checked against the rules of `paceline.sim.plan_rules`. With --rules, the
+clusters come from all generators in turn, and each plan is interrupted and made again.
 """
 
 import argparse
@@ -19,14 +23,23 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from fuzz_answers import Answer, NoAnswerError, ask_ours, ask_peer, is_peer_installed
-from fuzz_containers import make_container_cib
+from fuzz_answers import (
+    Answer,
+    NoAnswerError,
+    ask_ours,
+    ask_peer,
+    is_peer_installed,
+    peer_transition,
+)
+from fuzz_rules import check_rules, violations_of
 from fuzz_shrink import shrink
 
+from paceline.sim.generators.containers import make_container_cib
 from paceline.sim.generators.mixed import NOW_S, make_cib
 from paceline.sim.generators.scene import ON_PURPOSE
 from paceline.sim.generators.situations import SITUATIONS, make_situation
 
+LEVELS = ("crash", "rules", "L1", "L2", "L3")
 LINES_MAX = 12
 """How many differing waits are listed."""
 
@@ -42,7 +55,12 @@ def main(words: list[str]) -> int:
     parser.add_argument("--cib", type=Path, help="compare this CIB instead")
     parser.add_argument("--no-shrink", action="store_true", help="only name the seeds")
     parser.add_argument("--out", type=Path, help="keep the small CIBs here, as SEED-LEVEL.xml")
+    parser.add_argument("--rules", action="store_true", help="check plans and replans by rules")
     given = parser.parse_args(words)
+    if given.rules:
+        if given.containers or given.situation or given.cib or given.no_shrink:
+            parser.error("--rules takes only --seed, --count and --out")
+        return check_rules(given.seed, given.count, given.out)
     if not is_peer_installed():
         print("crm_simulate is not installed (package pacemaker-cli-utils): nothing to compare.")
         return 0
@@ -52,7 +70,9 @@ def main(words: list[str]) -> int:
         print(report(cib) if level not in ("", "none") else f"No difference{level and ' to see'}.")
         return 1 if level not in ("", "none") else 0
     makers: dict[str, Callable[[int], bytes]] = {
-        "": make_container_cib if given.containers else make_cib
+        "": partial(make_container_cib, transition=peer_transition)
+        if given.containers
+        else make_cib
     }
     if given.situation is not None:
         names = list(SITUATIONS) if given.situation == "all" else [given.situation]
@@ -90,7 +110,7 @@ def fuzz(
             (out / f"{seed}-{level}.xml").write_bytes(cib)
     seconds = time.monotonic() - began
     compared = count - totals["none"]
-    parts = [f"{level} {totals[level]}" for level in ("crash", "L1", "L2", "L3") if totals[level]]
+    parts = [f"{level} {totals[level]}" for level in LEVELS if totals[level]]
     print(
         f"\n{count} clusters in {seconds:.0f} s: {totals['']} of {compared} alike, "
         f"first difference at {', '.join(parts) or 'none'}; not answered by the peer: "
@@ -114,6 +134,8 @@ def level_of(cib: bytes) -> str:
         ours = ask_ours(cib, NOW_S)
     except Exception:
         return "crash"
+    if violations_of(cib):
+        return "rules"
     return first_difference(ours, peer)
 
 
@@ -124,7 +146,7 @@ def _shows(cib: bytes, shape: tuple[str, ...]) -> bool:
 def shape_of(cib: bytes) -> tuple[str, ...]:
     """Return how the answers differ, without names, so that one difference shrinks to itself."""
     level = level_of(cib)
-    if level in ("", "none", "crash"):
+    if level in ("", "none", "crash", "rules"):
         return (level,)
     ours, peer = ask_ours(cib, NOW_S), ask_peer(cib, NOW_S)
     if level == "L3":
@@ -157,6 +179,7 @@ def report(cib: bytes) -> str:
         ours = ask_ours(cib, NOW_S)
     except Exception:
         return "\n".join([*lines, traceback.format_exc()])
+    lines.extend(f"  broken rule {each}" for each in violations_of(cib))
     for title, left, right in (
         ("place", [_place(each) for each in ours.places], [_place(each) for each in peer.places]),
         ("action", list(ours.actions), list(peer.actions)),

@@ -1,35 +1,47 @@
-"""Random small clusters with bundles, guest nodes and remote nodes, for `fuzz_scheduler`.
+"""Random small clusters with bundles, guest nodes and remote nodes.
 
 What such a cluster's history holds is not easily made up: containers, addresses, connections and
-what runs inside know of each other. So the peer itself carries the configuration out first, and
+what runs inside know of each other. So a scheduler carries the configuration out first, and
 then something happens: nodes are lost or leave, operations fail, the configuration changes; some
 transitions are cut short by a failure in their midst. The same seed gives the same CIB.
 """
 
 import random
-import subprocess
-import tempfile
-from collections.abc import Sequence
-from pathlib import Path
+from collections.abc import Callable, Sequence
 
-from fuzz_answers import PEER, PEER_SECONDS_MAX, iso_time, peer_environment
 from lxml import etree
 
+from paceline.cib.read import snapshot_of_file
+from paceline.cib.write_status import cib_with_status
+from paceline.foresight.events import parse_result
+from paceline.foresight.world import carry_out
+from paceline.scheduler import schedule
 from paceline.sim.generators.mixed import FEATURE_SET, NOW_S, SCORES
 
 Element = etree._Element
+Transition = Callable[[bytes, str], bytes]
+"""Returns a CIB after its next plan. The text, if any, is a failure: `R_start_0@NODE=RC`."""
 EVENTS_MAX = 3
 GUEST_HOST = ("ocf", "heartbeat", "VirtualDomain")
+TRANSITION_S = NOW_S - 600
+"""When the plans were carried out."""
 
 
-def make_container_cib(seed: int) -> bytes:
-    """Return the CIB of a seed."""
-    return _Maker(random.Random(seed)).make()
+def _own_transition(cib: bytes, failure: str) -> bytes:
+    snapshot = snapshot_of_file(cib, TRANSITION_S * 1000)
+    world = carry_out(snapshot, schedule(snapshot), [parse_result(failure)] if failure else [])
+    return cib_with_status(cib, world.snapshot.status)
+
+
+def make_container_cib(seed: int, transition: Transition = _own_transition) -> bytes:
+    """Return the CIB of a seed. Paceline's scheduler, or the given one, makes its history."""
+    return _Maker(random.Random(seed), transition).make()
 
 
 class _Maker:
-    def __init__(self, chance: random.Random) -> None:
+    def __init__(self, chance: random.Random, transition: Transition) -> None:
         self.chance = chance
+        self.transition = transition
         self.numbers: dict[str, int] = {}
         self.members: list[str] = []
         self.remotes: list[str] = []
@@ -320,10 +332,10 @@ class _Maker:
     # What happens
 
     def _settled(self, cib: bytes) -> bytes:
-        """Let the peer carry out what it wants until it wants nothing, or nearly."""
+        """Let the scheduler carry out what it wants until it wants nothing, or nearly."""
         for _ in range(3):
-            cib = self._promotion_scores(self._carry_out(cib, []))
-        return self._carry_out(cib, []) if self.often(85) else cib
+            cib = self._promotion_scores(self.transition(cib, ""))
+        return self.transition(cib, "") if self.often(85) else cib
 
     def _promotion_scores(self, cib: bytes) -> bytes:
         root = etree.fromstring(cib)
@@ -344,22 +356,6 @@ class _Maker:
             return
         self.pairs(found, "instance_attributes", {name: value})
 
-    def _carry_out(self, cib: bytes, words: list[str]) -> bytes:
-        """Return the CIB after the peer's transition; as it was if the peer refuses."""
-        with tempfile.TemporaryDirectory() as scratch:
-            folder = Path(scratch)
-            (folder / "cib.xml").write_bytes(cib)
-            try:
-                subprocess.run(
-                    [PEER, "-x", str(folder / "cib.xml"), "-S", "-Q", "-O", str(folder / "out.xml"),
-                     "-t", iso_time(NOW_S - 600), *words],
-                    capture_output=True, timeout=PEER_SECONDS_MAX, check=False,
-                    env=peer_environment(scratch),
-                )  # fmt: skip
-                return _without_cancels((folder / "out.xml").read_bytes())
-            except (OSError, subprocess.TimeoutExpired):
-                return cib
-
     def _event(self, cib: bytes) -> bytes:
         kind = self.chance.choices(
             ("node", "fail", "cut", "change", "go on"), (28, 28, 16, 30, 10)
@@ -372,7 +368,7 @@ class _Maker:
             return self._cut(self._changed(cib) if self.often(60) else self._node_event(cib))
         if kind == "change":
             return self._changed(cib)
-        return self._carry_out(cib, [])
+        return self.transition(cib, "")
 
     def _node_event(self, cib: bytes) -> bytes:
         root = etree.fromstring(cib)
@@ -419,7 +415,7 @@ class _Maker:
         ]  # fmt: skip
 
     def _failure(self, cib: bytes) -> bytes:
-        """Let a recurring monitor, else a start, have failed; the peer injects it as an event."""
+        """Let a recurring monitor, else a start, have failed."""
         found = self._operations(cib)
         found = [each for each in found if each[3] != "0"] or found
         if not found:
@@ -443,7 +439,7 @@ class _Maker:
         )
         if state is None or history is None:
             return cib
-        # As the peer's simulation counts, so that what it records later comes after this.
+        # As a simulation counts, so that what it records later comes after this.
         entries = sorted(history, key=lambda each: int(each.get("call-id", "0")))
         for number, each in enumerate(entries, start=1):
             each.set("call-id", str(number))
@@ -470,7 +466,7 @@ class _Maker:
 
     def _cut(self, cib: bytes) -> bytes:
         """Carry the next transition out in part: one of its operations fails."""
-        after = self._carry_out(cib, [])
+        after = self.transition(cib, "")
         before = {self._key(each) for each in self._operations(cib)}
         fresh = [each for each in self._operations(after) if self._key(each) not in before]
         if not fresh:
@@ -479,7 +475,7 @@ class _Maker:
         if task == "monitor" and interval == "0":
             return after
         rc = self.one(("1", "5") if task == "start" else ("1",))
-        return self._carry_out(cib, ["-F", f"{rsc}_{task}_{interval}@{node}={rc}"])
+        return self.transition(cib, f"{rsc}_{task}_{interval}@{node}={rc}")
 
     def _key(self, each: tuple[str, str, str, str, Element]) -> tuple[str, ...]:
         return (*each[:4], str(each[4].get("call-id")))
@@ -529,13 +525,3 @@ class _Maker:
                 parent = constraint.getparent()
                 assert parent is not None
                 parent.remove(constraint)
-
-
-def _without_cancels(cib: bytes) -> bytes:
-    """Take away what a simulation records of cancellations: a real node does not."""
-    root = etree.fromstring(cib)
-    for entry in list(root.iter("lrm_rsc_op")):
-        parent = entry.getparent()
-        if entry.get("operation") == "cancel" and parent is not None:
-            parent.remove(entry)
-    return etree.tostring(root)

@@ -1,0 +1,129 @@
+"""The snapshot and the plan joined: which copies may be running when an action begins."""
+
+from collections import defaultdict
+
+from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.snapshot import Snapshot
+from paceline.sim.plan_rules.copies import Copy, find_copies
+from paceline.sim.plan_rules.graph import Graph
+from paceline.sim.plan_rules.nodes import Members
+from paceline.sim.plan_rules.resources import Resource, Resources
+from paceline.sim.plan_rules.settings import Options
+
+
+class Facts:
+    """Everything that the rules ask about one plan."""
+
+    def __init__(self, snapshot: Snapshot, plan: Plan) -> None:
+        """Read the snapshot and index the plan, which must be acyclic."""
+        self.snapshot = snapshot
+        self.plan = plan
+        self.options = Options(snapshot)
+        self.resources = Resources(snapshot)
+        self.members = Members(snapshot, self.options, self.resources.containers)
+        self.fencings = {
+            str(each.node): each
+            for each in plan.actions
+            if each.kind is ActionKind.FENCE and each.task != "on"
+        }
+        self._operations: defaultdict[str, list[PlannedAction]] = defaultdict(list)
+        for action in plan.actions:
+            if action.kind is ActionKind.RESOURCE and not action.interval_ms:
+                self._operations[self.resources.get(action.resource).name].append(action)
+        self._copies: defaultdict[str, list[Copy]] = defaultdict(list)
+        for copy in find_copies(snapshot.status, self.resources):
+            self._copies[self.resources.get(copy.name).name].append(copy)
+        self._in_flight = {
+            action.id
+            for copies in self._copies.values()
+            for copy in copies
+            for action in self.operations_on(copy, copy.in_flight)
+        }
+        self.graph = Graph(plan, self._in_flight)
+
+    def operations(self, resource: Resource, *tasks: str) -> list[PlannedAction]:
+        """Return the plan's one-time operations of a resource. A probe's task is `monitor`."""
+        return [each for each in self._operations[resource.name] if each.task in tasks]
+
+    def operations_on(self, copy: Copy, *tasks: str) -> list[PlannedAction]:
+        """Return the plan's one-time operations of one copy."""
+        operations = self.operations(self.resources.get(copy.name), *tasks)
+        return [each for each in operations if self.is_about(each, copy)]
+
+    def to_begin(self, *tasks: str) -> list[tuple[Resource, PlannedAction]]:
+        """Return the operations that this plan will begin, each with its resource.
+
+        Exemption: an operation in flight was begun by an earlier plan, which was checked for it.
+        """
+        return [
+            (self.resources.get(each.resource), each)
+            for operations in self._operations.values()
+            for each in operations
+            if each.task in tasks and not self.is_in_flight(each)
+        ]
+
+    def is_in_flight(self, action: PlannedAction) -> bool:
+        """Say whether the action only continues an operation of an earlier plan."""
+        return action.id in self._in_flight
+
+    def is_same_instance(self, one: str, other: str) -> bool:
+        """Say whether two names of one resource are interchangeable."""
+        cloning = self.resources.get(one).cloning
+        return one == other or cloning is None or not cloning.is_unique
+
+    def is_about(self, action: PlannedAction, copy: Copy) -> bool:
+        """Say whether an operation of the copy's resource acts on this copy."""
+        return action.node == copy.node and self.is_same_instance(action.resource, copy.name)
+
+    def copies(self, resource: Resource) -> list[Copy]:
+        """Return the copies that may be running before the plan begins."""
+        return [each for each in self._copies[resource.name] if self._counts(resource, each)]
+
+    def _counts(self, resource: Resource, copy: Copy) -> bool:
+        container = self.resources.containers.get(copy.node)
+        if container is not None:
+            # Nothing runs in a guest whose container is stopped.
+            return bool(self.copies(self.resources.get(container)))
+        if not self.options.has_fencing:
+            # Exemption: with fencing off the user accepts that a lost node counts as stopped.
+            return not self._is_unreachable(copy.node)
+        # Exemption: requires=quorum or nothing asks for recovery without waiting for fencing.
+        is_lost = copy.node in self.fencings or self._is_unreachable(copy.node)
+        return resource.requires_fencing or not is_lost
+
+    def _is_unreachable(self, node: str) -> bool:
+        if node in self.members.names:
+            return node in self.members.down or node in self.members.unclean
+        return not self.copies(self.resources.get(node))
+
+    def has_ended(self, copy: Copy, action: PlannedAction) -> bool:
+        """Say whether the copy is certain to be gone when the action begins.
+
+        A probe proves that too: one that finds anything fails, and its followers never begin.
+        """
+        ends = self.operations_on(copy, "stop", "monitor")
+        if any(self.graph.is_before(each, action) for each in ends):
+            return True
+        # The connection to a guest node, which has the node's name, ends with the guest.
+        is_connection = copy.name in self.resources.containers
+        return self.is_node_off(copy.node, action) or (
+            is_connection and self.is_node_off(copy.name, action)
+        )
+
+    def is_node_off(self, node: str, action: PlannedAction) -> bool:
+        """Say whether the node is fenced before the action; a guest, by its container's end."""
+        fencing = self.fencings.get(node)
+        if fencing is not None and self.graph.is_before(fencing, action):
+            return True
+        container = self.resources.containers.get(node)
+        return container is not None and all(
+            self.has_ended(each, action) for each in self.copies(self.resources.get(container))
+        )
+
+    def is_managed(self, copy: Copy) -> bool:
+        """Say whether the configuration lets the cluster stop the copy."""
+        return (
+            self.resources.get(copy.name).is_managed
+            and not self.options.in_maintenance
+            and copy.node not in self.members.in_maintenance
+        )

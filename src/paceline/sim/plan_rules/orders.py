@@ -1,0 +1,143 @@
+"""The rule *ordered*: mandatory orders, sets and groups hold, and so do their inverses.
+
+For an order "A before B" and an action of B, three things are checked:
+
+- it waits for A's action, where the plan has one;
+- it waits for A's action in flight, also where the plan does not have that;
+- A is in the state that the order asks for: B does not start while A is stopped, and A is not
+  stopped while B keeps running.
+"""
+
+from collections.abc import Iterator
+
+from paceline.model.identifiers import ActionId
+from paceline.model.plan import PlannedAction
+from paceline.sim.plan_rules.copies import Copy
+from paceline.sim.plan_rules.facts import Facts
+from paceline.sim.plan_rules.graph import reachable
+from paceline.sim.plan_rules.order_pairs import INVERSE, RISING, Pair, find_pairs
+from paceline.sim.plan_rules.violation import Rule, Violation, describe
+
+BEGINS = {"start": ("start", "migrate_to", "migrate_from")}
+ENDS = {"start": ("start", "migrate_from")}
+"""A live migration stands for the start on its target."""
+
+
+def check_ordered(facts: Facts) -> Iterator[Violation]:
+    """Check every action that an order puts second."""
+    pairs = [
+        (pair, then)
+        for pair in find_pairs(facts.snapshot, facts.resources)
+        for then in facts.operations(pair.then, *BEGINS.get(pair.then_task, (pair.then_task,)))
+        if not facts.is_in_flight(then)
+    ]
+    excused = _contradictory(facts, pairs)
+    for pair, then in pairs:
+        if pair.source not in excused:
+            for problem in _problems(facts, pair, then):
+                yield Violation(Rule.ORDERED, then, f"{problem} ({pair.source})")
+
+
+def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
+    for first in _firsts(facts, pair, then):
+        if not facts.graph.is_before(first, then):
+            yield f"does not wait for {describe(first)}"
+    copies = [each for each in facts.copies(pair.first) if _is_near(pair, each.node, then)]
+    for copy in copies:
+        if copy.in_flight == pair.first_task and not _awaits(facts, copy, then):
+            yield f"does not wait for {copy}"
+    if not pair.is_dependency:
+        return
+    if pair.first_task in RISING:
+        if not _is_up(facts, pair, copies, then):
+            yield f"may begin although {pair.first.name} does not {pair.first_task}"
+    else:
+        for copy in copies:
+            if _is_left_up(facts, pair, copy, then):
+                yield f"may begin although {copy} does not {pair.first_task}"
+
+
+def _firsts(facts: Facts, pair: Pair, then: PlannedAction) -> list[PlannedAction]:
+    """Return the actions of the plan that the order puts before this one."""
+    tasks = ENDS.get(pair.first_task, (pair.first_task,))
+    if then.migrate_target and pair.first_task == "start":
+        # Exemption: where both migrate live, both are up all the time.
+        tasks = ("start",)
+    return [
+        each for each in facts.operations(pair.first, *tasks) if _is_near(pair, each.node, then)
+    ]
+
+
+def _is_near(pair: Pair, node: str, then: PlannedAction) -> bool:
+    """Say whether the order holds between an instance on that node and the action."""
+    if pair.is_per_node and (pair.first.bundle or pair.then.bundle):
+        return False
+    return not pair.is_per_node or node == (then.migrate_target or then.node)
+
+
+def _awaits(facts: Facts, copy: Copy, then: PlannedAction) -> bool:
+    """Say whether the action begins only after the copy's operation in flight has ended.
+
+    Any operation on that copy will do, because a node runs one at a time for each resource.
+    """
+    operations = facts.operations_on(copy, "start", "stop", "promote", "demote", "migrate_to")
+    return facts.has_ended(copy, then) or any(
+        facts.graph.is_before(each, then) for each in operations
+    )
+
+
+def _is_up(facts: Facts, pair: Pair, copies: list[Copy], then: PlannedAction) -> bool:
+    """Say whether the first resource is started, or promoted, somewhere when the action begins."""
+    if _firsts(facts, pair, then) or (pair.is_per_node and (pair.first.bundle or pair.then.bundle)):
+        return True
+    if pair.first_task == "start":
+        return any(not facts.operations_on(each, "stop") for each in copies)
+    if pair.first.cloning is None or pair.first.cloning.promoted_max is None:
+        # Exemption: an order after the promotion of what is not promotable says nothing.
+        return True
+    return any(each.is_promoted and not facts.operations_on(each, "demote") for each in copies)
+
+
+def _is_left_up(facts: Facts, pair: Pair, copy: Copy, then: PlannedAction) -> bool:
+    """Say whether a copy that had to stop, or be demoted, first loses what it depends on."""
+    if facts.operations_on(copy, pair.first_task) or facts.has_ended(copy, then):
+        return False
+    # Exemption: a failed demotion is recovered by a stop, which follows the clone's demotions.
+    if pair.first_task == "demote" and (not copy.is_promoted or copy.has_failed_demotion):
+        return False
+    # Exemption: the cluster may not stop an unmanaged resource; the user has taken charge of it.
+    return facts.is_managed(copy) and _takes_last_copy(facts, pair, then)
+
+
+def _takes_last_copy(facts: Facts, pair: Pair, then: PlannedAction) -> bool:
+    """Say whether a stop, or a demotion, leaves the dependants without the resource."""
+    copies = [
+        each
+        for each in facts.copies(pair.then)
+        if _is_near(pair, each.node, then) and (each.is_promoted or then.task == "stop")
+    ]
+    if not copies or any(not facts.operations_on(each, then.task) for each in copies):
+        return False
+    # Exemption: a resource that migrates live is up all the time.
+    if facts.operations(pair.then, "migrate_from"):
+        return False
+    # Exemption: unless it is interleaved, an order is about the clone as a whole. As in Pacemaker,
+    # dependants keep running while the same plan replaces an instance on another node.
+    replacements = facts.operations(pair.then, INVERSE[then.task])
+    nodes = {each.node for each in copies}
+    is_whole = pair.then.cloning is not None and not pair.is_per_node
+    return not (is_whole and any(each.node not in nodes for each in replacements))
+
+
+def _contradictory(facts: Facts, pairs: list[tuple[Pair, PlannedAction]]) -> set[str]:
+    """Return the orders that no plan with these actions could satisfy together.
+
+    Exemption: the scheduler breaks such a cycle between two resources and reports it (ADR 0012).
+    """
+    if not any(each.code == "order-loop" for each in facts.plan.findings):
+        return set()
+    waits: dict[ActionId, set[ActionId]] = {each.id: set(each.after) for each in facts.plan.actions}
+    wanted = [(pair, first, then) for pair, then in pairs for first in _firsts(facts, pair, then)]
+    for _, first, then in wanted:
+        waits[then.id].add(first.id)
+    return {pair.source for pair, first, then in wanted if then.id in reachable(waits, first.id)}
