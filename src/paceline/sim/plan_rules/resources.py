@@ -103,10 +103,10 @@ class Resources:
 
     def _ignored_operations(self, primitive: Primitive) -> Iterator[str]:
         defaults = read_values(self._configuration.operation_defaults, self._now_ms)
-        on_fail = dict.fromkeys(("start", "stop", "demote"), defaults.get("on-fail"))
+        on_fail = dict.fromkeys(("start", "stop", "demote"), defaults.get("on-fail", ""))
         for each in primitive.operations:
             values = defaults | dict(each.attributes) | read_values(each.meta, self._now_ms)
-            on_fail[each.name] = values.get("on-fail")
+            on_fail[each.name] = values.get("on-fail", "")
         return (task for task, value in on_fail.items() if value == "ignore")
 
     def _add_guest(self, node: str, container: str) -> None:

@@ -18,7 +18,9 @@ def read_values(
     values: dict[str, str] = {}
     for each in sets:
         if each.rule is None or holds(each.rule, now_ms, agent):
-            values = {name: value for name, value in each.pairs if value != "#default"} | values
+            for name, value in each.pairs:
+                if value != "#default":
+                    values.setdefault(name, value)
     return values
 
 
