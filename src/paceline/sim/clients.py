@@ -72,6 +72,8 @@ class Administrators:
         self.changes: list[Change] = []
         self.may_fence = False
         self.are_away = False
+        self.hurry: Callable[[], None] | None = None
+        """Where administrators use real commands: makes one of them act, in place of an edit."""
         self.keeps_request_ids = True
         """A plant: who asks again has forgotten that he asked before."""
 
@@ -86,6 +88,9 @@ class Administrators:
 
     def change_something(self) -> None:
         """Make one change through a node whose daemon answers."""
+        if self.hurry is not None:
+            self.hurry()
+            return
         able = [m for m in self._machines if m.daemon is not None and not m.daemon.is_frozen]
         if self.are_away or not able:
             return
@@ -174,32 +179,43 @@ class Administrators:
         request: Request,
         target: NodeName = NO_NODE,
     ) -> Change:
-        change = Change(
-            marker,
-            RequestId(f"sim-{len(self.changes) + 1}"),
-            str(machine.name),
-            words,
-            self._clock.now_us,
-        )
-        self.changes.append(change)
+        request_id = RequestId(f"sim-{len(self.changes) + 1}")
+        change = self.record(machine, marker, words, request, request_id)
         change.target = target
         based = f" (on {request.based_on})" if isinstance(request, Configure) else ""
         self._trace.tell(machine.name, f"client {marker}: {words}{based}")
-        if isinstance(request, Configure):
-            self.on_ask(request.configuration)
-        self._ask(machine, change, request)
+        self.ask(machine, change, request)
         self._clock.after_ms(PATIENCE_MS, lambda: self._lose_patience(change, request))
         return change
 
-    def _ask(self, machine: Machine, change: Change, request: Request) -> None:
+    def record(
+        self, machine: Machine, marker: str, words: str, request: Request, request_id: RequestId
+    ) -> Change:
+        """Keep a request that is about to be made, for the judge."""
+        change = Change(marker, request_id, str(machine.name), words, self._clock.now_us)
+        self.changes.append(change)
+        if isinstance(request, Configure):
+            self.on_ask(request.configuration)
+        return change
+
+    def ask(
+        self,
+        machine: Machine,
+        change: Change,
+        request: Request,
+        then: Callable[[RequestAnswer], None] = lambda answer: None,
+    ) -> None:
+        """Give a recorded request to the machine's daemon, and keep the answer."""
         daemon = machine.daemon
-        if daemon is not None:
-            change.asked = daemon
-            daemon.submit(
-                change.request_id,
-                request,
-                lambda answer: self._hear(machine, change, answer, asked=daemon),
-            )
+        if daemon is None:
+            return
+
+        def hear(answer: RequestAnswer) -> None:
+            self._hear(machine, change, answer, asked=daemon)
+            then(answer)
+
+        change.asked = daemon
+        daemon.submit(change.request_id, request, hear)
 
     def _hear(
         self, machine: Machine, change: Change, answer: RequestAnswer, *, asked: Daemon
@@ -227,7 +243,7 @@ class Administrators:
                     change.request_id = RequestId(f"{change.request_id}-again")
                 elif isinstance(request, Configure):
                     request = structs.replace(request, is_repeated=True)
-                self._ask(machine, change, request)
+                self.ask(machine, change, request)
 
 
 def holds(cib: bytes, marker: str) -> bool:

@@ -108,6 +108,7 @@ class Surroundings(Protocol):
     disk: Disk
     agents: AgentHost
     remotes: dict[NodeName, RemoteMachine]
+    written_cibs: list[bytes]
 
     def after(self, delay_us: int, act: Act) -> None:
         """Let something happen on the machine, unless it loses power before."""
@@ -444,7 +445,9 @@ class Daemon:
                 if self.release is not None:
                     effect = self.release.store(effect, self.replica.configuration)
                 self._around.disk.write(effect)
-            case WriteCib() | KeepCib() | RaiseAlert():
+            case WriteCib():
+                self._around.written_cibs.append(effect.configuration)
+            case KeepCib() | RaiseAlert():
                 pass
             case KeepStanding():
                 self._around.disk.standing = effect

@@ -135,7 +135,10 @@ class SimulatedEngine:
     # What the world does to it.
 
     def configure(self, node_ids: tuple[NodeId, ...]) -> None:
-        """Let every node read another node list; votequorum judges anew by it."""
+        """Let every node read another node list; votequorum judges anew by it.
+
+        A node that is not in the list keeps the old one, and the others no longer listen to it.
+        """
         self._node_ids = node_ids
         for node_id in node_ids:
             if node_id not in self.nodes:
@@ -143,9 +146,21 @@ class SimulatedEngine:
                 self.nodes[node_id] = Corosync(node_id, voter)
                 self._part[node_id] = 0
         for corosync in self.nodes.values():
+            if corosync.node_id not in node_ids:
+                continue
             corosync.voter.configure(node_ids)
             if corosync.is_up and corosync.ring is not None:
                 self._post_quorum(corosync, corosync.voter.judge())
+        if any(each.is_up and each.node_id not in node_ids for each in self.nodes.values()):
+            self._reconsider()
+
+    def is_up(self, node_id: NodeId) -> bool:
+        """Say whether a node's Corosync runs."""
+        return node_id in self.nodes and self.nodes[node_id].is_up
+
+    def are_linked(self, one: NodeId, other: NodeId) -> bool:
+        """Say whether no partition separates two machines."""
+        return self._part.get(one, 0) == self._part.get(other, 0)
 
     def start(self, node_id: NodeId) -> None:
         """Start a node's Corosync; it will find its ring after a while."""
@@ -397,7 +412,7 @@ class SimulatedEngine:
         parts: dict[int, list[NodeId]] = {}
         for node_id in self.nodes:
             if self._is_alive(node_id):
-                is_alone = node_id in self._alone
+                is_alone = node_id in self._alone or node_id not in self._node_ids
                 place = -int(node_id) if is_alone else self._part[node_id]
                 parts.setdefault(place, []).append(node_id)
         return [frozenset(part) for _, part in sorted(parts.items())]

@@ -85,6 +85,14 @@ class Machine:
         self.is_stack_wanted = False
         self.is_gone = False
         """It was removed from the cluster for good."""
+        self.has_cluster = True
+        """It has the cluster's files: not before `cluster node add`, nor after its removal."""
+        self.unplugged = 0
+        """How many administrators keep it without power."""
+        self.keeps_corosync = False
+        """Only the daemon was told to stop."""
+        self.written_cibs: list[bytes] = []
+        """What its daemons wrote to cib.xml, oldest first: the checkpoints."""
         self.boots = 0
         self.daemon: Daemon | None = None
         self.leave: Leave | None = None
@@ -129,7 +137,7 @@ class Machine:
 
     def power_on(self) -> None:
         """Boot; when that is done, what is enabled starts."""
-        if self.is_on or self.is_gone:
+        if self.is_on or self.is_gone or self.unplugged:
             return
         self.is_on = True
         self.boots += 1
@@ -200,9 +208,9 @@ class Machine:
 
     def start_stack(self) -> None:
         """Start Corosync and the daemon, where they do not run."""
-        self.is_stack_wanted = True
+        self.is_stack_wanted, self.keeps_corosync = self.has_cluster, False
         self.leave = None
-        if not self.is_on:
+        if not self.is_on or not self.has_cluster:
             return
         if self.is_frozen:
             self.after(0, self.start_stack)
@@ -412,7 +420,7 @@ class Machine:
             self.after(1_000 * MS, self.start_daemon)
 
     def _stop_corosync(self) -> None:
-        if not self.is_stack_wanted:
+        if not self.is_stack_wanted and not self.keeps_corosync:
             self._engine.stop(self.node_id)
 
     def failed(self, why: str) -> None:
