@@ -86,6 +86,10 @@ class MemoryNode:
     ring: RingRead | None = None
     links: tuple[tuple[int, int, str], ...] = ()
     log_folders: tuple[str, ...] = ("/var/log/corosync",)
+    quorum: str = ""
+    platform: str = "bare-metal"
+    watchdog_ms: int = 0
+    watchdog_fencing_ms: int = 0
     resolves: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """Names that lead elsewhere on this node than the network has them."""
 
@@ -196,6 +200,7 @@ class MemoryNode:
     def facts(self, names: Sequence[str]) -> NodeFacts:
         # Of no network, so no second link by itself.
         third = self.addresses[0].replace("192.168.222.", "10.9.0.") + "/32"
+        remote_key = self.files.get(FileName.REMOTE_AUTHKEY)
         return NodeFacts(
             name=self.name,
             time_ms=self.clock_ms,
@@ -223,6 +228,11 @@ class MemoryNode:
             agents=1,
             links=self.links,
             log_folders=self.log_folders,
+            quorum=self.quorum,
+            platform=self.platform,
+            remote_key=hashlib.sha256(remote_key).hexdigest() if remote_key else "",
+            watchdog_ms=self.watchdog_ms,
+            watchdog_fencing_ms=self.watchdog_fencing_ms,
         )
 
     def resolve(self, name: str) -> tuple[str, ...]:
@@ -610,6 +620,9 @@ class ContentEngine:
 
     def find_conf_fault(self, text: str) -> str:
         return ""
+
+    def quorum_text(self) -> str:
+        raise UnreachableError("cluster is not currently running on this node")
 
 
 class Stopped:

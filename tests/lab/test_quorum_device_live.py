@@ -60,6 +60,18 @@ def test_either_node_goes_on_alone_with_the_devices_vote(lab: Lab) -> None:
     wait_until(lambda: "Total votes:      3" in _quorum(lab), lambda: _quorum(lab))
 
 
+def test_dead_device_is_reported_and_keeps_a_node_from_being_stopped(lab: Lab) -> None:
+    first = lab.node("worker1")
+    wait_until(lambda: "Total votes:      3" in _quorum(lab), lambda: _quorum(lab))
+    run(first, "pcs cluster stop worker2 --dry-run")
+    run(lab.node("worker3"), "pcs qdevice stop net --force")
+    wait_until(lambda: "Total votes:      2" in _quorum(lab), lambda: _quorum(lab))
+    assert "The quorum device does not vote" in run(first, "pcs status")
+    assert "warn  quorum device" in first.shell("paceline doctor").out
+    assert "loss of the quorum" in first.shell("pcs cluster stop worker2").err
+    run(lab.node("worker3"), "pcs qdevice start net")
+
+
 def test_the_device_is_taken_away_while_the_cluster_runs(lab: Lab) -> None:
     run(lab.node("worker1"), "pcs quorum device remove")
     wait_until(lambda: "2Node" in _quorum(lab), lambda: _quorum(lab))

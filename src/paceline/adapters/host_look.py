@@ -13,10 +13,12 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from paceline import __version__
+from paceline.adapters.engine_tools import QuorumTool
 from paceline.adapters.node_link import LinkError, greet, resolve_all
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.run_command import run_bounded
 from paceline.model.corosync_conf import read_names
+from paceline.model.errors import UnreachableError
 from paceline.model.node_name import is_address, is_host_name_of
 from paceline.ports.node import NodeFiles, ServiceControl
 from paceline.ports.node_calls import (
@@ -110,6 +112,7 @@ class LocalHostLook:
             agents=_count_agents(),
             corosync_system=self._corosync_system,
             links=self._links(),
+            quorum=self._quorum(),
             firewall=self._firewall(),
             log_folders=tuple(folder for folder in COROSYNC_LOG_FOLDERS if Path(folder).is_dir()),
         )
@@ -176,6 +179,12 @@ class LocalHostLook:
                 if node.isdecimal() and words[2] != "localhost":
                     found.append((link, int(node), words[2]))
         return tuple(found)
+
+    def _quorum(self) -> str:
+        try:
+            return QuorumTool(self._environment).quorum_text()
+        except UnreachableError:
+            return ""
 
     def _missing(self) -> tuple[str, ...]:
         path = self._environment["PATH"]

@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
+from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import as_json, output_format
@@ -74,6 +75,8 @@ def read_steady(
     else:
         snapshot = snapshot_of_input(read.document, ports.now_ms())
     ring = _find_ring(ports, snapshot, has_conf=has_conf) or assumed_ring(members_of(snapshot))
+    if ports.cib.is_live:
+        ring = ring_of(ports, snapshot)
     if not ring.votes:
         advice = "  give the file that names them:  --corosync_conf FILE"
         raise refusal("no-nodes", "the configuration has no nodes", advice=advice)

@@ -25,6 +25,20 @@ class Member(NamedTuple):
     is_local: bool
     qdevice: str | None
 
+    @property
+    def has_device_vote(self) -> bool:
+        """Say whether the quorum device is alive on this member, and casts its vote there."""
+        return (self.qdevice or "").startswith("A,V,")
+
+
+class QuorumReport(NamedTuple):
+    """The figures of `corosync-quorumtool -s` that decide quorum."""
+
+    expected_votes: int
+    needed_votes: int
+    flags: tuple[str, ...]
+    members: list[Member]
+
 
 class Link(NamedTuple):
     """A link of this node, and to how many other nodes it is down."""
@@ -75,6 +89,17 @@ def quorum_record(text: str) -> JsonRecord:
     fields = read_fields(text.replace("Activity blocked", ""))
     fields["flags"] = str(fields.get("flags", "")).split()
     return {**fields, "members": [each._asdict() for each in read_members(text)]}
+
+
+def read_quorum(text: str) -> QuorumReport | None:
+    """Return the figures of `corosync-quorumtool -s`; None if the text does not have them."""
+    fields = read_fields(text.replace("Activity blocked", ""))
+    expected, needed = fields.get("highest_expected"), fields.get("quorum")
+    if not isinstance(expected, int) or not isinstance(needed, int):
+        return None
+    return QuorumReport(
+        expected, needed, tuple(str(fields.get("flags", "")).split()), read_members(text)
+    )
 
 
 def read_links(text: str) -> list[Link]:

@@ -1,7 +1,5 @@
 """What the cluster would do if one member died at this moment, whatever it is doing."""
 
-from collections.abc import Sequence
-
 from paceline.display.dates import length_text
 from paceline.foresight.dry_run import foresee
 from paceline.foresight.events import Events, apply_events
@@ -13,19 +11,12 @@ LAST = "It is the last node that is online: nothing would run any more."
 NO_QUORUM = "The others would have no quorum."
 
 
-def keeps_quorum(now: Snapshot, lost: Sequence[str], ring: Ring) -> bool:
-    """Say whether the others would have quorum. A quorum device is taken to vote for them."""
-    members = (each.name for each in now.status.nodes if each.is_member)
-    left = tuple(name for name in members if name in ring.votes and name not in lost)
-    return now.status.is_quorate and ring.is_quorate(left, has_device=True)
-
-
 def foresee_loss(now: Snapshot, lost: str, ring: Ring, timings: Timings) -> list[str]:
     """Return lines as of `--dry-run`."""
     others = [each for each in now.status.nodes if each.name in ring.votes and each.name != lost]
     if not any(each.is_online for each in others):
         return [LAST]
-    has_quorum = keeps_quorum(now, (lost,), ring)
+    has_quorum = now.status.is_quorate and ring.keeps_quorum((lost,))
     then, _ = apply_events(now, Events(nodes_failed=(lost,), quorum=has_quorum))
     notice = f"Corosync would take about {length_text(ring.notice_ms)} to notice it."
     return [notice if has_quorum else f"{notice} {NO_QUORUM}", *foresee(now, then, timings)]

@@ -234,6 +234,20 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     """`firewalld`, `ufw`, `nft`, or "" where none was found."""
     log_folders: tuple[str, ...] = (COROSYNC_LOG_FOLDERS[0],)
     """Which of COROSYNC_LOG_FOLDERS are there; older releases do not say."""
+    quorum: str = ""
+    """The output of `corosync-quorumtool -s`, where Corosync runs."""
+    platform: str = ""
+    """What the node runs on (`model.platforms`); older releases do not say."""
+    remote_key: str | None = None
+    """The digest of the key for remote nodes, "" if it is missing; older releases do not say."""
+    watchdog_ms: int = 0
+    """The timeout of the watchdog that the daemon feeds, or is configured to; 0 if unknown."""
+    watchdog_fencing_ms: int = 0
+    """`stonith-watchdog-timeout` in the node's copy of the configuration."""
+
+    def is_active(self, service: Service) -> bool:
+        """Say whether a service runs."""
+        return ServicesRead(states=self.services).is_active(service)
 
 
 class File(Struct, frozen=True, kw_only=True):

@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 from tests.chronicle.kept_cluster import KeptCluster, Prompt
+from tests.commands.quorum_reports import report
 
 from paceline.cib.fence_tests import DAY_MS, parse_schedule
 from paceline.commands.dispatch.run import Places
@@ -17,6 +18,8 @@ from paceline.ports.node_calls import Service, ServicesRead, ServiceState
 from paceline.replica.requests import DeclareFailed
 
 ALWAYS = "stonith schedule set every=30d window=00:00-23:59"
+NODES = "".join(f"node {{\nname: {name}\nnodeid: {n}\n}}\n" for n, name in enumerate("abc", 1))
+CONF = f"nodelist {{\n{NODES}}}\n"
 
 
 class Admin(Prompt):
@@ -31,11 +34,12 @@ class Admin(Prompt):
         """Each node that was to be fenced, and what ran there then."""
 
     def _ports(self, places: Places) -> Ports:
-        votes = len(self.cluster.groups[0])
-        quorum = f"Total votes: {votes}\nQuorum: 2\n  1  1 a (local)\n  2  1 b\n  3  1 c\n"
+        up = {"abc".index(name) + 1: 1 for name in self.cluster.groups[0]}
+        quorum = report(up, expected=3, needed=2)
         read = ServicesRead(states=(ServiceState(service=Service.PACELINE, enabled=self.enabled),))
         return replace(
             super()._ports(places),
+            files=SimpleNamespace(read=lambda _: CONF),
             open_engine_tools=lambda: SimpleNamespace(quorum_text=lambda: quorum),
             open_peers=lambda: SimpleNamespace(ask=lambda asked, _: [(asked[0][0], read)]),
             open_node=lambda: SimpleNamespace(

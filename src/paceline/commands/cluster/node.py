@@ -22,6 +22,7 @@ from paceline.commands.corosync.spreading import spread
 from paceline.commands.peers.asking import check_all_present
 from paceline.commands.peers.dry_run import deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
+from paceline.commands.peers.running_votes import check_quorum_stays, read_votes
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import (
     Alias,
@@ -109,6 +110,13 @@ def remove_nodes(request: Request, ports: Ports) -> Outcome:
     after = with_nodes(root, staying)
     check_engine_takes(request, ports, render_corosync_conf(after), old=render_corosync_conf(root))
     present = check_all_present(request, peers, [node.name for node in staying])
+    check_quorum_stays(
+        request,
+        read_votes(ports, root),
+        names,
+        doing="Removing the node(s)",
+        advice="  start the nodes that are down, or remove one node at a time",
+    )
     if request.has("dry-run"):
         show_difference(request, ports, after, ())
         deeds = [deed("stop and remove", "the cluster", names)]

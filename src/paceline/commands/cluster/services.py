@@ -12,6 +12,7 @@ from functools import partial
 
 from paceline.commands.peers.dry_run import deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf
+from paceline.commands.peers.running_votes import check_quorum_stays, read_votes
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import (
@@ -28,7 +29,6 @@ from paceline.commands.request.waiting import (
     saying_obstacles,
     wait_limit_ms,
 )
-from paceline.model.corosync_conf import TWO_NODES
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.node_name import is_address
 from paceline.model.rights import Right
@@ -39,10 +39,8 @@ from paceline.ports.node_calls import (
     FilesRead,
     GetFiles,
     NodeRequest,
-    ReadServices,
     Service,
     ServiceAction,
-    ServicesRead,
 )
 from paceline.ports.peers import PeerProblem, Peers, Trouble
 
@@ -92,11 +90,19 @@ def stop(request: Request, ports: Ports) -> Outcome:
     peers = ports.open_peers()
     where = names or (peers.local_name(),)
     if not request.has("all") and not request.is_forced:
-        _check_quorum_stays(request, ports, where)
+        check_quorum_stays(
+            request,
+            read_votes(ports, read_cluster_conf(ports)),
+            where,
+            doing="Stopping the node(s)",
+            advice="  stop the whole cluster:  pcs cluster stop --all",
+            is_daemon_only=Service.COROSYNC not in services,
+        )
     if request.has("dry-run"):
         deeds = [deed("stop", _shown(services), where)]
         leaving = where if Service.PACELINE in services else ()
-        show_deeds(request, ports, deeds, leaving=leaving)
+        keeps_corosync = Service.COROSYNC not in services
+        show_deeds(request, ports, deeds, leaving=leaving, keeps_corosync=keeps_corosync)
         return Outcome()
     with saying_obstacles(request, ports):
         if names:
@@ -362,41 +368,6 @@ def _chosen(request: Request) -> tuple[Service, ...]:
     if request.has("pacemaker") == request.has("corosync"):
         return both
     return (Service.PACELINE,) if request.has("pacemaker") else (Service.COROSYNC,)
-
-
-def _check_quorum_stays(request: Request, ports: Ports, stopped: Sequence[str]) -> None:
-    """Report an error where the nodes that stay would have no quorum; `--force` overrides it.
-
-    Two nodes keep it with either one (two_node). Stopping all of them is nobody's loss.
-    """
-    names = cluster_names(ports)
-    if len(names) == TWO_NODES:
-        return
-    running = _running(ports, names)
-    active = [name for name in names if name in running]
-    staying = [name for name in active if name not in stopped]
-    if not staying or len(active) * 2 <= len(names):
-        return
-    if len(staying) * 2 <= len(names):
-        request.findings.error(
-            "quorum-lost",
-            "Stopping the node(s) will cause a loss of the quorum: "
-            f"{len(staying)} of {len(names)} would stay",
-            is_forceable=True,
-            advice="  stop the whole cluster:  pcs cluster stop --all",
-        )
-    request.findings.stop_if_errors()
-
-
-def _running(ports: Ports, names: Sequence[str]) -> set[str]:
-    """Return the nodes that run Corosync, as far as they answer."""
-    asked: list[tuple[str, NodeRequest]] = [(name, ReadServices()) for name in names]
-    answers = ports.open_peers().ask(asked, ServicesRead, wait_ms_max=STATE_MS_MAX)
-    return {
-        name
-        for name, answer in answers
-        if not isinstance(answer, PeerProblem) and answer.is_active(Service.COROSYNC)
-    }
 
 
 def _switch(request: Request, ports: Ports, action: ServiceAction) -> Outcome:

@@ -1,6 +1,6 @@
 """`paceline doctor [NODE...]`: every precondition from each node to each, with the fix."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -13,6 +13,7 @@ from paceline.commands.doctor.checks import (
     is_broken,
     shared_addresses,
 )
+from paceline.commands.doctor.quorum import check_quorum
 from paceline.commands.peers.checks import names_as_addresses, was_reached
 from paceline.commands.peers.members import NO_CLUSTER, read_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
@@ -25,7 +26,7 @@ from paceline.model.corosync_conf import (
 )
 from paceline.model.errors import InvalidRequestError
 from paceline.model.json import Json
-from paceline.model.node_name import is_same_name
+from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     Datagrams,
@@ -61,7 +62,7 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     names = tuple(dict.fromkeys(request.arguments)) or _default_names(conf, peers)
     token = ports.open_node().random_bytes(TOKEN_BYTES).hex()
     found = _look(peers, names, token, conf)
-    checks = examine(found)
+    checks = [(name, (*own, *_check_cluster(name, found, conf))) for name, own in examine(found)]
     status = 1 if is_broken(checks) or request.findings.has_errors() else 0
     if wants_json(request):
         records: list[Json] = [
@@ -78,6 +79,13 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
         return as_json({"checks": records}, status=status)
     text = with_program(_text(checks), request.program)
     return Outcome(text=text, status=status)
+
+
+def _check_cluster(name: str, found: Examined, conf: Section) -> Iterator[Check]:
+    """Make the checks that concern a node as a member of this node's cluster."""
+    facts = found.facts.get(name)
+    if facts is not None and find_name(name, found.node_names.values()):
+        yield from check_quorum(name, facts, conf)
 
 
 def _default_names(conf: Section, peers: Peers) -> tuple[str, ...]:

@@ -1,15 +1,19 @@
 """`--dry-run` of what is done to nodes: what would be done, and what the cluster would then do."""
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from paceline.cib.wording import quoted
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.running_votes import find_running_here, with_daemons
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of, timings_of
+from paceline.model.corosync_conf import Section
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.node_name import find_name
 from paceline.model.reports import Report
 from paceline.model.status import NodeStatus
 
@@ -30,14 +34,16 @@ def show_deeds(
     starting: Sequence[str] = (),
     leaving: Sequence[str] = (),
     fenced: Sequence[str] = (),
+    keeps_corosync: bool = False,
 ) -> None:
     """Show the deeds, and what would follow for the resources. Nothing is done.
 
+    With `keeps_corosync` only the daemons of the `leaving` nodes stop.
     Raises InvalidRequestError for a node that the cluster does not know.
     """
     lines = list(deeds)
     if starting or leaving or fenced:
-        lines += _what_follows(ports, starting, leaving, fenced)
+        lines += _what_follows(ports, starting, leaving, fenced, keeps_corosync=keeps_corosync)
     request.progress("\n".join(lines))
 
 
@@ -47,13 +53,31 @@ def deed(verb: str, what: str, names: Sequence[str]) -> str:
 
 
 def _what_follows(
-    ports: Ports, starting: Sequence[str], leaving: Sequence[str], fenced: Sequence[str]
+    ports: Ports,
+    starting: Sequence[str],
+    leaving: Sequence[str],
+    fenced: Sequence[str],
+    *,
+    keeps_corosync: bool,
 ) -> list[str]:
     from paceline.foresight.events import BadEventError, Events, apply_events, change_node
-    from paceline.foresight.lost_node import keeps_quorum
+    from paceline.foresight.lost_node import NO_QUORUM
+
+    notes: list[str] = []
 
     def change(before: "Snapshot") -> "Snapshot":
-        quorum = keeps_quorum(before, fenced, ring_of(ports, before)) if fenced else None
+        ring = ring_of(ports, before)
+        up, left, lost = (
+            [known for name in names if (known := find_name(name, ring.votes))]
+            for names in (starting, leaving, fenced)
+        )
+        quorum = None
+        if ring.loses_quorum(*((lost, left) if keeps_corosync else ([*lost, *left], ()))):
+            quorum = False
+            notes.append(NO_QUORUM)
+        elif up and not before.status.is_quorate:
+            active = [name for name in ring.members if name not in ring.without_daemon]
+            quorum = ring.is_quorate(tuple(dict.fromkeys((*active, *up))))
         events = Events(nodes_up=tuple(starting), nodes_failed=tuple(fenced), quorum=quorum)
         after, _lines = apply_events(before, events)
         for name in leaving:
@@ -61,10 +85,11 @@ def _what_follows(
         return after
 
     try:
-        return what_follows(ports, change)
+        lines = what_follows(ports, change)
     except BadEventError as problem:
         report = Report(code="node-unknown", message=str(problem))
         raise InvalidRequestError(report) from problem
+    return [*notes, *lines]
 
 
 def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> list[str]:
@@ -79,15 +104,22 @@ def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> li
 
 
 def ring_of(ports: Ports, now: "Snapshot") -> "Ring":
-    """Return who has which votes: by corosync.conf where that fits, else as setup gives them."""
+    """Return the votes: from Corosync, else from corosync.conf, else as setup gives them."""
     from paceline.foresight.survey.ring import assumed_ring, find_ring
 
     ids = {each.id: str(each.name) for each in now.configuration.nodes if each.kind == "member"}
     members = list(ids.values())
-    try:
-        return find_ring(read_cluster_conf(ports), members, ids) or assumed_ring(members)
-    except InvalidRequestError:
-        return assumed_ring(members)
+    conf = Section()
+    with suppress(InvalidRequestError):
+        conf = read_cluster_conf(ports)
+    ring = find_ring(conf, members, ids)
+    running = find_running_here(ports, ring, conf) if ring and ports.cib.is_live else None
+    if running is None:
+        ring = ring or assumed_ring(members)
+        present = [str(each.name) for each in now.status.nodes if each.is_member]
+        side = tuple(name for name in ring.votes if name in present)
+        running = replace(ring, members=side, has_quorum=now.status.is_quorate)
+    return with_daemons(running, now.status)
 
 
 def _leaving(node: NodeStatus) -> NodeStatus:

@@ -7,6 +7,12 @@ import msgspec
 from paceline.cib.cluster_options import FENCE_TESTS, HOLD
 from paceline.cib.wording import quoted
 from paceline.commands.peers.members import read_conf
+from paceline.commands.peers.running_votes import (
+    DEVICE_ADVICE,
+    device_warning,
+    find_running_here,
+    votes_of,
+)
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Alias,
@@ -42,7 +48,7 @@ from paceline.display.status.view import StatusView, is_true, only_named, primit
 from paceline.display.status.xml import status_xml
 from paceline.display.tool_output import quorum_record, read_members
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
-from paceline.model.errors import UnreachableError, refusal
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.model.state import NodeState, ResourceState
@@ -142,6 +148,8 @@ def status(request: Request, ports: Ports) -> Outcome:
     asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
     if asks_engine and _is_waiting_for_all(ports):
         found.insert(0, UNSEEN)
+    if ports.cib.is_live and not view.is_engine_blocked:
+        found += _corosync_warnings(ports)
     fenced = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
     found += _fencing_warnings(request, view, fenced)
     if wants_json(request):
@@ -224,6 +232,18 @@ def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: b
     if view.moved and not is_classic:
         found.append(MOVED.format(resources=quoted(view.moved)))
     return found
+
+
+def _corosync_warnings(ports: Ports) -> list[str]:
+    """Return the warnings that need corosync.conf. Corosync is asked only about a quorum device."""
+    try:
+        conf = read_conf(ports)
+    except InvalidRequestError:
+        return []
+    configured = votes_of(conf)
+    votes = find_running_here(ports, configured, conf) if configured.device_votes else None
+    warning = device_warning(votes) if votes else ""
+    return [f"{warning}. {DEVICE_ADVICE}"] if warning else []
 
 
 def _is_waiting_for_all(ports: Ports) -> bool:

@@ -4,12 +4,13 @@ checked --> on standby --> empty, checked again --> fenced --> booted and joined
 any after the first --> the standby ends, and the node keeps what went wrong as an attribute
 """
 
-import re
 import time
 from collections.abc import Iterator
 
 from paceline.cib.fence_tests import NOT_OVER, find_schedule, mark, schedule_text, under_test
 from paceline.cib.tree import Element, parse_cib, serialize
+from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.running_votes import read_votes
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -34,6 +35,7 @@ from paceline.foresight.fence_test import (
     objections_when_empty,
 )
 from paceline.foresight.serving import serving_in
+from paceline.model.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.plain_text import one_line
 from paceline.model.rights import Right
@@ -137,14 +139,10 @@ def _begin(
 
 
 def _to_quorum(ports: Ports, node: NodeState) -> Iterator[Objection]:
-    """Corosync's own figures count: they know of two_node, and whether a quorum device votes."""
-    text = ports.open_engine_tools().quorum_text()
-    labels = ("Total votes:", "Quorum:", re.escape(node.node_id))
-    found = [re.search(rf"^\s*{label} +(\d+)", text, re.MULTILINE) for label in labels]
-    match [int(each[1]) for each in found if each]:
-        case [total, needed, own] if total - own >= needed:
-            return
-    yield Objection("the others would have no quorum without it: see `pcs quorum status`")
+    conf = read_cluster_conf(ports)
+    gone = [each.name for each in read_nodes(conf) if str(each.nodeid) == node.node_id]
+    if not read_votes(ports, conf).keeps_quorum(gone or [node.name]):
+        yield Objection("the others would have no quorum without it: see `pcs quorum status`")
 
 
 def _to_coming_back(ports: Ports, name: str) -> Iterator[Objection]:

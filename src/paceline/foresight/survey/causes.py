@@ -177,7 +177,9 @@ def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
         return Reason(code="rack-holds-quorum", why=why, advice=advice)
     down = [name for name in ring.votes if name not in steady.online]
     advice = "Add nodes." if ring.device_votes else "Add nodes, or `pcs quorum device add`."
-    if ring.expected_votes == 2:
+    if ring.without_device:
+        advice = "The quorum device does not vote: see `pcs quorum device status`."
+    elif ring.expected_votes == 2:
         advice = "`pcs quorum device add`, or `two_node: 1` in the quorum of corosync.conf."
     return Reason(code="no-quorum", why=why, advice=f"Start {', '.join(down)}." if down else advice)
 

@@ -83,7 +83,7 @@ def _build(lab: Lab, steady: Steady, twin: Twin) -> None:
     shape = cluster.Shape(
         names=twin.plugs,
         networks=NETWORKS[: len(steady.ring.links) or None],
-        options=("quorum", "auto_tie_breaker=1") if steady.ring.tie_breaker else (),
+        options=("quorum", "auto_tie_breaker=1") if steady.ring.tie_breakers else (),
     )
     cluster.set_up(lab, lambda _line: None, shape)
     node = lab.nodes[0]

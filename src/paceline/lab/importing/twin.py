@@ -153,8 +153,8 @@ def _differences(source: Element, steady: Steady, work: Work) -> Iterator[str]:
         yield f"There are {len(NETWORKS)} links, not {len(ring.links)}."
     if ring.expected_votes != len(ring.votes):
         yield "Each node has one vote, and there is no quorum device."
-    if ring.tie_breaker not in ("", next(iter(ring.votes))):
-        yield f"The first node breaks a tie, not {ring.tie_breaker}."
+    if ring.tie_breakers and ring.tie_breakers[0] != next(iter(ring.votes)):
+        yield f"The first node breaks a tie, not {ring.tie_breakers[0]}."
     if down := [name for name in ring.votes if name not in steady.online]:
         yield f"These nodes are up: {', '.join(down)}."
     if remote := [node.name for node in work.nodes if node.is_remote and node.bundle is None]:

@@ -1,0 +1,44 @@
+"""The doctor's checks of quorum and of the quorum device, from each node's own Corosync. Pure."""
+
+from collections.abc import Iterator
+
+from paceline.commands.doctor.checks import Check, State
+from paceline.commands.peers.running_votes import (
+    DEVICE_ADVICE,
+    device_warning,
+    find_running,
+    shortfall,
+    votes_of,
+)
+from paceline.model.corosync_conf import Section
+from paceline.model.node_name import find_name
+from paceline.ports.node_calls import NodeFacts
+
+
+def check_quorum(name: str, facts: NodeFacts, conf: Section) -> Iterator[Check]:
+    """Report whether a node has quorum and the device's vote, and whether quorum depends on it."""
+    votes = find_running(votes_of(conf), conf, facts.quorum)
+    own = find_name(name, votes.members) if votes else None
+    if votes is None or own is None:
+        return
+    held = votes.held(votes.members, has_device=True)
+    count = f"{held} of {votes.expected_votes} votes, {votes.needed_votes} needed"
+    if not votes.has_quorum:
+        missing = [other for other in votes.votes if other not in votes.members]
+        waits = "; it waits to see all nodes once (wait_for_all)" * votes.waits_for_all
+        fix = (f"pcs cluster start {' '.join(missing)}",) if missing else ()
+        yield Check(what="quorum", state=State.WARNING, detail=f"none: {count}{waits}", fix=fix)
+    elif votes.loses_quorum((own,)):
+        detail = f"{count}; lost if {own} stops: {shortfall(votes, (own,))}"
+        yield Check(what="quorum", state=State.NOTE, detail=detail)
+    else:
+        yield Check(what="quorum", detail=count)
+    if own in votes.without_device:
+        yield Check(
+            what="quorum device",
+            state=State.WARNING,
+            detail=device_warning(votes),
+            fix=(DEVICE_ADVICE,),
+        )
+    elif votes.device_votes:
+        yield Check(what="quorum device", detail=f"gives {votes.device_votes} vote(s)")
