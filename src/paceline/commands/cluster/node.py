@@ -4,7 +4,6 @@ Nodes are added one at a time and only while every other node answers (or with -
 node that does not know of a new member would count votes wrongly (DESIGN 5).
 """
 
-import time
 from collections.abc import Mapping, Sequence
 from functools import partial
 
@@ -210,11 +209,11 @@ def _check_in_step(request: Request, ports: Ports, names: Sequence[str], wait_ms
 
     With fewer votes it could go on without those that have it. Raises InvalidRequestError.
     """
-    deadline = time.monotonic() + wait_ms / 1000
+    deadline = ports.monotonic_ms() + wait_ms
     again = [*request.arguments, *(["--skip-offline"] if request.has("skip-offline") else [])]
     with request.waits.saying("Not all nodes that stay have the newest configuration yet."):
         while behind := _nodes_behind(ports, names):
-            if time.monotonic() >= deadline:
+            if ports.monotonic_ms() >= deadline:
                 raise refusal(
                     "node-behind",
                     f"{', '.join(behind)} may lack the newest changes of the configuration, and "
@@ -222,7 +221,7 @@ def _check_in_step(request: Request, ports: Ports, names: Sequence[str], wait_ms
                     "stay. Wait until  pcs status  shows all of them online, and repeat:  "
                     f"pcs cluster node remove {' '.join(again)}",
                 )
-            time.sleep(POLL_MS / 1000)
+            ports.pause(POLL_MS)
 
 
 def _nodes_behind(ports: Ports, names: Sequence[str]) -> list[str]:
@@ -257,17 +256,17 @@ def _forget(request: Request, ports: Ports, names: Sequence[str], *, off: Sequen
 
 def forget_in_daemon(ports: Ports, name: str, *, is_off: bool) -> str:
     """Ask until the view without the node is there; return what is wrong at the end, or ""."""
-    deadline = time.monotonic() + FORGET_MS_MAX / 1000
+    deadline = ports.monotonic_ms() + FORGET_MS_MAX
     while True:
         answer = ports.daemon.ask({"do": "forget-node", "node": name, "is_off": is_off})
         if answer.get("outcome") in ("acknowledged", "not-yet-safe"):
             return ""
         if (
             answer.get("code") not in ("node-present", "node-unclean")
-            or time.monotonic() > deadline
+            or ports.monotonic_ms() > deadline
         ):
             return str(answer.get("detail") or answer.get("message") or answer.get("code"))
-        time.sleep(POLL_MS / 1000)
+        ports.pause(POLL_MS)
 
 
 def _drop_node(name: str, root: Element) -> str:

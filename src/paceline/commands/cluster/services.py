@@ -5,7 +5,6 @@ needed. Paceline is stopped on all nodes before Corosync is on any, so that serv
 while there still is a quorum.
 """
 
-import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -237,15 +236,15 @@ def wait_for_nodes(request: Request, ports: Ports, names: Sequence[str]) -> None
         raise UsageError(f"{text} is not a valid number of seconds to wait")
     request.progress("Waiting for node(s) to start...")
     spent_ms = request.waits.spent_ms() if request.value("wait") else 0
-    deadline = time.monotonic() + int(text) - spent_ms / 1000
+    deadline = ports.monotonic_ms() + 1000 * int(text) - spent_ms
     joining = f"Not all have joined the cluster yet: {', '.join(names) or 'this node'}."
     with saying_obstacles(request, ports), request.waits.saying(joining):
-        while (left_ms := int((deadline - time.monotonic()) * 1000)) > 0:
+        while (left_ms := deadline - ports.monotonic_ms()) > 0:
             with suppress(UnreachableError):  # the daemon here is still starting
                 if _are_ready(request, ports, names, left_ms):
                     request.progress("Cluster is running")
                     return
-            time.sleep(min(left_ms, POLL_MS) / 1000)
+            ports.pause(min(left_ms, POLL_MS))
     raise refusal(
         "not-started-in-time",
         f"the cluster is not ready after {text} s, as seen from this node",
