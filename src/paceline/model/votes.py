@@ -68,7 +68,12 @@ class Votes(Struct, frozen=True, kw_only=True):
         """
         side = tuple(name for name in self.members if name not in gone)
         active = [name for name in side if name not in idle and name not in self.without_daemon]
-        needed = min(self.needed_votes, self.held(side, has_device=True))
+        needed = daemon_votes_needed(
+            total=self.held(side, has_device=True),
+            expected=self.expected_votes,
+            needed=self.needed_votes,
+            breaks_ties=bool(self.tie_breakers),
+        )
         is_held = bool(active) and self.held(active, has_device=True) >= needed
         return self.is_quorate(side) and is_held
 
@@ -76,6 +81,17 @@ class Votes(Struct, frozen=True, kw_only=True):
         """Say whether this takes quorum from nodes that have it and go on running."""
         staying = set(self.members).difference(gone, idle, self.without_daemon)
         return bool(staying) and self.keeps_quorum() and not self.keeps_quorum(gone, idle)
+
+
+def daemon_votes_needed(*, total: int, expected: int, needed: int, breaks_ties: bool) -> int:
+    """Return how many votes the nodes with a daemon must hold while Corosync has quorum.
+
+    With auto_tie_breaker half can be enough, as it is for Corosync. A node's daemon stops before
+    its Corosync, and the others must not stop their resources in between.
+    """
+    if breaks_ties:
+        needed = min(needed, max(1, expected // 2, total - needed + 1))
+    return min(needed, total)
 
 
 def configured_votes(conf: Section, nodes: Mapping[str, ConfNode]) -> Votes:

@@ -72,7 +72,7 @@ LOWERED = report(up(1, 2, 3), expected=3, needed=2, flags="Quorate LastManStandi
         (2, DEVICE, with_device(VOTING, DEAD), "worker2", False),
         (2, TIE, TIED_PAIR, "worker1", True),
         (2, TIE, TIED_PAIR, "worker2", False),
-        (2, TIE, TIED_PAIR, "worker2 --pacemaker", True),
+        (2, TIE, TIED_PAIR, "worker1 --pacemaker", False),
         (2, f"{TIE}\nauto_tie_breaker_node: highest", TIED_PAIR, "worker2", True),
         (4, TIE, TIED_FOUR, "worker3 worker4", False),
         (4, TIE, TIED_FOUR, "worker1 worker4", True),

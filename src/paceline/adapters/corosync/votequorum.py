@@ -5,11 +5,13 @@ from dataclasses import dataclass
 
 from paceline.adapters.corosync.library import Handle, Library, Result, check_result
 from paceline.model.identifiers import NodeId
+from paceline.model.votes import daemon_votes_needed
 
 _DEVICE_NAME_BYTES = 255
 _FLAG_TWO_NODE = 1
 _FLAG_QUORATE = 2
 _FLAG_WAIT_FOR_ALL = 4
+_FLAG_TIE_BREAKER = 16
 _FLAG_DEVICE_REGISTERED = 64
 _FLAG_DEVICE_CAST_VOTE = 256
 
@@ -42,11 +44,19 @@ class Votes:
     has_wait_for_all: bool
     device_votes: int
     is_device_voting: bool
+    breaks_ties: bool = False
 
     @property
     def needed(self) -> int:
         """How many votes are enough here: half of all, less than `quorum`, for the tie breaker."""
-        return min(self.quorum, self.total) if self.is_quorate else self.quorum
+        if not self.is_quorate:
+            return self.quorum
+        return daemon_votes_needed(
+            total=self.total,
+            expected=self.expected,
+            needed=self.quorum,
+            breaks_ties=self.breaks_ties,
+        )
 
 
 class VoteQuorum:
@@ -85,6 +95,7 @@ class VoteQuorum:
             has_wait_for_all=bool(details.flags & _FLAG_WAIT_FOR_ALL),
             device_votes=(details.device_votes if details.flags & _FLAG_DEVICE_REGISTERED else 0),
             is_device_voting=bool(details.flags & _FLAG_DEVICE_CAST_VOTE),
+            breaks_ties=bool(details.flags & _FLAG_TIE_BREAKER),
         )
 
     def close(self) -> None:
