@@ -12,6 +12,8 @@ _SOURCE = Path(__file__).resolve().parents[2]
 _AGENTS = {
     "Witness": "witness_agent.sh",
     "Stateful": "stateful_agent.sh",
+    "Service": "service_agent.sh",
+    "OtherService": "service_agent.sh",
     "StandIn": "stand_in_agent.sh",
 }
 """The lab's own OCF agents: name to file beside this module."""
