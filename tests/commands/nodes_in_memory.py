@@ -670,6 +670,7 @@ def ports_of(network: MemoryNetwork, local: str) -> Ports:
     }
     others = {port.name: _Unexpected() for port in fields(Ports) if port.name not in known}
     del others["open_past"]  # by default none is kept
+    del others["monotonic_ms"], others["pause"]  # the real clock
     return Ports(**known, **others)
 
 
