@@ -19,7 +19,7 @@ from paceline.model.status import (
 
 SWITCHES = frozenset({
     "standby", "maintenance", "maintenance-mode", "stonith-enabled", "no-quorum-policy", "score",
-    "meta target-role", "meta is-managed", "meta maintenance",
+    "fencing-enabled", "meta target-role", "meta is-managed", "meta maintenance",
 })  # fmt: skip
 """The only settings whose values an event has: any other may be a password."""
 OWN_ATTRIBUTES = ("fail-count-", "last-failure-", "#", "shutdown")

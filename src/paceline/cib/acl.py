@@ -16,6 +16,8 @@ from enum import IntEnum
 
 from lxml import etree
 
+from paceline.cib.options import option_sets_of, possible_values
+from paceline.cib.read_attributes import parse_flag
 from paceline.cib.tree import Element, get_section
 
 STAMPS = frozenset({
@@ -28,7 +30,6 @@ SECTIONS = (
     "op_defaults", "alerts", "tags", "acls",
 )  # fmt: skip
 """A section that is missing says no more than an empty one."""
-TRUE_WORDS = frozenset({"true", "yes", "on", "1", "y"})
 
 
 class Access(IntEnum):
@@ -53,11 +54,12 @@ class Permission:
 
 
 def is_enabled(root: Element) -> bool:
-    """Say whether the cluster's permissions are to be looked at."""
-    for pair in root.iterfind("configuration/crm_config//nvpair[@name='enable-acl']"):
-        if pair.get("value", "").lower() in TRUE_WORDS:
-            return True
-    return False
+    """Say whether the cluster's permissions are to be looked at.
+
+    No clock decides this: if a date rule enables them at any time, they always apply.
+    """
+    values = possible_values(option_sets_of(root), "enable-acl")
+    return any(parse_flag(value, False) for value in values)
 
 
 def permissions_of(root: Element, user: str, groups: Collection[str]) -> tuple[Permission, ...]:

@@ -71,6 +71,9 @@ HOLD = "paceline-adopt"
 """It is there while the cluster moves from or to Pacemaker (`paceline.cib.hold`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     _option("batch-limit", Kind.INTEGER, "0", "How many actions may run at once; 0 is any number."),
+    _recent(
+        "cancel-removed-actions", Kind.BOOLEAN, "true", "Cancel monitors no longer configured."
+    ),
     _option("cluster-delay", Kind.TIME, "60s", NO_EFFECT),
     _managed("cluster-infrastructure", Kind.TEXT, "", "The engine the cluster runs on."),
     _option("cluster-ipc-limit", Kind.INTEGER, "500", NO_EFFECT),
@@ -100,6 +103,12 @@ CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
         NO_EFFECT,
         "stop",
         "panic",
+    ),
+    _recent(
+        "fence-remote-without-quorum",
+        Kind.BOOLEAN,
+        "false",
+        "No effect: remote nodes are fenced without quorum only with no-quorum-policy=ignore.",
     ),
     _recent("fencing-action", Kind.CHOICE, "reboot", "How nodes are fenced.", "reboot", "off"),
     _recent("fencing-enabled", Kind.BOOLEAN, "true", "Fence nodes that fail."),
@@ -218,6 +227,7 @@ CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     _option("stop-all-resources", Kind.BOOLEAN, "false", "Stop everything."),
     _option("stop-orphan-actions", Kind.BOOLEAN, "true", "Cancel monitors no longer configured."),
     _option("stop-orphan-resources", Kind.BOOLEAN, "true", "Stop what is no longer configured."),
+    _recent("stop-removed-resources", Kind.BOOLEAN, "true", "Stop what is no longer configured."),
     _option("symmetric-cluster", Kind.BOOLEAN, "true", "Resources may run anywhere by default."),
     _option("transition-delay", Kind.TIME, "0s", NO_EFFECT, rare=True),
 )

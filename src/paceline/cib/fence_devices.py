@@ -13,6 +13,7 @@ from functools import reduce
 
 from msgspec import Struct
 
+from paceline.cib.options import possible_values
 from paceline.cib.read_attributes import number_or, parse_flag
 from paceline.model.configuration import (
     AttributeSet,
@@ -254,7 +255,8 @@ def _usable_by(
         for each in configuration.constraints
         if isinstance(each, LocationConstraint) and is_same_name(each.node, node)
     ]
-    is_opt_in = not parse_flag(_flatten(configuration.options).get("symmetric-cluster"), True)
+    symmetric = possible_values(configuration.options, "symmetric-cluster")
+    is_opt_in = not any(parse_flag(value, True) for value in symmetric)
 
     def is_usable(device: FenceDevice) -> bool:
         scores = [each.score for each in here if _is_about(each, device)]

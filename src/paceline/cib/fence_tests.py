@@ -12,6 +12,7 @@ from typing import NamedTuple
 from paceline.cib.cluster_options import FENCE_TESTS
 from paceline.cib.dates import date_of_seconds, parse_date_ms
 from paceline.cib.nvsets import add_pair, add_set, set_plain_attributes
+from paceline.cib.options import option_sets_of, own_value
 from paceline.cib.rule_parsing import DateCompare
 from paceline.cib.rules import add_rule
 from paceline.cib.tree import Element, nodes, remove
@@ -90,8 +91,7 @@ def find_schedule(text: str) -> Schedule | None:
 
 def schedule_text(root: Element) -> str:
     """Return the schedule as it was given, "" for none."""
-    pair = root.find(f"configuration/crm_config/*/nvpair[@name='{FENCE_TESTS}']")
-    return "" if pair is None else pair.get("value", "")
+    return own_value(option_sets_of(root), FENCE_TESTS)
 
 
 def mark(root: Element, name: str, *, problem: str, standby_until_ms: int = 0) -> None:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 
 from paceline.cib.cluster_options import MONITORING_FROM, MONITORING_TOKENS
+from paceline.cib.options import option_sets_of, own_value
 from paceline.cib.tree import Element
 
 
@@ -46,8 +47,7 @@ def read_readers(root: Element) -> Readers:
     """Return who may read; a word that is not understood lets nobody in."""
 
     def words(name: str) -> list[str]:
-        pair = root.find(f"configuration/crm_config/*/nvpair[@name='{name}']")
-        return [] if pair is None else pair.get("value", "").split()
+        return own_value(option_sets_of(root), name).split()
 
     networks = []
     for word in words(MONITORING_FROM):

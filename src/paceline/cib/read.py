@@ -7,6 +7,7 @@ at all, or no `<cib>`, is refused.
 from lxml import etree
 
 from paceline.cib.old_words import has_old_words, in_todays_words
+from paceline.cib.options import option_sets_of, possible_values, read_option_sets
 from paceline.cib.read_attributes import (
     Element,
     References,
@@ -36,9 +37,6 @@ from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ChangeOrigin, ClusterStatus, NodeKind
 
-FIRST_OPTIONS_SET = "cib-bootstrap-options"
-"""The set of cluster properties that comes before all others, whatever their scores."""
-
 
 def read_configuration(xml: bytes | Element) -> Configuration:
     """Return the configuration of a CIB, from text or from its root element.
@@ -61,7 +59,7 @@ def read_configuration(xml: bytes | Element) -> Configuration:
     return Configuration(
         epoch=_epoch(root),
         root=tuple((str(key), str(value)) for key, value in root.attrib.items()),
-        options=_read_options(section("crm_config"), references),
+        options=read_option_sets(section("crm_config"), references),
         resource_defaults=_defaults(section("rsc_defaults"), references),
         operation_defaults=_defaults(section("op_defaults"), references),
         nodes=_read_nodes(section("nodes"), references),
@@ -91,17 +89,8 @@ def read_options(xml: bytes) -> tuple[AttributeSet, ...]:
         and not has_old_words(first.getroottree().getroot())
         and first.find(".//*[@id-ref]") is None
     ):
-        return _read_options(first, References(first))
-    part = in_todays_words(parse_cib(xml)).find("configuration")
-    section = part.find("crm_config") if part is not None else None
-    if part is None or section is None:
-        return ()
-    return _read_options(section, References(part))
-
-
-def _read_options(section: Element, references: References) -> tuple[AttributeSet, ...]:
-    options = read_sets(section, "cluster_property_set", references)
-    return tuple(sorted(options, key=lambda each: each.id != FIRST_OPTIONS_SET))
+        return read_option_sets(first, References(first))
+    return option_sets_of(parse_cib(xml))
 
 
 def _epoch(root: Element) -> tuple[int, int, int]:
@@ -227,9 +216,8 @@ def has_watchdog_option(root: Element) -> bool:
 
     Of a file that is believed; a running cluster knows itself whether it is so.
     """
-    path = "configuration/crm_config/cluster_property_set/nvpair[@name='have-watchdog']"
-    option = root.find(path)
-    return option is not None and parse_flag(option.get("value"), False)
+    values = possible_values(option_sets_of(root), "have-watchdog")
+    return all(parse_flag(value, False) for value in values)
 
 
 def _node_names(root: Element) -> tuple[dict[str, NodeName], dict[NodeName, NodeKind]]:

@@ -2,8 +2,9 @@
 
 from collections.abc import Callable, Sequence
 
+from paceline.cib.acl import is_enabled
 from paceline.cib.names import already_exists, check_id_form, check_new_id
-from paceline.cib.nvsets import pairs_of, update_set
+from paceline.cib.option_edits import set_options
 from paceline.cib.tree import (
     Element,
     add_element,
@@ -15,7 +16,6 @@ from paceline.cib.tree import (
     unique_id,
 )
 from paceline.cib.wording import check_choice
-from paceline.commands.property import find_property_set, get_property_set
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -73,10 +73,7 @@ def config(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     root = read_cib(ports)
-    nvset = find_property_set(root)
-    enabled = nvset is not None and pairs_of(nvset).get(ENABLE, "false").lower() in (
-        "true", "yes", "on", "1", "y",
-    )  # fmt: skip
+    enabled = is_enabled(root)
     if wants_json(request):
         return as_json({"is_enabled": enabled, **_record(root)})
     if enabled:
@@ -131,7 +128,7 @@ def _switch(value: str) -> Callable[[Request, Ports], Outcome]:
             raise UsageError
 
         def change(root: Element) -> str:
-            update_set(root, get_property_set(root), {ENABLE: value})
+            set_options(root, {ENABLE: value})
             return ""
 
         edit_cib(request, ports, change)

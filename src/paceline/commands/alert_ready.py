@@ -4,10 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from paceline.cib.names import check_new_id
 from paceline.cib.nvsets import update_first_set
+from paceline.cib.options import option_sets_of, own_value
 from paceline.cib.ready_alerts import MAIL, OPTIONS, URL, WEBHOOK, receivers_of
 from paceline.cib.tree import Element, add_element, get_section, serialize, unique_id
 from paceline.commands.alert import all_alerts, check_ready, get_alert
-from paceline.commands.property import all_properties
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Command,
@@ -82,7 +82,7 @@ def try_alerts(request: Request, ports: Ports) -> Outcome:
 def _try(ports: Ports, root: Element, alert: Element) -> Iterator[tuple[str, str]]:
     """Yield whom it tells, and what went wrong. The test is ended, or it would stay on call."""
     sender, node = ports.open_alerts(), ports.open_peers().local_name()
-    cluster = all_properties(root).get("cluster-name", "")
+    cluster = own_value(option_sets_of(root), "cluster-name")
     alarm, end = (
         AlertMessage(
             key=f"paceline-{cluster}-test",

@@ -10,8 +10,19 @@ from paceline.cib.cluster_options import (
     allowed_words,
     is_valid,
 )
-from paceline.cib.nvsets import add_set, pairs_of, update_set
+from paceline.cib.nvsets import pairs_of
 from paceline.cib.operations import interval_ms_or_none
+from paceline.cib.option_edits import find_property_set, get_property_set, set_options
+from paceline.cib.option_names import names_of, new_name
+from paceline.cib.options import (
+    SET_TAG,
+    find_value,
+    option_sets_of,
+    possible_values,
+    values_in_force,
+)
+from paceline.cib.read_attributes import parse_flag
+from paceline.cib.rule_evaluation import Moment
 from paceline.cib.tree import Element, find_section, get_section
 from paceline.cib.wording import (
     TIME_INTERVAL,
@@ -45,33 +56,8 @@ _NO_WATCHDOG = (
     "  name one by PACELINE_WATCHDOG in /etc/paceline/paceline.conf, and start the cluster anew"
 )
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
-SET_TAG = "cluster_property_set"
-SET_ID = "cib-bootstrap-options"
 _OFFERED = tuple(option for option in CLUSTER_OPTIONS if not option.is_managed)
 """Those that are for people to set."""
-
-
-def find_property_set(root: Element) -> Element | None:
-    """Return the first set of cluster options, or None."""
-    section = find_section(root, "crm_config")
-    return None if section is None else section.find(SET_TAG)
-
-
-def all_properties(root: Element) -> dict[str, str]:
-    """Return the options of all sets; of an option in several, the first one's value."""
-    section = find_section(root, "crm_config")
-    shown: dict[str, str] = {}
-    for nvset in () if section is None else section.findall(SET_TAG):
-        shown = {**pairs_of(nvset), **shown}
-    return shown
-
-
-def get_property_set(root: Element) -> Element:
-    """Return the set of cluster options that is edited, made where it is missing."""
-    found = find_property_set(root)
-    if found is not None:
-        return found
-    return add_set(root, get_section(root, "crm_config"), SET_TAG, (), set_id=SET_ID)
 
 
 def set_properties(request: Request, ports: Ports) -> Outcome:
@@ -85,7 +71,8 @@ def set_properties(request: Request, ports: Ports) -> Outcome:
 
     def change(root: Element) -> str:
         _check_changes(request, ports, changes, get_property_set(root))
-        update_set(root, get_property_set(root), changes, has_short_ids=True)
+        set_options(root, changes)
+        _warn_of_no_effect(request, root, changes)
         return ""
 
     edit_cib(request, ports, change)
@@ -94,11 +81,8 @@ def set_properties(request: Request, ports: Ports) -> Outcome:
 
 def _check_changes(request: Request, ports: Ports, changes: dict[str, str], nvset: Element) -> None:
     """Report unknown options and values that make no sense."""
-    present = pairs_of(nvset)
     settable = {option.name: option for option in _OFFERED}
-    removed_unknown = [
-        name for name, value in changes.items() if value == "" and name not in present
-    ]
+    removed_unknown = _missing([name for name, value in changes.items() if value == ""], nvset)
     managed = _managed_names()
     if removed_unknown:
         _report_missing(request, removed_unknown, nvset.get("id", ""))
@@ -107,10 +91,40 @@ def _check_changes(request: Request, ports: Ports, changes: dict[str, str], nvse
     _report_managed(request, managed & changes.keys())
     for name, value in changes.items():
         option = settable.get(name)
-        if name == WATCHDOG_TIMEOUT and value:
-            _check_watchdog_timeout(request, ports, value)
+        current = new_name(name)
+        if changes.get(current, value) != value:
+            request.findings.error(
+                "property-given-twice",
+                f"'{name}' and '{current}' are two names of one property: set only one of them",
+            )
+        elif current == new_name(WATCHDOG_TIMEOUT) and value:
+            _check_watchdog_timeout(request, ports, name, value)
         elif option is not None and value and not is_valid(option, value):
             request.findings.add(bad_value(name, value, allowed_words(option), is_forceable=True))
+
+
+def _missing(names: Collection[str], nvset: Element) -> list[str]:
+    """Return the options that the set has under none of their names."""
+    return [name for name in names if pairs_of(nvset).keys().isdisjoint(names_of(name))]
+
+
+def _warn_of_no_effect(request: Request, root: Element, changes: dict[str, str]) -> None:
+    """Warn where another property set overrides a change, or where an option does nothing."""
+    sets = option_sets_of(root)
+    for name, value in changes.items():
+        others = [each for each in possible_values(sets, name) if each not in (value, None)]
+        if others and value != "#default":
+            request.findings.warn(
+                "property-overridden",
+                f"Another property set gives '{name}' the value '{others[0]}' while its rule, if "
+                f"any, applies; see '{request.program} property config'",
+            )
+    if parse_flag(changes.get("fence-remote-without-quorum"), False):
+        request.findings.warn(
+            "property-without-effect",
+            "'fence-remote-without-quorum' has no effect: a partition without quorum fences "
+            "remote nodes only with no-quorum-policy=ignore",
+        )
 
 
 def _managed_names() -> frozenset[str]:
@@ -141,26 +155,26 @@ def _report_unknown(request: Request, names: Collection[str], *, is_forceable: b
     request.findings.extend(reports)
 
 
-def _check_watchdog_timeout(request: Request, ports: Ports, value: str) -> None:
+def _check_watchdog_timeout(request: Request, ports: Ports, name: str, value: str) -> None:
     """Refuse a watchdog's time where this node has none to count on, or not so soon.
 
     What the other nodes have is seen when they say it: who says nothing is not counted on.
     """
     timeout_ms = interval_ms_or_none(value)
     if timeout_ms is None:
-        request.findings.add(bad_value(WATCHDOG_TIMEOUT, value, TIME_INTERVAL))
+        request.findings.add(bad_value(name, value, TIME_INTERVAL))
         return
     own_ms = _own_watchdog_ms(ports) if timeout_ms else 0
     if timeout_ms and not own_ms:
         request.findings.error(
             "watchdog-without-sbd",
-            f"{WATCHDOG_TIMEOUT} can only be unset or set to 0 while SBD is disabled",
+            f"{name} can only be unset or set to 0 while SBD is disabled",
             advice=_NO_WATCHDOG if ports.cib.is_live else "",
         )
     elif timeout_ms < 2 * own_ms:
         request.findings.error(
             "watchdog-timeout-short",
-            f"{WATCHDOG_TIMEOUT} must be at least {2 * own_ms / 1000:g}s: twice the time after "
+            f"{name} must be at least {2 * own_ms / 1000:g}s: twice the time after "
             "which the watchdog resets this node (PACELINE_WATCHDOG_TIMEOUT)",
         )
 
@@ -202,10 +216,10 @@ def unset_properties(request: Request, ports: Ports) -> Outcome:
         nvset = get_property_set(root)
         _report_managed(request, _managed_names() & names.keys())
         request.findings.stop_if_errors()
-        missing = [name for name in names if name not in pairs_of(nvset)]
-        if missing:
+        if missing := _missing(names, nvset):
             _report_missing(request, missing, nvset.get("id", ""))
-        update_set(root, nvset, names)
+        set_options(root, names)
+        _warn_of_no_effect(request, root, names)
         return ""
 
     edit_cib(request, ports, change)
@@ -238,10 +252,14 @@ def config(request: Request, ports: Ports) -> Outcome:
         return Outcome(text="\n".join(f"{name}={value}" for name, value in _defaults().items()))
     root = read_cib(ports)
     wanted = None if request.has("all") else request.arguments
+    values = values_in_force(option_sets_of(root), Moment(ports.now_ms()))
+    for name in _defaults() if wanted is None else wanted:
+        if (value := find_value(values, name)) is not None:
+            values[name] = value
     if request.is_classic:
-        return Outcome(text="\n".join(_classic_listing(root, wanted)))
+        return Outcome(text="\n".join(_classic_listing(values, wanted)))
     if request.arguments or request.has("all"):
-        return Outcome(text="\n".join(_with_defaults(root, wanted)))
+        return Outcome(text="\n".join(_with_defaults(root, values, wanted)))
     return Outcome(text="\n".join(listing(root)))
 
 
@@ -251,19 +269,21 @@ def listing(root: Element) -> list[str]:
     return [] if section is None else set_lines(section, SET_TAG, "Cluster Properties")
 
 
-def _with_defaults(root: Element, wanted: Sequence[str] | None) -> list[str]:
+def _with_defaults(
+    root: Element, values: dict[str, str], wanted: Sequence[str] | None
+) -> list[str]:
     """Return these options (None: all there are); what is not set has its default, marked."""
     shown = {name: f"{value} (default)" for name, value in _defaults().items()}
-    shown |= {name: quote(value) for name, value in all_properties(root).items()}
+    shown |= {name: quote(value) for name, value in values.items()}
     nvset = find_property_set(root)
     title = "Cluster Properties:" + ("" if nvset is None else f" {nvset.get('id')}")
     chosen = sorted(name for name in shown if wanted is None or name in wanted)
     return [title, *(f"  {name}={shown[name]}" for name in chosen)]
 
 
-def _classic_listing(root: Element, wanted: Sequence[str] | None) -> list[str]:
+def _classic_listing(values: dict[str, str], wanted: Sequence[str] | None) -> list[str]:
     """Return options as pcs 0.9 shows them."""
-    shown = all_properties(root) if wanted is not None else {**_defaults(), **all_properties(root)}
+    shown = values if wanted is not None else {**_defaults(), **values}
     chosen = sorted(name for name in shown if not wanted or name in wanted)
     return ["Cluster Properties:", *(f" {name}: {shown[name]}" for name in chosen)]
 

@@ -6,12 +6,10 @@ setting (`tools/dlm_stonith.py`).
 
 from paceline.cib.constraints import COLOCATION, ORDER, add_constraint
 from paceline.cib.fence_devices import read_devices
-from paceline.cib.nvsets import update_set
+from paceline.cib.option_edits import set_options
 from paceline.cib.read import read_configuration
-from paceline.cib.read_attributes import duration_ms_or
 from paceline.cib.resources import agent_of, iterate_resources, outer_clone, wrap_in_clone
 from paceline.cib.tree import Element, unique_id
-from paceline.commands.property import WATCHDOG_TIMEOUT, all_properties, get_property_set
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
@@ -67,10 +65,10 @@ def _mount_parameters(given: dict[str, str]) -> list[str]:
 
 def _check_fencing(request: Request, ports: Ports, root: Element) -> None:
     """Raise InvalidRequestError where no node can be fenced."""
-    has_watchdogs = duration_ms_or(all_properties(root).get(WATCHDOG_TIMEOUT), 0) != 0
-    if not has_watchdogs and not read_devices(read_configuration(root)):
+    options = options_of(root, ports.now_ms())
+    if not options.watchdog_timeout_ms and not read_devices(read_configuration(root)):
         reason, command = "there is no fence device", "stonith create"
-    elif not options_of(root, ports.now_ms()).fencing_enabled:
+    elif not options.fencing_enabled:
         reason, command = "fencing is turned off", "property set stonith-enabled=true"
     else:
         return
@@ -119,7 +117,7 @@ def _freeze_without_quorum(request: Request, ports: Ports, root: Element) -> Non
     options = options_of(root, ports.now_ms())
     why = "GFS2 cannot be unmounted without quorum"
     if "no-quorum-policy" not in options.values:
-        update_set(root, get_property_set(root), {"no-quorum-policy": "freeze"}, has_short_ids=True)
+        set_options(root, {"no-quorum-policy": "freeze"})
         request.findings.inform("freezes", f"Setting no-quorum-policy=freeze: {why}")
     elif options.no_quorum_policy in ("stop", "demote"):
         advice = f"{request.program} property set no-quorum-policy=freeze"

@@ -7,10 +7,10 @@ A release writes what the one before cannot read only between `finish` and `undo
 from dataclasses import dataclass
 
 from paceline.cib.cluster_options import FORMAT
-from paceline.cib.nvsets import update_set
+from paceline.cib.option_edits import set_options
+from paceline.cib.options import option_sets_of, own_value
 from paceline.cib.remote_nodes import bundle_replicas, guest_nodes, remote_nodes
 from paceline.cib.tree import Element, parse_cib
-from paceline.commands.property import all_properties, get_property_set
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
@@ -140,13 +140,13 @@ def _read_formats(ports: Ports) -> Formats:
 
 
 def _allowed(root: Element) -> int:
-    word = all_properties(root).get(FORMAT, "")
+    word = own_value(option_sets_of(root), FORMAT)
     return int(word) if word.isdecimal() else 1
 
 
 def _allow(request: Request, ports: Ports, form: int) -> None:
     def change(root: Element) -> str:
-        update_set(root, get_property_set(root), {FORMAT: str(form)}, has_short_ids=True)
+        set_options(root, {FORMAT: str(form)})
         return ""
 
     edit_cib(request, ports, change)

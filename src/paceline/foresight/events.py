@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.cib.read_attributes import parse_flag, score_or
+from paceline.cib.read_attributes import score_or
+from paceline.cib.rule_evaluation import Moment
 from paceline.model.configuration import (
     Bundle,
     Clone,
@@ -22,6 +23,7 @@ from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.scores import INFINITY, add_scores, format_score
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome, TicketStatus
+from paceline.scheduler.options import read_options
 
 _TASKS = "monitor|start|stop|promote|demote|migrate_to|migrate_from|notify|reload-agent|reload"
 _OPERATION = re.compile(rf"(.+)_({_TASKS})_(\d+)@(.+)=(\d+)")
@@ -195,7 +197,7 @@ def inject(snapshot: Snapshot, result: OperationResult) -> tuple[Snapshot, tuple
             result.resource.partition(":")[0],
             result,
             snapshot.status.now_ms,
-            is_fatal=is_fatal(snapshot.configuration, result.task),
+            is_fatal=is_fatal(snapshot, result.task),
         )
     return change_node(snapshot, result.node, lambda _: changed), lines
 
@@ -210,13 +212,12 @@ def with_entry(history: Iterable[HistoryEntry], entry: HistoryEntry) -> tuple[Hi
     return (*kept, entry)
 
 
-def is_fatal(configuration: Configuration, task: str) -> bool:
+def is_fatal(snapshot: Snapshot, task: str) -> bool:
     """Say whether a failure counts for good: the node is not tried again until a clean-up."""
     if task == "stop":
         return True
-    sets = (each.pairs for each in configuration.options)
-    values = {name: value for pairs in sets for name, value in pairs}
-    return task == "start" and parse_flag(values.get("start-failure-is-fatal"), True)
+    options = read_options(snapshot.configuration, Moment(snapshot.status.now_ms))
+    return task == "start" and options.start_failure_is_fatal
 
 
 def count_failure(

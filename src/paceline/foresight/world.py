@@ -114,7 +114,7 @@ class _Node:
             action.resource,
             failure,
             now_ms,
-            is_fatal=is_fatal(snapshot.configuration, failure.task),
+            is_fatal=is_fatal(snapshot, failure.task),
         )
         self._cleared.clear()
         told = f"Pretending action {action.id} failed with rc={failure.rc}"

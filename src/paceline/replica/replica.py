@@ -77,9 +77,9 @@ class Replica:
         if recovered.state is not None:
             restore(self._state, recovered.state)
         self._log = log = Log(self._state, identity.node_id)
-        self._settings = settings = SettingsReader(self._state)
         self._liveness = Liveness()
         self._outlet = outlet = Outlet(self._state, self._liveness)
+        self._settings = settings = SettingsReader(self._state, lambda: outlet.wall_ms)
         self._notes = Notes(identity, log, outlet)
         self._disk = disk = Disk(log, outlet, settings, stored, recovered)
         self._membership = Membership(identity, log, outlet, self._liveness, disk)

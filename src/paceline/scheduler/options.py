@@ -1,40 +1,35 @@
-"""Phase: the cluster's options as values, under their old and new names.
+"""The cluster options as typed values with their defaults, for scheduler, replica and displays.
 
 A word that is not understood counts as the default, as everywhere in the scheduler: somebody's
 mistake must not stop a cluster. What is wrong is told by the checks (`cib.validate`).
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from msgspec import Struct
 
+from paceline.cib.option_names import new_name
+from paceline.cib.options import values_in_force
 from paceline.cib.read_attributes import duration_ms_or, number_or, parse_flag, score_or
-from paceline.model.configuration import Configuration
-from paceline.scheduler.rules import Moment, RuleContext, pick_values
-
-NEW_NAMES = {
-    "stonith-enabled": "fencing-enabled",
-    "stonith-action": "fencing-action",
-    "stonith-timeout": "fencing-timeout",
-    "stonith-watchdog-timeout": "fencing-watchdog-timeout",
-    "stonith-max-attempts": "fencing-max-attempts",
-    "stop-orphan-resources": "stop-removed-resources",
-    "stop-orphan-actions": "cancel-removed-actions",
-    "no_quorum-policy": "no-quorum-policy",
-    "no_quorum_policy": "no-quorum-policy",
-    "symmetric_cluster": "symmetric-cluster",
-    "stop_orphan_resources": "stop-removed-resources",
-}
-"""Options by their old names."""
+from paceline.cib.rule_evaluation import Moment
+from paceline.model.configuration import AttributeSet, Configuration
 
 DEFAULT_FENCING_TIMEOUT_MS = 60_000
 DEFAULT_PENDING_TIMEOUT_MS = 0
+DC_DEADTIME_MS = 20_000
+RECHECK_MS = 15 * 60_000
+SHUTDOWN_ESCALATION_MS = 20 * 60_000
+"""Pacemaker's defaults (pacemaker-schedulerd and pacemaker-controld metadata)."""
+DAEMON_GRACE_MS = 30_000
+"""How long a daemon lost on a living node may take to return: longer than a supervisor needs to
+restart it and it needs to end or adopt what its predecessor left."""
 
 
 class Options(Struct, frozen=True, kw_only=True):
-    """What the scheduler wants to know of the cluster properties; times in milliseconds."""
+    """The cluster options at one moment; times in milliseconds."""
 
     values: Mapping[str, str]
+    """The options that are set, by their current names."""
     no_quorum_policy: str
     is_symmetric: bool
     fencing_enabled: bool
@@ -60,14 +55,27 @@ class Options(Struct, frozen=True, kw_only=True):
     pending_timeout_ms: int
     batch_limit: int
     migration_limit: int
+    node_action_limit: int
+    watchdog_timeout_ms: int
+    dc_deadtime_ms: int
+    recheck_ms: int
+    shutdown_escalation_ms: int
+    daemon_grace_ms: int
 
 
 def read_options(configuration: Configuration, moment: Moment) -> Options:
     """Return the options that hold now. A word that is not understood counts as the default."""
-    raw = pick_values(configuration.options, RuleContext(moment=moment))
-    values: dict[str, str] = {}
-    for name, value in raw.items():
-        values.setdefault(NEW_NAMES.get(name, name), value)
+    return options_at(configuration.options, moment)
+
+
+def options_at(sets: Sequence[AttributeSet], moment: Moment) -> Options:
+    """Return the options that these property sets give at this moment."""
+    return parse_options(values_in_force(sets, moment))
+
+
+def parse_options(in_force: Mapping[str, str]) -> Options:
+    """Return the result of `values_in_force` as typed values."""
+    values = {new_name(name): value for name, value in in_force.items()}
 
     def flag(name: str, default: bool) -> bool:
         return parse_flag(values.get(name), default)
@@ -112,4 +120,10 @@ def read_options(configuration: Configuration, moment: Moment) -> Options:
         pending_timeout_ms=duration("node-pending-timeout", DEFAULT_PENDING_TIMEOUT_MS),
         batch_limit=number("batch-limit", 0),
         migration_limit=number("migration-limit", -1),
+        node_action_limit=max(0, number("node-action-limit", 0)),
+        watchdog_timeout_ms=max(0, duration("fencing-watchdog-timeout", 0)),
+        dc_deadtime_ms=duration("dc-deadtime", DC_DEADTIME_MS),
+        recheck_ms=duration("cluster-recheck-interval", RECHECK_MS),
+        shutdown_escalation_ms=duration("shutdown-escalation", SHUTDOWN_ESCALATION_MS),
+        daemon_grace_ms=duration("daemon-grace", DAEMON_GRACE_MS),
     )

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from paceline.cib.hold import released
+from paceline.cib.options import option_sets_of, possible_values
 from paceline.cib.read import has_watchdog_option
 from paceline.cib.read_attributes import duration_ms_or
 from paceline.cib.remote_nodes import guest_nodes, remote_nodes
@@ -20,8 +21,6 @@ from paceline.commands.request.contract import Outcome, Ports, Request
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.secret_word import SECRET_WORD
 from paceline.ports.managers import Managers, Side
-
-WATCHDOG_TIMEOUTS = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
 
 
 def check(request: Request, ports: Ports) -> Outcome:
@@ -70,10 +69,8 @@ def _obstacles(root: Element) -> Iterator[str]:
         yield f"the connection to the remote node '{node.name}' cannot be handed over: remove it"
     for bundle in root.iterfind("configuration/resources/bundle"):
         yield f"the bundle '{bundle.get('id')}' cannot be handed over: remove it"
-    if has_watchdog_option(root) or any(
-        pair.get("name") in WATCHDOG_TIMEOUTS and duration_ms_or(pair.get("value"), 1)
-        for pair in root.iterfind("configuration/crm_config/*/nvpair")
-    ):
+    timeouts = possible_values(option_sets_of(root), "fencing-watchdog-timeout")
+    if has_watchdog_option(root) or any(each and duration_ms_or(each, 1) for each in timeouts):
         yield (
             "a watchdog would reset a node whose manager leaves its services running: turn off "
             "sbd ('pcs stonith sbd disable') and stonith-watchdog-timeout until the move is over"

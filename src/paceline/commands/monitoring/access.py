@@ -7,8 +7,8 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from paceline.cib.monitoring import Readers, read_readers, token_digest
 from paceline.cib.nvsets import update_set
+from paceline.cib.option_edits import get_property_set
 from paceline.cib.tree import Element, remove
-from paceline.commands.property import get_property_set
 from paceline.commands.request.contract import (
     Alias,
     Command,

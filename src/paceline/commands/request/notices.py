@@ -5,6 +5,7 @@ no effect. Nothing is said with `--classic`: there the older forms are the right
 from collections.abc import Iterable, Mapping
 
 from paceline.cib.nvsets import set_values
+from paceline.cib.options import option_sets_of, possible_values
 from paceline.cib.resources import is_stonith, iterate_resources
 from paceline.cib.tree import Element
 from paceline.cib.wording import quoted_sorted
@@ -117,8 +118,7 @@ def check_fencing_left(request: Request, root: Element, going: Iterable[Element]
 def note_utilization_without_effect(request: Request, root: Element) -> None:
     """Say that capacities do not count with the placement strategy that is set."""
     counting = ("balanced", "minimal", "utilization")
-    pairs = root.iterfind("configuration/crm_config/cluster_property_set/nvpair")
-    strategies = [one.get("value") for one in pairs if one.get("name") == "placement-strategy"]
+    strategies = possible_values(option_sets_of(root), "placement-strategy")
     if not set(strategies) & set(counting) and not request.is_classic:
         request.findings.warn(
             "utilization-without-effect",

@@ -62,11 +62,11 @@ def kept_fencings(ports: Ports) -> Mapping[str, int]:
 
 def options_of(root: Element, now_ms: int) -> "Options":
     """Return the cluster's options as the scheduler takes them now."""
-    from paceline.cib.read import read_configuration
-    from paceline.scheduler.options import read_options
-    from paceline.scheduler.rules import Moment
+    from paceline.cib.options import option_sets_of
+    from paceline.cib.rule_evaluation import Moment
+    from paceline.scheduler.options import options_at
 
-    return read_options(read_configuration(root), Moment(now_ms))
+    return options_at(option_sets_of(root), Moment(now_ms))
 
 
 def with_configuration(cluster: "Snapshot", root: Element) -> "Snapshot":

@@ -8,6 +8,7 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from paceline.cib.option_names import names_of
 from paceline.commands.tools.contract import Facts, Said, ToolPorts, own_node
 from paceline.commands.tools.editing import edit
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_USAGE
@@ -206,7 +207,9 @@ def _permanent(
             raise ToolError(f"Could not map name={node or 'this node'} to a UUID", EXIT_NO_SUCH)
         tag = _tag(section, given)
         if given.has("delete"):
-            return _delete(section, name, owner.findall(tag), given)
+            names = names_of(name) if _is_whole_option(section, name, given) else (name,)
+            said = [_delete(section, each, owner.findall(tag), given) for each in names]
+            return "\n".join(filter(None, said))
         return _update(root, owner, section, name, given)
 
     return None, edit(ports, change)
@@ -232,7 +235,10 @@ def _owner(root: "Element", section: str, given: Given, ports: ToolPorts) -> "El
 def _query(section: str, name: str, given: Given, ports: ToolPorts) -> list[Found]:
     from paceline.cib.tree import parse_cib
 
-    owner = _owner(parse_cib(ports.cib.read().document), section, given, ports)
+    root = parse_cib(ports.cib.read().document)
+    owner = _owner(root, section, given, ports)
+    if _is_whole_option(section, name, given):
+        return _with_default(_option_in_force(root, name, ports), name, given)
     sets = () if owner is None else owner.iterfind(_tag(section, given))
     found: dict[str, Found] = {}
     for each in sets:
@@ -244,6 +250,20 @@ def _query(section: str, name: str, given: Given, ports: ToolPorts) -> list[Foun
                 continue
             found.setdefault(key, Found(key, pair.get("value", ""), pair.get("id", "")))
     return _with_default(list(found.values()), name, given)
+
+
+def _is_whole_option(section: str, name: str, given: Given) -> bool:
+    """Say whether a cluster option is meant, and not one particular `nvpair` or set."""
+    is_narrowed = given.has("id") or given.has("set-name") or given.has("pattern")
+    return section == "crm_config" and bool(name) and not is_narrowed
+
+
+def _option_in_force(root: "Element", name: str, ports: ToolPorts) -> list[Found]:
+    from paceline.cib.options import find_value, option_sets_of, values_in_force
+    from paceline.cib.rule_evaluation import Moment
+
+    value = find_value(values_in_force(option_sets_of(root), Moment(ports.now_ms())), name)
+    return [] if value is None else [Found(name, value)]
 
 
 def _update(root: "Element", owner: "Element", section: str, name: str, given: Given) -> str:
@@ -264,12 +284,18 @@ def _update(root: "Element", owner: "Element", section: str, name: str, given: G
     if chosen is None and not named:
         holds = (each for each in sets if name in [p.get("name") for p in each.iter("nvpair")])
         chosen = next(holds, None)
+    changes = {name: value}
+    if _is_whole_option(section, name, given):
+        from paceline.cib.option_edits import get_property_set, with_stored_names
+
+        changes = with_stored_names(root, changes)
+        chosen = None if chosen is None else get_property_set(root)
     if chosen is None:
         suffix = "-utilization" if tag == "utilization" else ""
         made = wanted or f"nodes-{owner.get('id')}{suffix}"
-        add_set(root, owner, tag, ((name, value),), set_id=made)
+        add_set(root, owner, tag, changes.items(), set_id=made)
     else:
-        update_set(root, chosen, {name: value})
+        update_set(root, chosen, changes)
     return ""
 
 

@@ -6,6 +6,7 @@ from msgspec import structs
 
 from paceline.cib.dates import parse_date_ms
 from paceline.cib.read_attributes import References, read_rule
+from paceline.cib.rule_evaluation import Moment, RuleContext, is_rule_true
 from paceline.cib.tree import Element
 from paceline.commands.tools.answers import Answer, run_act
 from paceline.commands.tools.contract import Said, ToolPorts
@@ -15,7 +16,6 @@ from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_UNIMPLEMENT
 from paceline.commands.tools.options import AS_XML, Given, Option, ToolError, Usage, parse_options
 from paceline.display.xml_answers import element_of
 from paceline.model.configuration import DateExpression, Rule
-from paceline.scheduler.rules import Moment, RuleContext, is_rule_true
 
 CRM_RULE = Usage(
     "whether a rule with dates is in effect, now or at another time",

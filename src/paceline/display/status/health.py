@@ -27,7 +27,7 @@ def health_of(view: StatusView, name: str) -> Health:
         return Health(problem="this node has not joined the cluster")
     if node.is_unclean:
         return Health(problem="this node is to be fenced")
-    policy = "ignore" if view.is_quorate else view.option("no-quorum-policy", default="stop")
+    policy = "ignore" if view.is_quorate else view.settings.no_quorum_policy
     problems = (
         (policy != "ignore", "there is no quorum"),
         (view.is_engine_blocked, "Corosync takes no messages"),

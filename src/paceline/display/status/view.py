@@ -9,7 +9,10 @@ from datetime import datetime
 
 from msgspec import Struct, structs
 
+from paceline.cib.cluster_options import FENCE_TESTS, HOLD
 from paceline.cib.constraints import BY_HAND
+from paceline.cib.options import find_value, own_value, values_in_force
+from paceline.cib.rule_evaluation import Moment
 from paceline.display.status.bundles import with_replicas
 from paceline.display.status.connectivity import expected_connectivity
 from paceline.model.configuration import Configuration, LocationConstraint, Tag, TicketConstraint
@@ -32,6 +35,7 @@ from paceline.model.status import (
     TicketStatus,
 )
 from paceline.scheduler.current import bans, read_current
+from paceline.scheduler.options import Options, parse_options
 
 UNPROMOTED_WORDS = ("Unpromoted", "Slave")
 WRITTEN = "%a %b %d %H:%M:%S %Y"
@@ -77,10 +81,14 @@ class StatusView(Struct, frozen=True, kw_only=True):
     connectivity: Mapping[tuple[NodeName, str], int] = {}
     """What an attribute of a node would be if all that a ping resource tries answered."""
 
-    def option(self, *names: str, default: str = "") -> str:
-        """Return the first of these cluster options that is set."""
-        given = dict(self.options)
-        return next((given[name] for name in names if name in given), default)
+    def option(self, name: str) -> str:
+        """Return the value of a cluster option, by any of its names; "" if it is not set."""
+        return find_value(dict(self.options), name) or ""
+
+    @property
+    def settings(self) -> Options:
+        """The cluster options as the scheduler understands them."""
+        return parse_options(dict(self.options))
 
     @property
     def coordinator(self) -> NodeState | None:
@@ -90,7 +98,7 @@ class StatusView(Struct, frozen=True, kw_only=True):
     @property
     def is_fencing_enabled(self) -> bool:
         """Say whether fencing is switched on."""
-        return is_true(self.option("stonith-enabled", "fencing-enabled", default="true"))
+        return self.settings.fencing_enabled
 
     @property
     def is_mixed(self) -> bool:
@@ -193,10 +201,12 @@ def view_of(snapshot: Snapshot, *, updated_ms: int, has_bans: bool = False) -> S
     configuration, status = snapshot.configuration, snapshot.status
     now = read_current(snapshot)
     resources = with_replicas(now.resources, configuration)
-    options: dict[str, str] = {}
-    for each in configuration.options:
-        for name, value in each.pairs:
-            options.setdefault(name, value)
+    options = values_in_force(configuration.options, Moment(status.now_ms))
+    options |= {
+        name: value
+        for name in (FENCE_TESTS, HOLD)
+        if (value := own_value(configuration.options, name))
+    }
     change = status.last_change if status.last_change.time_ms else _written(configuration)
     return StatusView(
         cluster_name=status.cluster_name or options.get("cluster-name", ""),

@@ -22,12 +22,10 @@ from paceline.display.status.view import (
     count_instances,
     is_active,
     is_held_back,
-    is_true,
     is_wholly_active,
     primitives,
 )
 from paceline.display.xml_answers import API_VERSION
-from paceline.model.durations import parse_duration_ms
 from paceline.model.exit_status import rc_text
 from paceline.model.state import ResourceState
 
@@ -143,24 +141,18 @@ def _summary(root: Element, view: StatusView) -> None:
         summary, "resources_configured", number=str(total), disabled=str(disabled),
         blocked=str(blocked),
     )  # fmt: skip
-    policy = view.option("no-quorum-policy", default="stop")
+    options = view.settings
+    policy = options.no_quorum_policy
     _add(
         summary, "cluster_options",
         stonith__enabled=_flag(view.is_fencing_enabled),
-        symmetric__cluster=_flag(is_true(view.option("symmetric-cluster", default="true"))),
+        symmetric__cluster=_flag(options.is_symmetric),
         no__quorum__policy="suicide" if policy == "fence" else policy,
-        maintenance__mode=_flag(is_true(view.option("maintenance-mode"))),
-        stop__all__resources=_flag(is_true(view.option("stop-all-resources"))),
-        stonith__timeout__ms=_ms(view.option("stonith-timeout", "fencing-timeout"), 60_000),
-        priority__fencing__delay__ms=_ms(view.option("priority-fencing-delay"), 0),
+        maintenance__mode=_flag(options.maintenance_mode),
+        stop__all__resources=_flag(options.stop_all),
+        stonith__timeout__ms=str(options.fencing_timeout_ms),
+        priority__fencing__delay__ms=str(options.fencing_delay_ms),
     )  # fmt: skip
-
-
-def _ms(text: str, default: int) -> str:
-    try:
-        return str(parse_duration_ms(text)) if text else str(default)
-    except ValueError:
-        return str(default)
 
 
 def _nodes(root: Element, view: StatusView) -> Element:

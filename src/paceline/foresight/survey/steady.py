@@ -6,7 +6,7 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.cib.read_attributes import duration_ms_or, number_or
+from paceline.cib.read_attributes import number_or
 from paceline.foresight.duration import Length, measured_lengths
 from paceline.foresight.events import Events, apply_events
 from paceline.foresight.survey.ring import Ring, Side
@@ -83,7 +83,7 @@ def members_of(snapshot: Snapshot) -> tuple[str, ...]:
 
 def watchdog_ms(options: Options) -> int:
     """Return after which time a lost node counts as reset by its watchdog; 0: never."""
-    return max(0, duration_ms_or(options.values.get("fencing-watchdog-timeout"), 0))
+    return options.watchdog_timeout_ms
 
 
 def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:

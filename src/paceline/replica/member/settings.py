@@ -1,26 +1,29 @@
-"""The few cluster properties that the replica itself must know; all else is opaque to it."""
+"""The few cluster properties that the replica itself must know; all else is opaque to it.
+
+A date rule can change them, so they depend on this member's clock. A member may use them to decide
+what it does and what it sends, but the effect of a delivered entry (`replica.log`) never may.
+"""
+
+from collections.abc import Callable
 
 from msgspec import Struct
 
 from paceline.cib.cluster_options import FORMAT
+from paceline.cib.options import own_value
 from paceline.cib.read import read_configuration, read_options
 from paceline.cib.read_attributes import number_or
+from paceline.cib.rule_evaluation import Moment
 from paceline.model.configuration import AttributeSet, Configuration
-from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError
 from paceline.replica.log.tables import State
-
-TRUE_WORDS = ("true", "yes", "on", "y", "1")
-
-DC_DEADTIME_MS = 20_000
-RECHECK_MS = 15 * 60_000
-SHUTDOWN_ESCALATION_MS = 20 * 60_000
-FENCE_TIMEOUT_MS = 60_000
-"""Pacemaker's defaults for dc-deadtime, cluster-recheck-interval, shutdown-escalation and
-stonith-timeout (pacemaker-schedulerd and pacemaker-controld metadata)."""
-DAEMON_GRACE_MS = 30_000
-"""How long a daemon lost on a living node may take to return: longer than a supervisor needs to
-restart it and it needs to end or adopt what its predecessor left."""
+from paceline.scheduler.options import (
+    DAEMON_GRACE_MS,
+    DC_DEADTIME_MS,
+    DEFAULT_FENCING_TIMEOUT_MS,
+    RECHECK_MS,
+    SHUTDOWN_ESCALATION_MS,
+    options_at,
+)
 
 
 class Settings(Struct, frozen=True, gc=False, kw_only=True):
@@ -32,59 +35,87 @@ class Settings(Struct, frozen=True, gc=False, kw_only=True):
     node_action_limit: int = 0
     """How many actions may run on a node at once; 0: as many as its executor finds good."""
     no_quorum_policy: str = "stop"
+    """stop, freeze, ignore, demote or fence; `suicide` reads as `fence`."""
+    has_startup_probes: bool = True
+    has_shutdown_lock: bool = False
+    shutdown_lock_limit_ms: int = 0
+    """How long a shutdown lock lasts; 0: without limit."""
+    node_pending_timeout_ms: int = 0
+    """How long a node may be in Corosync's ring without its daemon; 0: without limit."""
     dc_deadtime_ms: int = DC_DEADTIME_MS
     recheck_ms: int = RECHECK_MS
     shutdown_escalation_ms: int = SHUTDOWN_ESCALATION_MS
     daemon_grace_ms: int = DAEMON_GRACE_MS
-    fence_timeout_ms: int = FENCE_TIMEOUT_MS
+    fence_timeout_ms: int = DEFAULT_FENCING_TIMEOUT_MS
     watchdog_timeout_ms: int = 0
     """After this time a lost node's watchdog has reset it; 0: nobody counts on watchdogs."""
     format: int = 1
     """The newest format that a person allowed to be written (`docs/releases.md`)."""
 
 
-def read_settings(configuration: bytes) -> Settings:
-    """Return the settings that a configuration says; what cannot be read is the default."""
+def read_settings(configuration: bytes, now_ms: int = 0) -> Settings:
+    """Return the settings of a configuration at a time; what cannot be read is the default.
+
+    `now_ms` is the wall clock, for date rules. It makes no difference to `format`.
+    """
+    return _settings_at(_read_sets(configuration), now_ms)
+
+
+def _read_sets(configuration: bytes) -> tuple[AttributeSet, ...]:
     try:
-        words = _words(read_options(configuration))
+        return read_options(configuration)
     except InvalidRequestError:
-        words = {}
-    defaults = Settings()
+        return ()
+
+
+def _settings_at(sets: tuple[AttributeSet, ...], now_ms: int) -> Settings:
+    options = options_at(sets, Moment(now_ms))
     return Settings(
-        is_fencing_on=_flag(words, ("stonith-enabled", "fencing-enabled"), defaults.is_fencing_on),
-        has_startup_fencing=_flag(words, ("startup-fencing",), True),
-        start_failure_is_fatal=_flag(words, ("start-failure-is-fatal",), True),
-        node_action_limit=max(0, number_or(words.get("node-action-limit"), 0)),
-        no_quorum_policy=words.get("no-quorum-policy", "stop").lower(),
-        dc_deadtime_ms=_duration(words, ("dc-deadtime",), DC_DEADTIME_MS),
-        recheck_ms=_duration(words, ("cluster-recheck-interval",), RECHECK_MS),
-        shutdown_escalation_ms=_duration(words, ("shutdown-escalation",), SHUTDOWN_ESCALATION_MS),
-        daemon_grace_ms=_duration(words, ("daemon-grace",), DAEMON_GRACE_MS),
-        fence_timeout_ms=_duration(words, ("stonith-timeout", "fencing-timeout"), FENCE_TIMEOUT_MS),
-        watchdog_timeout_ms=_duration(
-            words, ("stonith-watchdog-timeout", "fencing-watchdog-timeout"), 0
-        ),
-        format=max(1, number_or(words.get(FORMAT), 1)),
+        is_fencing_on=options.fencing_enabled,
+        has_startup_fencing=options.startup_fencing,
+        start_failure_is_fatal=options.start_failure_is_fatal,
+        node_action_limit=options.node_action_limit,
+        no_quorum_policy=options.no_quorum_policy,
+        has_startup_probes=options.enable_startup_probes,
+        has_shutdown_lock=options.shutdown_lock,
+        shutdown_lock_limit_ms=options.shutdown_lock_limit_ms,
+        node_pending_timeout_ms=options.pending_timeout_ms,
+        dc_deadtime_ms=options.dc_deadtime_ms,
+        recheck_ms=options.recheck_ms,
+        shutdown_escalation_ms=options.shutdown_escalation_ms,
+        daemon_grace_ms=options.daemon_grace_ms,
+        fence_timeout_ms=options.fencing_timeout_ms,
+        watchdog_timeout_ms=options.watchdog_timeout_ms,
+        format=max(1, number_or(own_value(sets, FORMAT), 1)),
     )
 
 
 class SettingsReader:
     """Reads the configuration again only when it is another, and all of it only when asked to."""
 
-    def __init__(self, state: State) -> None:
-        """Begin with nothing read."""
+    def __init__(self, state: State, wall_ms: Callable[[], int]) -> None:
+        """Begin with nothing read; `wall_ms` gives the time of the current event."""
         self._state = state
+        self._wall_ms = wall_ms
         self._of = b""
+        self._sets: tuple[AttributeSet, ...] = ()
+        self._has_rules = False
+        self._read_at_ms = 0
         self._settings = Settings()
         self._whole_of = b""
         self._whole: Configuration | None = None
 
     def read(self) -> Settings:
-        """Return the settings of the configuration that is there now."""
+        """Return the settings in force now, by the same time as the status that is planned with."""
         document = self._state.configuration.value
-        if self._of is not document:
-            self._of = document
-            self._settings = read_settings(document)
+        is_new = self._of is not document
+        if is_new:
+            self._of, self._sets = document, _read_sets(document)
+            self._has_rules = any(each.rule is not None for each in self._sets)
+        if is_new or self._has_rules:
+            now_ms = max(self._wall_ms(), self._state.core.value.time_ms)
+            if is_new or now_ms != self._read_at_ms:
+                self._read_at_ms, self._settings = now_ms, _settings_at(self._sets, now_ms)
         return self._settings
 
     def whole(self) -> Configuration | None:
@@ -101,30 +132,3 @@ class SettingsReader:
             except InvalidRequestError:
                 self._whole = None
         return self._whole
-
-
-def _words(options: tuple[AttributeSet, ...]) -> dict[str, str]:
-    words: dict[str, str] = {}
-    for each in options:
-        for name, value in each.pairs:
-            words.setdefault(name, value)
-    return words
-
-
-def _first(words: dict[str, str], names: tuple[str, ...]) -> str | None:
-    return next((words[name] for name in names if name in words), None)
-
-
-def _flag(words: dict[str, str], names: tuple[str, ...], default: bool) -> bool:
-    word = _first(words, names)
-    return default if word is None else word.strip().lower() in TRUE_WORDS
-
-
-def _duration(words: dict[str, str], names: tuple[str, ...], default_ms: int) -> int:
-    word = _first(words, names)
-    if word is None:
-        return default_ms
-    try:
-        return parse_duration_ms(word)
-    except ValueError:
-        return default_ms

@@ -1,0 +1,28 @@
+"""The old and new names of cluster options. Imports nothing, so that any tool can use it."""
+
+NEW_NAMES = {
+    "fence-reaction": "fencing-reaction",
+    "stonith-enabled": "fencing-enabled",
+    "stonith-action": "fencing-action",
+    "stonith-timeout": "fencing-timeout",
+    "stonith-watchdog-timeout": "fencing-watchdog-timeout",
+    "stonith-max-attempts": "fencing-max-attempts",
+    "stop-orphan-resources": "stop-removed-resources",
+    "stop-orphan-actions": "cancel-removed-actions",
+    "no_quorum-policy": "no-quorum-policy",
+    "no_quorum_policy": "no-quorum-policy",
+    "symmetric_cluster": "symmetric-cluster",
+    "stop_orphan_resources": "stop-removed-resources",
+}
+"""The current name of each renamed option, by its old name."""
+
+
+def new_name(name: str) -> str:
+    """Return the current name of an option."""
+    return NEW_NAMES.get(name, name)
+
+
+def names_of(name: str) -> tuple[str, ...]:
+    """Return all names of an option in order of precedence: the current name first."""
+    current = new_name(name)
+    return (current, *(old for old, new in NEW_NAMES.items() if new == current))
