@@ -186,6 +186,12 @@ def test_nothing_is_explained_when_resource_is_unknown() -> None:
     assert explain(_snapshot("keep-what-runs"), "nobody") is None
 
 
+def test_primitive_of_a_unique_clone_is_explained_by_its_configured_name() -> None:
+    found = explain(_snapshot("unique-instance-found-stopped"), "a")
+    assert found is not None
+    assert found.resource == "a:0"
+
+
 def test_failure_is_shown_when_history_has_one() -> None:
     """The current state, the failed operations and the counts tell of the same failure."""
     snapshot = _snapshot("migration-threshold")

@@ -102,7 +102,9 @@ def _find(work: Work, name: str, node: str | None) -> Resource | None:
     parts = [
         each
         for each in rsc.primitives()
-        if rsc.kind is not Kind.CLONE or name == rsc.id or each.agent_id == name
+        if rsc.kind is not Kind.CLONE
+        or name == rsc.id
+        or name in (each.agent_id, each.agent_id.partition(":")[0])
     ]
     if not parts:
         return None
