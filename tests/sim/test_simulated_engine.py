@@ -17,6 +17,8 @@ from paceline.replica.events import (
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS, Clock
 from paceline.sim.engine import SimulatedEngine
+from paceline.sim.faults import Fault
+from paceline.sim.quorum_device import make_device
 
 
 @dataclass
@@ -54,11 +56,13 @@ class Listener:
 class Cluster:
     """A few nodes with a listener each, all together from the start."""
 
-    def __init__(self, count: int, seed: int = 1) -> None:
+    def __init__(self, count: int, seed: int = 1, device: str = "none") -> None:
         self.clock = Clock()
         self.chance = Chance(seed, "test")
         self.ids = tuple(NodeId(n) for n in range(1, count + 1))
-        self.engine = SimulatedEngine(self.ids, self.clock, Chance(seed, "network"))
+        self.device = make_device(device, count, self.clock, Chance(seed, "qdevice"))
+        network = Chance(seed, "network")
+        self.engine = SimulatedEngine(self.ids, self.clock, network, device=self.device)
         self.listeners = {node_id: Listener() for node_id in self.ids}
         for node_id in self.ids:
             self.engine.start(node_id)
@@ -201,3 +205,52 @@ def test_daemon_joins_in_the_end_when_its_node_freezes_in_that_moment(seed: int)
     cluster.run_ms(5_000)
     assert len(late.group()) == 3
     assert cluster.listeners[cluster.ids[1]].group() == late.group()
+
+
+def quorate(cluster: Cluster) -> list[int]:
+    return [node for node, listener in cluster.listeners.items() if listener.is_quorate()]
+
+
+@pytest.mark.parametrize(
+    ("device", "count", "parts", "winners"),
+    [
+        ("ffsplit", 2, [(1,), (2,)], [1]),
+        ("ffsplit", 4, [(2, 3), (1, 4)], [1, 4]),
+        ("ffsplit", 4, [(1,), (2,), (3,), (4,)], []),
+        ("lms", 4, [(1,), (2,), (3,), (4,)], [1]),
+        ("lms", 3, [(1,), (2, 3)], [2, 3]),
+    ],
+)
+def test_quorum_device_votes_for_at_most_one_partition(
+    device: str, count: int, parts: list[tuple[int, ...]], winners: list[int]
+) -> None:
+    cluster = Cluster(count, device=device)
+    cluster.engine.cut([cluster.part(*part) for part in parts])
+    cluster.run_ms(6_000)
+    assert quorate(cluster) == winners
+
+
+@pytest.mark.parametrize("device", ["ffsplit", "lms"])
+def test_two_nodes_need_each_other_while_the_quorum_device_is_down(device: str) -> None:
+    cluster = Cluster(2, device=device)
+    assert cluster.device is not None
+    cluster.device.suffer(Fault(0, "qdevice-down", (), 20_000), cluster.part(1, 2))
+    cluster.run_ms(3_000)
+    assert quorate(cluster) == [1, 2]
+    cluster.engine.cut([cluster.part(1)])
+    cluster.run_ms(10_000)
+    assert quorate(cluster) == []
+    cluster.run_ms(10_000)
+    assert quorate(cluster) == [1]
+
+
+def test_nothing_is_delivered_until_the_quorum_device_has_timed_out_a_dead_node() -> None:
+    cluster = Cluster(2, device="ffsplit")
+    survivor = cluster.listeners[NodeId(2)]
+    cluster.engine.kill(NodeId(1), is_power_loss=True)
+    cluster.run_ms(2_500)
+    cluster.engine.send(NodeId(2), b"hello")
+    cluster.run_ms(1_400)
+    assert (len(survivor.group()), survivor.payloads()) == (1, [])
+    cluster.run_ms(10_000)
+    assert (survivor.is_quorate(), survivor.payloads()) == (True, [b"hello"])

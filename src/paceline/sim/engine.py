@@ -9,7 +9,8 @@ What is kept of the real one (the facts are measured; DESIGN names them):
 - both halves of a cut count the same next ring number, which may fall back after a power loss;
 - a merge tells nothing of the messages that were missed; some members come as left and joined;
 - a ring may be formed again by the same nodes without any change of the group;
-- where a node hears and is not heard, rings are formed again and again, with it and without it.
+- where a node hears and is not heard, rings are formed again and again, with it and without it;
+- with a quorum device, a new ring carries no message and no quorum callback until it has voted.
 
 One ring:  forming --reform--> whole --connectivity lost--> split --(window over)--> silent
            split or silent --all back--> whole;  any --reform of a component--> the next ring
@@ -33,6 +34,7 @@ from paceline.replica.events import (
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS, Clock, Moment
 from paceline.sim.quorum import Voter
+from paceline.sim.quorum_device import QuorumDevice
 
 EngineListener = Callable[[str, EngineEvent], None]
 """Takes the name of the socket (`group`, `ring` or `quorum`) and the event."""
@@ -75,6 +77,7 @@ class Ring:
     parts: tuple[frozenset[NodeId], ...] = ()
     splits: int = 0
     formed_us: int = 0
+    awaits_vote: bool = False
 
 
 @dataclass(slots=True, eq=False)
@@ -110,6 +113,7 @@ class SimulatedEngine:
         *,
         token_ms: int = 1000,
         waits_for_all: bool = False,
+        device: QuorumDevice | None = None,
         tell: Callable[[NodeId, str], None] = lambda node_id, text: None,
     ) -> None:
         """Lay the network; every Corosync is down and all links are well."""
@@ -119,14 +123,15 @@ class SimulatedEngine:
         self._waits_for_all = waits_for_all
         self._tell = tell
         self._node_ids = node_ids
+        self.device = device
+        if device is not None:
+            device.node_count = len(node_ids)
+            device.on_change = lambda node_id: self._judge_quorum(self.nodes[node_id])
         self._part: dict[NodeId, int] = dict.fromkeys(node_ids, 0)
         self._reforms: dict[frozenset[NodeId], Moment] = {}
         self._shaken: set[NodeId] = set()
         self._alone: set[NodeId] = set()
-        self.nodes = {
-            node_id: Corosync(node_id, Voter(node_ids, waits_for_all=waits_for_all))
-            for node_id in node_ids
-        }
+        self.nodes = {node_id: Corosync(node_id, self._make_voter()) for node_id in node_ids}
         self.on_ring: list[Callable[[], None]] = []
         """What the world wants to do when the next ring is formed; each once."""
         self.one_sided = 0
@@ -140,17 +145,17 @@ class SimulatedEngine:
         A node that is not in the list keeps the old one, and the others no longer listen to it.
         """
         self._node_ids = node_ids
+        if self.device is not None:
+            self.device.node_count = len(node_ids)
         for node_id in node_ids:
             if node_id not in self.nodes:
-                voter = Voter(node_ids, waits_for_all=self._waits_for_all)
-                self.nodes[node_id] = Corosync(node_id, voter)
+                self.nodes[node_id] = Corosync(node_id, self._make_voter())
                 self._part[node_id] = 0
         for corosync in self.nodes.values():
             if corosync.node_id not in node_ids:
                 continue
-            corosync.voter.configure(node_ids)
-            if corosync.is_up and corosync.ring is not None:
-                self._post_quorum(corosync, corosync.voter.judge())
+            corosync.voter.configure(node_ids, self.device.votes if self.device else 0)
+            self._judge_quorum(corosync)
         if any(each.is_up and each.node_id not in node_ids for each in self.nodes.values()):
             self._reconsider()
 
@@ -167,7 +172,7 @@ class SimulatedEngine:
         corosync = self.nodes[node_id]
         if corosync.is_up or node_id not in self._node_ids:
             return
-        corosync.voter = Voter(self._node_ids, waits_for_all=self._waits_for_all)
+        corosync.voter = self._make_voter()
         corosync.is_up, corosync.is_leaving, corosync.is_frozen = True, False, False
         corosync.ring, corosync.received, corosync.group = None, 0, ()
         self._reconsider()
@@ -180,6 +185,8 @@ class SimulatedEngine:
         corosync.pending.clear()
         if is_power_loss and self._chance.percent(30):
             corosync.sequence = 0
+        if self.device is not None:
+            self.device.lose(node_id, is_silent=is_power_loss)
         self._reconsider()
 
     def stop(self, node_id: NodeId) -> None:
@@ -190,12 +197,17 @@ class SimulatedEngine:
     def freeze(self, node_id: NodeId) -> None:
         """Stop a node's Corosync from doing anything; it does not know."""
         self.nodes[node_id].is_frozen = True
+        if self.device is not None:
+            self.device.lose(node_id, is_silent=True)
         self._reconsider()
 
     def thaw(self, node_id: NodeId) -> None:
         """Let a frozen Corosync go on where it stood."""
-        self.nodes[node_id].is_frozen = False
-        self._wake_flush(self.nodes[node_id])
+        corosync = self.nodes[node_id]
+        corosync.is_frozen = False
+        if self.device is not None and corosync.is_up and corosync.ring is not None:
+            self.device.hear(node_id, corosync.ring.members)
+        self._wake_flush(corosync)
         self._reconsider()
 
     def cut(self, parts: list[frozenset[NodeId]]) -> None:
@@ -253,8 +265,7 @@ class SimulatedEngine:
         """Let a node's votequorum change its mind without any change of the ring."""
         corosync = self.nodes[node_id]
         corosync.voter.is_vetoed = is_vetoed
-        if corosync.is_up and corosync.ring is not None:
-            self._post_quorum(corosync, corosync.voter.judge())
+        self._judge_quorum(corosync)
 
     # What a daemon does.
 
@@ -268,7 +279,7 @@ class SimulatedEngine:
         self._queue(corosync, Entry("join", address))
         if corosync.ring is not None:
             self._post_ring(corosync)
-            self._post_quorum(corosync, corosync.voter.judge())
+            self._judge_quorum(corosync)
         return address
 
     def disconnect(self, node_id: NodeId, departure: Departure) -> None:
@@ -296,7 +307,7 @@ class SimulatedEngine:
         ring = self.nodes[one].ring
         if ring is None or self.nodes[other].ring is not ring or ring.parts != (ring.members,):
             return 0
-        return self._clock.now_us - ring.formed_us
+        return 0 if ring.awaits_vote else self._clock.now_us - ring.formed_us
 
     # Order and delivery within a ring.
 
@@ -315,7 +326,7 @@ class SimulatedEngine:
         ring = corosync.ring
         if not corosync.is_up or corosync.is_frozen or ring is None:
             return
-        if corosync.node_id not in ring.senders:
+        if corosync.node_id not in ring.senders or ring.awaits_vote:
             return
         ring.log.extend(corosync.pending)
         corosync.pending.clear()
@@ -380,6 +391,22 @@ class SimulatedEngine:
             corosync.ring_us, self._clock.now_us + self._chance.between(late[0], late[1])
         )
         self._post_late(corosync, corosync.ring_us, "ring", event)
+
+    def _make_voter(self) -> Voter:
+        votes = self.device.votes if self.device is not None else 0
+        return Voter(self._node_ids, waits_for_all=self._waits_for_all, device_votes=votes)
+
+    def _judge_quorum(self, corosync: Corosync) -> None:
+        if corosync.is_up and corosync.ring is not None and not corosync.ring.awaits_vote:
+            has_device = self.device is not None and corosync.node_id in self.device.holders
+            self._post_quorum(corosync, corosync.voter.judge(has_device=has_device))
+
+    def _end_vote(self, ring: Ring) -> None:
+        ring.awaits_vote, ring.formed_us = False, self._clock.now_us
+        for node_id in sorted(ring.members):
+            if self.nodes[node_id].ring is ring:
+                self._judge_quorum(self.nodes[node_id])
+                self._wake_flush(self.nodes[node_id])
 
     def _post_quorum(self, corosync: Corosync, event: QuorumChanged) -> None:
         late = self._chance.weighted(
@@ -523,6 +550,9 @@ class SimulatedEngine:
         sequence = max(node.sequence for node in nodes) + SEQUENCE_STEP
         ring = Ring(RingId(min(part), sequence), part, senders=part, parts=(part,))
         ring.formed_us = self._clock.now_us
+        if self.device is not None:
+            ring.awaits_vote = True
+            self.device.report(part, lambda: self._end_vote(ring))
         together = self._chance.percent(50)
         for node in nodes:
             node.ring, node.received, node.sequence = ring, 0, sequence
@@ -533,7 +563,7 @@ class SimulatedEngine:
             node.voter.meet(ring.ring_id, [other.voter for other in nodes])
         for node in nodes:
             self._post_ring(node)
-            self._post_quorum(node, node.voter.judge())
+            self._judge_quorum(node)
             self._wake_flush(node)
         self._forget_left(part)
         for node in nodes:

@@ -61,6 +61,8 @@ REMOTE_KINDS: dict[str, int] = {
     "remote-move": 20,
 }
 """What is drawn besides where there are remote nodes."""
+QDEVICE_KINDS: dict[str, int] = {"qdevice-down": 8, "qdevice-cut": 6, "qdevice-slow": 6}
+"""The faults of a quorum device, drawn only where there is one."""
 
 DEVICE_TROUBLES = ("fail", "dead", "slow", "late", "half")
 AMBUSHES = ("crash", "cut", "kill-daemon", "freeze-daemon", "freeze", "kill-corosync")
@@ -97,7 +99,7 @@ def read_kinds(text: str) -> tuple[str, ...]:
     Raises ValueError where a kind is not known.
     """
     named = [kind for kind in text.split(",") if kind]
-    known = KINDS | REMOTE_KINDS
+    known = KINDS | REMOTE_KINDS | QDEVICE_KINDS
     unknown = [kind for kind in named if kind not in known and kind != "classic"]
     if unknown:
         raise ValueError(f"no such fault: {', '.join(unknown)} (there are: {', '.join(known)})")
@@ -115,9 +117,10 @@ def draw_faults(
     spacing_ms: int,
     kinds: tuple[str, ...] = (),
     remotes: int = 0,
+    has_quorum_device: bool = False,
 ) -> tuple[Fault, ...]:
     """Return `count` faults in their order, one each `spacing_ms` or so, often close together."""
-    known = KINDS | REMOTE_KINDS if remotes else KINDS
+    known = KINDS | (REMOTE_KINDS if remotes else {}) | (QDEVICE_KINDS if has_quorum_device else {})
     weights = [(kind, weight) for kind, weight in known.items() if not kinds or kind in kinds]
     faults: list[Fault] = []
     at_ms = from_ms
@@ -166,6 +169,10 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, (), 3 * fault_ms, chance.pick(list(DEVICE_TROUBLES)))
         case "ambush":
             return Fault(at_ms, kind, one, fault_ms, chance.pick(list(AMBUSHES)))
+        case "qdevice-down":
+            return Fault(at_ms, kind, (), 2 * fault_ms)
+        case "qdevice-slow":
+            return Fault(at_ms, kind, (), 2 * fault_ms, str(chance.between(500, 35_000)))
         case "clock":
             return Fault(at_ms, kind, one, fault_ms, str(chance.between(-3_600_000, 3_600_000)))
         case _:

@@ -11,23 +11,27 @@ class Voter:
 
     With two nodes one vote is enough (`two_node`), and then `wait_for_all` holds: after a start,
     and whenever quorum was lost, all must be met once (or someone quorate who met all).
+    A quorum device adds its votes to the expected ones, and turns `two_node` off.
     """
 
-    def __init__(self, node_ids: tuple[NodeId, ...], *, waits_for_all: bool) -> None:
+    def __init__(
+        self, node_ids: tuple[NodeId, ...], *, waits_for_all: bool, device_votes: int = 0
+    ) -> None:
         """Know the node list; nothing is quorate yet."""
         self._always_waits = waits_for_all
-        self.configure(node_ids)
+        self.configure(node_ids, device_votes)
         self.must_wait = self._waits
         self.is_quorate = False
         self.is_vetoed = False
         self.ring_id = RingId(0, 0)
         self._present = 0
 
-    def configure(self, node_ids: tuple[NodeId, ...]) -> None:
+    def configure(self, node_ids: tuple[NodeId, ...], device_votes: int = 0) -> None:
         """Take another node list, as a reload of corosync.conf brings it."""
         self._node_ids = node_ids
-        self._is_two_node = len(node_ids) == 2
-        self._quorum = 1 if self._is_two_node else len(node_ids) // 2 + 1
+        self._device_votes = device_votes
+        self._is_two_node = len(node_ids) == 2 and not device_votes
+        self._quorum = 1 if self._is_two_node else (len(node_ids) + device_votes) // 2 + 1
         self._waits = self._always_waits or self._is_two_node
 
     def meet(self, ring_id: RingId, present: Iterable["Voter"]) -> None:
@@ -40,12 +44,11 @@ class Voter:
         ):
             self.must_wait = False
 
-    def judge(self) -> QuorumChanged:
+    def judge(self, *, has_device: bool = False) -> QuorumChanged:
         """Decide anew and return the callback; who loses quorum waits for all again."""
         was_quorate = self.is_quorate
-        self.is_quorate = (
-            self._present >= self._quorum and not self.must_wait and not self.is_vetoed
-        )
+        votes = self._present + (self._device_votes if has_device else 0)
+        self.is_quorate = votes >= self._quorum and not self.must_wait and not self.is_vetoed
         if was_quorate and not self.is_quorate and not self.is_vetoed:
             self.must_wait = self._waits
         return QuorumChanged(
@@ -53,5 +56,6 @@ class Voter:
             is_quorate=self.is_quorate,
             quorum_votes=self._quorum,
             votes=tuple((node_id, 1) for node_id in self._node_ids),
+            device_votes=self._device_votes,
             is_two_node=self._is_two_node,
         )

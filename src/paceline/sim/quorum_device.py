@@ -1,0 +1,147 @@
+"""A quorum device: corosync-qnetd, and the corosync-qdevice client on every node.
+
+After each membership change the nodes report their ring, and Corosync delivers nothing until the
+device has answered or `sync_timeout` is over. The device answers once the reports of all connected
+nodes agree, so a node that died without closing its connection delays the vote until it times out.
+
+    ffsplit   one vote, for a partition with at least half of the nodes
+    lms       one vote less than there are nodes, for the largest partition, however small
+
+A tie goes to the partition that has the vote, then to the one with the lowest node id. A node that
+cannot reach the device does not count its votes. Heuristics are not simulated.
+
+Source: corosync-qdevice(8).
+"""
+
+from collections.abc import Callable
+
+from paceline.model.identifiers import NodeId
+from paceline.sim.chance import Chance
+from paceline.sim.clock import Act, Clock, Moment
+from paceline.sim.faults import Fault
+
+CHOICES = ("any", "none", "ffsplit", "lms")
+SYNC_TIMEOUT_MS = 30_000
+SILENCE_MS = (4_000, 12_000)
+"""How long a dead node stays connected: 1.5 heartbeats of 8 s, counted from its last one."""
+ANSWER_MS = (2, 60)
+
+Members = frozenset[NodeId]
+
+
+class QuorumDevice:
+    """The device and its connections."""
+
+    def __init__(self, algorithm: str, clock: Clock, chance: Chance) -> None:
+        """Begin reachable, with no node connected."""
+        self._algorithm = algorithm
+        self._clock = clock
+        self._chance = chance
+        self.node_count = 0
+        self._delay_ms = 0
+        """How much longer than usual the device takes to answer."""
+        self.holders: Members = frozenset()
+        """The nodes that count the device's votes."""
+        self.on_change: Callable[[NodeId], None] = lambda node: None
+        """Called for each node that has gained or lost the votes."""
+        self._rings: dict[NodeId, Members] = {}
+        self._unreachable: set[NodeId] = set()
+        self._timeouts: dict[NodeId, Moment] = {}
+        self._waiting: dict[Members, Act] = {}
+
+    @property
+    def votes(self) -> int:
+        """The number of votes that it gives."""
+        return 1 if self._algorithm == "ffsplit" else self.node_count - 1
+
+    def report(self, members: Members, answered: Act) -> None:
+        """Take the report of a new ring; `answered` is called when Corosync may go on."""
+        self.holders -= members
+        self._waiting = {ring: act for ring, act in self._waiting.items() if not ring & members}
+        self._waiting[members] = answered
+        for node in members:
+            self._rings[node] = members
+            self.hear(node)
+
+        def give_up() -> None:
+            if self._waiting.get(members) is answered:
+                self._waiting.pop(members)()
+
+        self._clock.after_ms(SYNC_TIMEOUT_MS, give_up)
+        self._decide_soon()
+
+    def lose(self, node: NodeId, *, is_silent: bool) -> None:
+        """Drop a node: at once if its connection was closed, else after a timeout."""
+        if not is_silent:
+            self._drop(node)
+        elif node not in self._timeouts:
+            wait_ms = self._chance.between(*SILENCE_MS)
+            self._timeouts[node] = self._clock.after_ms(wait_ms, lambda: self._drop(node))
+
+    def hear(self, node: NodeId, members: Members | None = None) -> None:
+        """Note that a node responds again; `members` is its ring, in case it was dropped."""
+        if node in self._timeouts:
+            self._timeouts.pop(node).cancel()
+        if members is not None and node not in self._rings:
+            self._rings[node] = members
+            self._decide_soon()
+
+    def suffer(self, fault: Fault, nodes: Members) -> None:
+        """Carry out one of `QDEVICE_KINDS` on these nodes, and end it after its time."""
+        if fault.kind == "qdevice-slow":
+            self._delay_ms = int(fault.detail)
+        else:
+            self.cut_off(nodes)
+        self._clock.after_ms(fault.lasts_ms, self.repair)
+
+    def repair(self) -> None:
+        """Make the device quick and reachable for all."""
+        self._delay_ms = 0
+        self.cut_off(frozenset())
+
+    def cut_off(self, nodes: Members) -> None:
+        """Make the device unreachable for these nodes, and reachable for all others."""
+        self._unreachable = set(nodes)
+        self._give(self.holders - nodes)
+        self._decide_soon()
+
+    def _drop(self, node: NodeId) -> None:
+        self.hear(node)
+        self._rings.pop(node, None)
+        self._give(self.holders - {node})
+        self._decide_soon()
+
+    def _decide_soon(self) -> None:
+        self._clock.after_ms(self._chance.between(*ANSWER_MS) + self._delay_ms, self._decide)
+
+    def _decide(self) -> None:
+        reports = {n: ring for n, ring in self._rings.items() if n not in self._unreachable}
+        rings = sorted(set(reports.values()), key=sorted)
+        is_stable = all(reports.get(node, ring) == ring for ring in rings for node in ring)
+        if is_stable:
+            self._give(self._choose(rings) & frozenset(reports))
+        for members in list(self._waiting):
+            if is_stable or members <= self._unreachable:
+                self._waiting.pop(members)()
+
+    def _choose(self, rings: list[Members]) -> Members:
+        if self._algorithm == "ffsplit":
+            rings = [ring for ring in rings if 2 * len(ring) >= self.node_count]
+        return max(
+            rings,
+            key=lambda ring: (bool(ring & self.holders), len(ring), -min(ring)),
+            default=frozenset(),
+        )
+
+    def _give(self, holders: Members) -> None:
+        changed, self.holders = self.holders ^ holders, holders
+        for node in sorted(changed):
+            self.on_change(node)
+
+
+def make_device(choice: str, nodes: int, clock: Clock, chance: Chance) -> QuorumDevice | None:
+    """Return the device for one of `CHOICES`. "any" mostly gives one to even numbers of nodes."""
+    if choice == "any":
+        even = [("none", 60), ("ffsplit", 26), ("lms", 14)]
+        choice = chance.weighted([("none", 88), ("lms", 12)] if nodes % 2 else even)
+    return None if choice == "none" else QuorumDevice(choice, clock, chance)
