@@ -4,6 +4,7 @@ from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.sim.clock import Clock
 from paceline.sim.copy_judge import SETTLED_RING_US, CopyJudge, NodeFacts
+from paceline.sim.order_judge import OrderJudge
 from paceline.sim.planner import Planner
 from paceline.sim.services import Services
 from paceline.sim.terms import TermsLedger
@@ -71,6 +72,7 @@ class Judged:
         self.services.on_start = lambda copy: self.copies.saw_active(copy, is_promotion=False)
         self.services.on_promote = lambda copy: self.copies.saw_active(copy, is_promotion=True)
         self.services.on_end = self.copies.saw_end
+        self.orders = OrderJudge(self.services, facts.sees, self.accuse)
         self.configure(configuration)
 
     def accuse(self, rule: str, node: str, what: str) -> None:
@@ -86,14 +88,28 @@ class Judged:
     def begin(self, task: str, resource: str, node: NodeName) -> None:
         self.clock.run_until_us(self.clock.now_us + 1)
         begun = action(task, resource, node)
-        self.copies.saw_activation(begun, self.ledger.of_action(node, begun))
+        terms = self.ledger.of_action(node, begun)
+        self.services.working[resource, node] = task
+        self.orders.saw_begin(begun, terms)
+        if task in ("start", "promote"):
+            self.copies.saw_activation(begun, terms)
+
+    def end(self, resource: str, node: NodeName, rc: int = 0) -> None:
+        self.orders.saw_end(action(self.services.working.pop((resource, node)), resource, node), rc)
 
     def start(self, resource: str, *nodes: NodeName, identity: str = "") -> None:
         for node in nodes:
             self.begin("start", resource, node)
             self.services.start(resource, node, "life", identity)
+            self.end(resource, node)
 
     def promote(self, resource: str, *nodes: NodeName) -> None:
         for node in nodes:
             self.begin("promote", resource, node)
             self.services.promote(resource, node)
+            self.end(resource, node)
+
+    def stop(self, resource: str, node: NodeName) -> None:
+        self.begin("stop", resource, node)
+        self.services.stop(resource, node)
+        self.end(resource, node)

@@ -100,7 +100,7 @@ def test_fencing_that_was_off_before_the_node_was_lost_excuses_nothing() -> None
 def test_failed_stop_is_excused_only_with_on_fail_ignore(operations: str, count: int) -> None:
     world = Judged(cib(primitive("R", inside=operations)))
     world.start("R", N1)
-    world.services.find("R", N1)[0].failed_tasks.add("stop")
+    world.services.note_failure("R", N1, "stop")
     world.start("R", N2)
     assert len(world.broken) == count
 

@@ -139,6 +139,7 @@ class AgentHost:
         self._recurring.clear()
         for run in self._runs:
             run.is_over = True
+            self._services.working.pop((run.operation.action.resource, self._node), None)
         self._runs.clear()
 
     def started(self) -> tuple[Started, ...]:
@@ -158,7 +159,7 @@ class AgentHost:
         for run in [run for run in self._runs if run.on_end is None]:
             if run.effect is not None and self._chance.percent(40):
                 run.effect()
-            self._finish(run)
+            self._finish(run, None)
 
     def run(
         self, operation: Operation, life: str, on_end: Callable[[OperationOutcome, int], None]
@@ -180,6 +181,7 @@ class AgentHost:
         operation = run.operation
         task, limit_us = operation.action.task, operation.action.timeout_ms * MS
         run.has_begun, run.began_us = True, self.now_us()
+        self._services.working[operation.action.resource, self._node] = task
         trouble = self._take_trouble(primitive_of(operation.action.resource), task)
         low, high = DURATIONS_MS.get(task, (5, 200))
         took_us = self._chance.between(low * MS, high * MS)
@@ -233,13 +235,14 @@ class AgentHost:
         rc = self._exit_status(run, trouble)
         on_end, action = run.on_end, run.operation.action
         if rc == OCF_ERROR:
-            for copy in self._services.find(action.resource, self._node):
-                copy.failed_tasks.add(action.task)
-        self._finish(run)
+            self._services.note_failure(action.resource, self._node, action.task)
+        self._finish(run, rc if on_end is not None else None)
         if on_end is not None:
             on_end(OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE, rc)
 
-    def _finish(self, run: Run) -> None:
+    def _finish(self, run: Run, rc: int | None) -> None:
+        self._services.working.pop((run.operation.action.resource, self._node), None)
+        self._services.on_agent_end(run.operation.action, rc)
         run.is_over = True
         run.effect = None
         self._runs.remove(run)
@@ -263,6 +266,8 @@ class AgentHost:
             return OCF_OK
         if action.interval_ms == 0 and not self.wiring.probes_truly:
             return OCF_NOT_RUNNING
+        if action.interval_ms == 0:
+            self._services.note_probe(resource, self._node, identity)
         if trouble == "lie":
             self._services.excuse(resource, self._node, AGENT_LIED, identity)
             is_running = not is_running

@@ -3,7 +3,8 @@
 Every edit leaves a marker, a cluster property of its own that nobody takes away again: so the final
 configuration shows which changes it holds, and in which order they were made.
 
-Always there: a group of `a` and `b`, `c` with it and after it, `d`. By the seed: a clone of `k`, a
+A configuration is either generated (see `generated`) or built in. The built-in one has a
+group of `a` and `b`, `c` with it and after it, and `d`. By the seed: a clone of `k`, a
 promotable clone of `p`, `m` that may be migrated, `t` that needs a ticket.
 """
 
@@ -12,12 +13,14 @@ from dataclasses import dataclass
 from lxml import etree
 
 from paceline.sim.chance import Chance
+from paceline.sim.generated import merge_into
 
 MARKER_SET = "sim-markers"
 STANDARD_RESOURCES = 4
 CLONE, PROMOTABLE, MIGRATABLE, TICKETED = "k", "p", "m", "t"
 SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 TICKET = "permit"
+CONFIGS = ("any", "builtin", "generated")
 DEVICES = ("plain", "ipmi", "pair")
 """One that reboots; one whose reboot is split into off and on; two in a level, asked at once."""
 
@@ -37,6 +40,8 @@ class CibOptions:
     """After which time watchdogs have fenced a lost node; 0: there is a fence device."""
     remotes: tuple[str, ...] = ()
     guests: tuple[str, ...] = ()
+    generated: bytes = b""
+    """A generated configuration that takes the place of the built-in resources."""
 
 
 def draw_shapes(chance: Chance) -> tuple[str, ...]:
@@ -96,20 +101,10 @@ def first_cib(
     if options.is_fencing_on and not options.watchdog_timeout_s:
         hosts = [name for _, name in nodes] + ([spare] if spare else []) + list(options.remotes)
         _add_devices(configuration, options.devices, " ".join(hosts))
-    group = etree.SubElement(resources, "group", id="grp")
-    for name in ("a", "b"):
-        _add_dummy(group, name)
-    for name in ("c", "d"):
-        _add_dummy(resources, name)
-    constraints = _child(configuration, "constraints")
-    etree.SubElement(
-        constraints,
-        "rsc_colocation",
-        {"id": "col-c-grp", "rsc": "c", "with-rsc": "grp", "score": "INFINITY"},
-    )
-    etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
-    for shape in options.shapes:
-        _add_shape(resources, constraints, shape)
+    if options.generated:
+        merge_into(configuration, options.generated)
+    else:
+        _add_builtin(resources, _child(configuration, "constraints"), options.shapes)
     for number, name in enumerate(options.remotes):
         _add_connection(resources, name, is_dialled_again=bool(number % 2))
     for number, name in enumerate(options.guests):
@@ -117,6 +112,24 @@ def first_cib(
         _set_meta(root, machine_of(name), "remote-node", name)
         _set_meta(root, machine_of(name), "allow-migrate", "true" if number % 2 else "false")
     return _counted(root)
+
+
+def _add_builtin(
+    resources: etree._Element, constraints: etree._Element, shapes: tuple[str, ...]
+) -> None:
+    group = etree.SubElement(resources, "group", id="grp")
+    for name in ("a", "b"):
+        _add_dummy(group, name)
+    for name in ("c", "d"):
+        _add_dummy(resources, name)
+    etree.SubElement(
+        constraints,
+        "rsc_colocation",
+        {"id": "col-c-grp", "rsc": "c", "with-rsc": "grp", "score": "INFINITY"},
+    )
+    etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
+    for shape in shapes:
+        _add_shape(resources, constraints, shape)
 
 
 def machine_of(guest: str) -> str:
@@ -260,52 +273,6 @@ def dummies(root: etree._Element) -> list[str]:
     ]
 
 
-def wanted_resources(cib: bytes) -> tuple[list[str], list[str]]:
-    """Return what should run once, and what must not run, by the configuration alone.
-
-    Clones and what needs a ticket are not among those that should. A resource with a location
-    of -INFINITY or one that depends on others may do either: it is in
-    the first list only where nothing can keep it from running.
-    """
-    root = etree.fromstring(cib)
-    disabled = {name for name in dummies(root) if _is_disabled(root, name)}
-    if "a" in disabled:
-        disabled.add("b")
-    banned = {
-        element.get("rsc", "")
-        for element in root.iter("rsc_location")
-        if element.get("score") in ("-INFINITY", "INFINITY")
-    }
-    held = {"a", "b", "c"} if banned & {"a", "b", "c"} else set()
-    if disabled & {"a", "b"}:
-        held.add("c")
-    names = dummies(root)
-    special = {CLONE, PROMOTABLE, TICKETED}
-    wanted = [name for name in names if name not in disabled | held | special]
-    return wanted, sorted(disabled)
-
-
-def configured_resources(cib: bytes) -> list[str]:
-    """Return all resources that are configured, without fence devices."""
-    return dummies(etree.fromstring(cib))
-
-
-def wanted_clones(cib: bytes) -> list[str]:
-    """Return the clones that should run everywhere."""
-    root = etree.fromstring(cib)
-    return [
-        name
-        for name in dummies(root)
-        if name in (CLONE, PROMOTABLE) and not _is_disabled(root, name)
-    ]
-
-
-def needs_ticket(cib: bytes) -> bool:
-    """Say whether there is a resource that should run where its ticket is granted."""
-    root = etree.fromstring(cib)
-    return TICKETED in dummies(root) and not _is_disabled(root, TICKETED)
-
-
 def content(cib: bytes) -> bytes:
     """Return what people wrote of a configuration: resources, constraints and their markers."""
     root = etree.fromstring(cib)
@@ -333,12 +300,6 @@ def markers(cib: bytes) -> tuple[str, ...]:
             f"configuration/crm_config/cluster_property_set[@id='{MARKER_SET}']/nvpair"
         )
     )
-
-
-def _is_disabled(root: etree._Element, name: str) -> bool:
-    path = f".//primitive[@id='{name}']/meta_attributes/nvpair[@name='target-role']"
-    pair = root.find(path)
-    return pair is not None and pair.get("value") == "Stopped"
 
 
 def _child(parent: etree._Element, tag: str) -> etree._Element:

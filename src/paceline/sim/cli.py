@@ -5,8 +5,9 @@ import sys
 from collections import Counter
 from collections.abc import Sequence
 
-from paceline.sim.cibs import DEVICES, SHAPES
-from paceline.sim.faults import KINDS, REMOTE_KINDS, read_kinds
+from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
+from paceline.sim.faults import KINDS, QDEVICE_KINDS, REMOTE_KINDS, read_kinds
+from paceline.sim.quorum_device import CHOICES
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
 from paceline.sim.wiring import KEEPS_ALL, PLANTS
@@ -78,6 +79,10 @@ def _parser() -> argparse.ArgumentParser:
         help=f"what is configured: none or {','.join(SHAPES)} (else by seed)",
     )
     add("--devices", choices=DEVICES, default="plain", help="which fence devices there are")
+    add("--config", choices=CONFIGS, help="built-in or generated resources and options")
+    add(
+        "--quorum-device", choices=CHOICES, help=f"its algorithm; faults: {','.join(QDEVICE_KINDS)}"
+    )
     add("--story", action="store_true", help="print the story of seeds that hold, too")
     add("--whole", action="store_true", help="print the whole story of a failing seed")
     add("--no-shrink", action="store_true", help="do not make a failing seed shorter")
@@ -112,7 +117,17 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         raise ValueError("faults of remote nodes need --remotes or --guests")
     if remotes and chosen.watchdogs:
         raise ValueError("remote nodes need a fence device: leave out --watchdogs")
+    config, quorum_device = chosen.config or "builtin", chosen.quorum_device or "none"
+    if shapes is not None and config != "builtin":
+        raise ValueError("--shapes selects built-in resources: leave out --config")
+    if quorum_device in ("any", "none") and any(kind in QDEVICE_KINDS for kind in kinds):
+        raise ValueError("faults of a quorum device need --quorum-device ffsplit or lms")
+    has_watchdogs = chosen.watchdogs or (plant is not None and plant.has_watchdogs)
+    if has_watchdogs and quorum_device != "none":
+        raise ValueError("the simulated watchdogs are too quick for a quorum device: use only one")
     return RunOptions(
+        config=config,
+        quorum_device=quorum_device,
         remotes=remotes,
         guests=chosen.guests,
         nodes=chosen.nodes,
@@ -121,7 +136,7 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         wiring=plant.wiring if plant else KEEPS_ALL,
         shapes=shapes,
         devices=chosen.devices,
-        has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
+        has_watchdogs=has_watchdogs,
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )
 

@@ -10,6 +10,8 @@ S7  a damaged file is told, and nothing is used that nobody wrote
 S8  nothing of a lost node is recovered before a device said that it is off, or it is back
 S9  a refused change leaves nothing behind
 S10 a late result changes nothing
+S11 agents run in the mandatory order (`order_judge`)
+S12 every plan satisfies the rules of `plan_rules`
 L1  it settles within a bound once the faults stop, and the next plan is empty
 L2  what can run runs, once; what must not run does not, and what does not run has a reason
 L3  nobody plans on and on
@@ -28,6 +30,7 @@ from msgspec import structs
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import WATCHDOG, ClusterStatus
 from paceline.replica.effects import ComputePlan, Effect, Execute, ExecuteFence, Note, Say, Send
 from paceline.replica.events import Event, FenceFinished, GroupChanged, PlanComputed
@@ -35,23 +38,16 @@ from paceline.replica.log.entries import Entry, EntryError, FenceReported, decod
 from paceline.replica.remote.messages import Run
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.sim.agents import LATE_REASON
-from paceline.sim.cibs import (
-    PROMOTABLE,
-    TICKETED,
-    configured_resources,
-    content,
-    has_markers,
-    markers,
-    needs_ticket,
-    wanted_clones,
-    wanted_resources,
-)
+from paceline.sim.cibs import content, has_markers, markers
 from paceline.sim.clients import FIRST_WORDS, Administrators, Change, holds
 from paceline.sim.clock import Clock
 from paceline.sim.copy_judge import CopyJudge, NodeFacts
 from paceline.sim.daemon import Daemon
 from paceline.sim.devices import FenceDevices
+from paceline.sim.expectations import Expectations, find_unknown
 from paceline.sim.machine import Machine
+from paceline.sim.order_judge import OrderJudge
+from paceline.sim.plan_rules import check_plan
 from paceline.sim.planner import Planner
 from paceline.sim.services import Copy, Services
 from paceline.sim.terms import Terms, TermsLedger
@@ -104,7 +100,9 @@ class Judge:
         self._copies = CopyJudge(clock, services, self._ledger, nodes, self.accuse)
         services.on_start, services.on_promote = self._saw_start, self._saw_promote
         services.on_end = self._copies.saw_end
-        planner.on_plan = self._ledger.saw_plan
+        self._sequence = OrderJudge(services, self._are_in_one_group, self.accuse)
+        services.on_agent_end = self._sequence.saw_end
+        planner.on_plan, planner.on_computed = self._ledger.saw_plan, self._check_plan
         self._contents: dict[str, bytes] = {}
         self._versions: dict[NodeName, str] = {}
         self.devices: FenceDevices | None = None
@@ -142,6 +140,14 @@ class Judge:
     def _saw_promote(self, copy: Copy) -> None:
         self._trace.tell(copy.node, f"{copy.resource} is promoted")
         self._copies.saw_active(copy, is_promotion=True)
+
+    def _check_plan(self, snapshot: Snapshot, plan: Plan) -> None:
+        """S12, for every plan that is computed."""
+        for violation in check_plan(snapshot, plan) if plan.actions else ():
+            self.accuse("S12", snapshot.status.coordinator, str(violation))
+
+    def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
+        return self.sees(one, other) and self.sees(other, one)
 
     def saw_confirmed_off(self, node: NodeName) -> None:
         """Take an administrator's statement that a node is off like a fence device's.
@@ -240,11 +246,13 @@ class Judge:
     def _saw_execute(self, machine: Machine, effect: Execute | Run) -> None:
         action = effect.operation.action
         agent = action.agent
-        if action.task not in STARTING_TASKS or (agent and agent.agent_class == "stonith"):
+        if action.task in ("monitor", "notify") or (agent and agent.agent_class == "stonith"):
             return
         terms = self._ledger.of_action(machine.name, action)
-        self._copies.saw_activation(action, terms)
-        self._check_quorum_to_start(machine, action, terms)
+        self._sequence.saw_begin(action, terms)
+        if action.task in STARTING_TASKS:
+            self._copies.saw_activation(action, terms)
+            self._check_quorum_to_start(machine, action, terms)
 
     def _check_quorum_to_start(self, machine: Machine, action: PlannedAction, terms: Terms) -> None:
         """S2: only `no-quorum-policy` and `requires=nothing` allow a start without quorum."""
@@ -441,8 +449,9 @@ class Judge:
         """L2 at the end: for what does not run there is a reason."""
         replica = next(machine.daemon.replica for machine in machines if machine.daemon is not None)
         configuration, status = replica.configuration, replica.status()
-        for name in configured_resources(configuration):
-            is_running = machines[0].services.nodes_of(name)
+        rulebook = self._ledger.read(configuration)
+        for name in Expectations(rulebook, status, ()).names:
+            is_running = self._services.copies_of(name)
             if not is_running and not planner.has_reason(configuration, status, name):
                 self.accuse("L2", "", f"{name} does not run, and there is no reason")
 
@@ -484,40 +493,15 @@ class Judge:
         first = daemons[0].replica
         status = first.status()
         self._check_late(machines[0], status)
-        words = _left_to_do(planner.plan(first.configuration, status))
+        plan = planner.plan(first.configuration, status)
+        words = _left_to_do(plan)
         if words:
             return "L1", [f"the next plan is not empty: {', '.join(words[:6])}"]
-        wrong = self._misplaced(machines, first.configuration, status)
+        nodes = [machine.name for machine in machines]
+        nodes += [name for name, remote in machines[0].remotes.items() if remote.is_on]
+        expected = Expectations(self._ledger.read(first.configuration), status, nodes)
+        wrong = [*expected.find_misplaced(self._services), *find_unknown(self._services, plan)]
         return ("L2", wrong) if wrong else ("", [])
-
-    def _misplaced(
-        self, machines: list[Machine], configuration: bytes, status: ClusterStatus
-    ) -> list[str]:
-        services = machines[0].services
-        wanted, unwanted = wanted_resources(configuration)
-        wrong = [
-            f"{name} runs on {len(nodes)} nodes {' '.join(nodes)}".rstrip()
-            for name in wanted
-            if len(nodes := services.nodes_of(name)) != 1
-        ]
-        wrong += [
-            f"{name} must not run and runs on {' '.join(nodes)}"
-            for name in unwanted
-            if (nodes := services.nodes_of(name))
-        ]
-        for name in wanted_clones(configuration):
-            count = len(services.nodes_of(name))
-            places = len(machines) + sum(each.is_on for each in machines[0].remotes.values())
-            if count != places:
-                wrong.append(f"{name} runs on {count} of {places} nodes")
-            if name == PROMOTABLE and len(services.promoted_nodes(name)) != 1:
-                wrong.append(f"{name} is promoted on {len(services.promoted_nodes(name))} nodes")
-        if needs_ticket(configuration):
-            is_granted = any(t.is_granted and not t.is_standby for t in status.tickets)
-            nodes = services.nodes_of(TICKETED)
-            if len(nodes) > is_granted:
-                wrong.append(f"{TICKETED} runs on {' '.join(nodes)}, granted: {is_granted}")
-        return wrong
 
 
 def _has_quorum(daemon: Daemon) -> bool:

@@ -41,6 +41,8 @@ class Planner:
         self._explain = explain
         self.is_pure = True
         self.on_difference: Callable[[str], None] = lambda what: None
+        self.on_computed: Callable[[Snapshot, Plan], None] = lambda snapshot, plan: None
+        """Sees each plan once, when it is computed."""
         self.on_plan: Callable[[bytes, ClusterStatus, Plan], None] = lambda *given: None
         """Sees every plan that is handed out, with its configuration and status."""
         self._configurations: OrderedDict[bytes, Configuration] = OrderedDict()
@@ -70,6 +72,7 @@ class Planner:
         self.computed += 1
         snapshot = Snapshot(configuration=self.read(configuration), status=status)
         plan = self._scheduled(snapshot)
+        self.on_computed(snapshot, plan)
         if self.computed % RECHECKED == 0:
             self._check_again(configuration, status, plan)
         self._plans[key] = (status.now_ms, plan)

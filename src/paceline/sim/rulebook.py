@@ -1,7 +1,7 @@
 """The limits and options of one configuration, read for the judge.
 
 The judge must not repeat the scheduler's mistakes, so this module works out inheritance and
-defaults on its own. It shares only the XML reader and the evaluation of rules with the product.
+defaults on its own. It shares only the XML reader with the product.
 """
 
 from collections.abc import Iterator, Mapping
@@ -16,7 +16,11 @@ from paceline.model.configuration import (
     Group,
     Primitive,
 )
-from paceline.scheduler.rules import Moment, RuleContext, pick_values
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus
+from paceline.sim.plan_rules.order_pairs import Pair, find_pairs
+from paceline.sim.plan_rules.resources import Resources
+from paceline.sim.plan_rules.settings import Options, read_values
 from paceline.sim.services import primitive_of
 
 UNLIMITED = 1_000_000
@@ -62,11 +66,14 @@ class Rulebook:
     def __init__(self, configuration: Configuration, now_ms: int) -> None:
         """Read the configuration; its date rules are evaluated once, at `now_ms`."""
         self.configuration = configuration
-        self._moment = Moment(now_ms)
+        self._now_ms = now_ms
+        snapshot = Snapshot(
+            configuration=configuration, status=ClusterStatus(now_ms=now_ms, is_quorate=True)
+        )
         self.options = self.values(configuration.options)
-        fencing = self.options.get("fencing-enabled", self.options.get("stonith-enabled"))
-        self.is_fencing_on = parse_flag(fencing, True)
-        self.has_startup_fencing = parse_flag(self.options.get("startup-fencing"), True)
+        fencing = Options(snapshot)
+        self.is_fencing_on = fencing.has_fencing
+        self.has_startup_fencing = fencing.has_startup_fencing
         self.no_quorum_policy = self.options.get("no-quorum-policy", "stop").lower()
         self.primitives: dict[str, Primitive] = {}
         self.members: dict[str, tuple[str, ...]] = {}
@@ -76,17 +83,24 @@ class Rulebook:
         for resource in configuration.resources:
             if not isinstance(resource, Bundle):
                 self._add(resource, ())
+        self._orders: dict[tuple[str, str], list[Pair]] = {}
+        for pair in find_pairs(snapshot, Resources(snapshot)):
+            self._orders.setdefault((pair.then.name, pair.then_task), []).append(pair)
+
+    def orders_before(self, resource: str, task: str) -> list[Pair]:
+        """Return the mandatory orders that an operation of a resource has to wait for."""
+        return self._orders.get((primitive_of(resource), task), [])
 
     def rules_of(self, resource: str) -> ResourceRules:
         """Return the rules for a primitive, or for an instance of one."""
         return self._rules.get(primitive_of(resource), NOT_CONFIGURED)
 
     def values(
-        self, sets: tuple[AttributeSet, ...], primitive: Primitive | None = None, task: str = ""
+        self, sets: tuple[AttributeSet, ...], primitive: Primitive | None = None
     ) -> dict[str, str]:
         """Return the values of those sets whose rules hold; the first set with a name wins."""
         agent = primitive.agent if primitive is not None else None
-        return pick_values(sets, RuleContext(moment=self._moment, agent=agent, operation=task))
+        return read_values(sets, self._now_ms, agent)
 
     def _add(self, resource: Primitive | Group | Clone, parents: tuple[Group | Clone, ...]) -> None:
         """Enter a resource and what it contains; `parents` has the innermost first."""
@@ -130,10 +144,10 @@ class Rulebook:
         )
 
     def _on_fail(self, primitive: Primitive, task: str) -> str:
-        values = self.values(self.configuration.operation_defaults, primitive, task)
+        values = self.values(self.configuration.operation_defaults, primitive)
         for operation in primitive.operations:
             if operation.name == task:
-                values |= self.values(operation.meta, primitive, task) | dict(operation.attributes)
+                values |= self.values(operation.meta, primitive) | dict(operation.attributes)
                 break
         return values.get("on-fail", "").lower()
 

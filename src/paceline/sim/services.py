@@ -49,6 +49,13 @@ class Copy:
     """Why no cluster manager can be expected to know that it runs; empty for most copies."""
     failed_tasks: set[str] = field(default_factory=set)
     """The operations that reported a failure while it ran."""
+    is_probed: bool | None = None
+    """Whether probes found it since it was last excused or failed; None if there were none."""
+
+    @property
+    def is_out_of_reach(self) -> bool:
+        """Whether the cluster may have forgotten it, and now probes for something else."""
+        return self.is_probed is False and bool(self.excuse or self.failed_tasks)
 
 
 class Services:
@@ -63,6 +70,10 @@ class Services:
         self.on_promote: Callable[[Copy], None] = lambda copy: None
         self.on_end: Callable[[Copy, str], None] = lambda copy, what: None
         """Called when a copy without an excuse ends, with the reason."""
+        self.on_agent_end: Callable[[PlannedAction, int | None], None] = lambda action, rc: None
+        """Called with each agent's exit status; with None if nobody will ever learn it."""
+        self.working: dict[tuple[str, NodeName], str] = {}
+        """By resource and node: the operation whose agent is running now."""
         self.watchers: dict[str, Callable[[str], None]] = {}
         """By resource: is told what became of a copy, as the witness writes it, or "lied about"."""
 
@@ -112,9 +123,21 @@ class Services:
     ) -> None:
         """Note why the cluster cannot know that a copy runs. The judge no longer counts it."""
         for copy in self.find(resource, node, identity):
-            copy.excuse = reason
+            copy.excuse, copy.is_probed = reason, None
             if resource in self.watchers:
                 self.watchers[resource]("lied about")
+
+    def note_failure(self, resource: str, node: NodeName, task: str) -> None:
+        """Note that an operation on a resource reported a failure."""
+        for copy in self.find(resource, node):
+            copy.failed_tasks.add(task)
+            copy.is_probed = None
+
+    def note_probe(self, resource: str, node: NodeName, identity: str) -> None:
+        """Note which copies of a primitive a probe found, and which it missed."""
+        for copy in self.copies_of(primitive_of(resource)):
+            if copy.node == node and not copy.is_probed:
+                copy.is_probed = (copy.resource, copy.identity) == (resource, identity)
 
     def lie_about(self, node: NodeName) -> None:
         """Excuse everything on a node that was wrongly reported to be off."""
@@ -142,10 +165,6 @@ class Services:
             if primitive_of(resource) == primitive
             for copy in copies
         ]
-
-    def promoted_nodes(self, resource: str) -> tuple[NodeName, ...]:
-        """Return the node of each promoted copy, sorted."""
-        return tuple(sorted(c.node for c in self._running.get(resource, ()) if c.is_promoted))
 
     def nodes_of(self, resource: str) -> tuple[NodeName, ...]:
         """Return the node of each copy, sorted."""

@@ -5,7 +5,7 @@ still begin after it. An action is therefore judged under two configurations: th
 was computed from, and the one that its node had when it began. It is wrong only if both forbid it.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import NodeName
@@ -28,6 +28,8 @@ class Terms:
     begun_us: int = 0
     unclean: frozenset[NodeName] = frozenset()
     """The nodes that its plan had lost or wanted to fence."""
+    has_order_cycle: bool = False
+    """Its plan reported orders that contradict each other, so that one had to be broken."""
 
 
 class TermsLedger:
@@ -70,18 +72,15 @@ class TermsLedger:
             rulebooks=(self.read(configuration),),
             planned_us=self._clock.now_us,
             unclean=frozenset(fenced | lost),
+            has_order_cycle=any(each.code == "order-loop" for each in plan.findings),
         )
         self._planned.update((_key(action), terms) for action in plan.actions)
 
     def of_action(self, executor: NodeName, action: PlannedAction) -> Terms:
         """Return the terms of an action that a node begins now."""
         planned = self._planned.get(_key(action), Terms(rulebooks=()))
-        return Terms(
-            rulebooks=tuple(dict.fromkeys((*planned.rulebooks, self.of_node(executor)))),
-            planned_us=planned.planned_us,
-            begun_us=self._clock.now_us,
-            unclean=planned.unclean,
-        )
+        rulebooks = tuple(dict.fromkeys((*planned.rulebooks, self.of_node(executor))))
+        return replace(planned, rulebooks=rulebooks, begun_us=self._clock.now_us)
 
 
 def _key(action: PlannedAction) -> ActionKey:

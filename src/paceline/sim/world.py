@@ -21,6 +21,7 @@ from paceline.replica.requests import (
 from paceline.sim.agents import Trouble
 from paceline.sim.chance import Chance
 from paceline.sim.cibs import (
+    TICKET,
     TICKETED,
     draw_options,
     draw_shapes,
@@ -32,10 +33,12 @@ from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, Power
 from paceline.sim.engine import SimulatedEngine
-from paceline.sim.faults import REMOTE_KINDS, Fault, draw_faults
+from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults
+from paceline.sim.generated import aim_faults, generate
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
 from paceline.sim.machine import SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.planner import Planner
+from paceline.sim.quorum_device import make_device
 from paceline.sim.remotes import GuestMachine, RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
@@ -65,6 +68,7 @@ QUIET_PLANS_MAX = 4
 DRILL_MS = 120_000
 """How long a fencing by hand may take, with the node's return and all that follows: up to a minute
 is waited first where earlier ones failed."""
+GENERATED_PERCENT = 60
 WATCHDOG_NODES_MIN = 3
 WATCHDOG_TIMEOUT_S = 10
 """Twice a watchdog's own time, and so the least that counts."""
@@ -84,6 +88,8 @@ class RunOptions:
     """How many faults."""
     shapes: tuple[str, ...] | None = None
     """What the configuration has beside primitives and a group; None lets the seed decide."""
+    config: str = "builtin"
+    """One of `cibs.CONFIGS`; "any" lets the seed decide."""
     kinds: tuple[str, ...] = ()
     """Which kinds of faults; none means all."""
     wiring: Wiring = KEEPS_ALL
@@ -93,6 +99,8 @@ class RunOptions:
     """Three nodes and more fence by their watchdogs; there is no fence device."""
     devices: str = "plain"
     """Which of `cibs.DEVICES` fence."""
+    quorum_device: str = "none"
+    """One of `quorum_device.CHOICES`; "any" lets the seed decide."""
     has_clients: bool = True
     """Administrators change things meanwhile."""
 
@@ -140,6 +148,10 @@ class World:
         self._has_watchdogs = options.has_watchdogs
         self._chance = chance
         shapes = draw_shapes(Chance(seed, "shapes")) if options.shapes is None else options.shapes
+        is_generated = options.config == "generated" or (
+            options.config == "any" and Chance(seed, "config").percent(GENERATED_PERCENT)
+        )
+        generated = generate(seed, nodes=count, ticket=TICKET) if is_generated else b""
         self._cib_options = replace(
             draw_options(
                 Chance(seed, "cib"),
@@ -148,10 +160,12 @@ class World:
             ),
             devices=options.devices,
             shapes=shapes,
+            generated=generated,
             remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
             guests=tuple(f"guest{n}" for n in range(1, options.guests + 1)),
             watchdog_timeout_s=WATCHDOG_TIMEOUT_S if options.has_watchdogs else 0,
         )
+        device = make_device(options.quorum_device, count, self.clock, Chance(seed, "qdevice"))
         self.faults = (
             draw_faults(
                 Chance(seed, "faults"),
@@ -161,10 +175,13 @@ class World:
                 spacing_ms=SPACING_MS,
                 kinds=options.kinds,
                 remotes=options.remotes + options.guests,
+                has_quorum_device=device is not None,
             )
             if faults is None
             else faults
         )
+        if generated and faults is None:
+            self.faults = aim_faults(self.faults, generated, Chance(seed, "aim"))
         ids = tuple(NodeId(n) for n in range(1, count + 1))
         self.names = tuple(NodeName(f"node{n}") for n in ids)
         self.engine = SimulatedEngine(
@@ -172,6 +189,7 @@ class World:
             self.clock,
             Chance(seed, "network"),
             waits_for_all=chance.percent(20),
+            device=device,
             tell=lambda node_id, text: self.trace.tell("", text),
         )
         self.services = Services(self.clock)
@@ -281,7 +299,7 @@ class World:
     def run(self) -> RunResult:
         """Run it all and return what came of it."""
         if self.begin():
-            if TICKETED in self._cib_options.shapes:
+            if TICKETED in self._cib_options.shapes or self._cib_options.generated:
                 self.clients.set_ticket("grant")
             self._suffer()
             self._heal()
@@ -556,8 +574,8 @@ class World:
                 kind, resource, task, runs = fault.detail.split()
                 machines[0].agents.troubles[(resource, task)] = Trouble(kind, int(runs))
             case "service-dies":
-                for node in self.services.nodes_of(fault.detail):
-                    self.services.stop(fault.detail, node, what="died")
+                for copy in self.services.copies_of(fault.detail):
+                    self.services.stop(copy.resource, copy.node, what="died")
             case "device":
                 self.devices.trouble = fault.detail
                 self._later(fault, self._mend_devices, "devices are well again")
@@ -598,6 +616,8 @@ class World:
                 for machine in machines:
                     machine.plan_us = (500_000, 6_000_000)
                     self._later(fault, lambda: self._mend_planners())
+            case kind if kind in QDEVICE_KINDS and self.engine.device is not None:
+                self.engine.device.suffer(fault, frozenset(m.node_id for m in machines))
             case "clock":
                 machines[0].wall_offset_ms = int(fault.detail)
             case _:

@@ -1,0 +1,87 @@
+"""The judge notices agents that run in an order which the configuration forbids."""
+
+import pytest
+from judged import N1, N2, Judged, cib, clone, primitive
+
+BOTH = primitive("A") + primitive("B")
+SET = '<resource_set id="s"><resource_ref id="A"/><resource_ref id="B"/></resource_set>'
+A_THEN_B = pytest.mark.parametrize(
+    "configuration",
+    [
+        cib(BOTH, '<rsc_order id="o" first="A" then="B"/>'),
+        cib(BOTH, f'<rsc_order id="o">{SET}</rsc_order>'),
+        cib(f'<group id="g">{BOTH}</group>'),
+    ],
+    ids=["constraint", "set", "group"],
+)
+
+
+def problems(world: Judged) -> list[str]:
+    return [line.removeprefix("S11: ").partition(" (")[0] for line in world.broken]
+
+
+@A_THEN_B
+def test_right_order_is_accepted(configuration: bytes) -> None:
+    world = Judged(configuration)
+    world.start("A", N1)
+    world.start("B", N1)
+    world.stop("B", N1)
+    world.stop("A", N1)
+    assert not world.broken
+
+
+@A_THEN_B
+def test_start_must_wait_for_a_successful_start(configuration: bytes) -> None:
+    world = Judged(configuration)
+    world.begin("start", "A", N1)
+    world.begin("start", "B", N1)
+    world.end("A", N1, rc=1)
+    world.begin("start", "B", N1)
+    assert problems(world) == [
+        "start B begins although start A still runs on n1",
+        "start B begins although A has yet to start",
+    ]
+
+
+@A_THEN_B
+def test_stop_must_wait_for_the_dependent_to_stop(configuration: bytes) -> None:
+    world = Judged(configuration)
+    world.start("A", N1)
+    world.start("B", N1)
+    world.begin("stop", "A", N1)
+    world.begin("stop", "B", N1)
+    world.begin("stop", "A", N1)
+    assert problems(world) == [
+        "stop A begins although B on n1 has yet to stop",
+        "stop A begins although stop B still runs on n1",
+    ]
+
+
+def test_demotion_must_wait_for_a_demotion_in_flight() -> None:
+    resources = clone("Low", "promotable=true") + clone("Up", "promotable=true")
+    order = '<rsc_order id="o" first="Low-clone" first-action="promote" then="Up-clone"/>'
+    world = Judged(cib(resources, order))
+    for name in ("Low", "Up"):
+        world.start(name, N1)
+        world.promote(name, N1)
+    world.begin("demote", "Up", N1)
+    world.begin("demote", "Low", N1)
+    assert problems(world) == ["demote Low begins although demote Up still runs on n1"]
+
+
+@pytest.mark.parametrize("words", ['kind="Optional"', 'symmetrical="false"'])
+def test_stops_are_free_unless_the_order_is_mandatory_and_symmetrical(words: str) -> None:
+    world = Judged(cib(BOTH, f'<rsc_order id="o" first="A" then="B" {words}/>'))
+    world.start("A", N1)
+    world.start("B", N1)
+    world.stop("A", N1)
+    assert not world.broken
+
+
+def test_nobody_waits_for_a_node_that_is_out_of_contact() -> None:
+    world = Judged(cib(BOTH, '<rsc_order id="o" first="A" then="B"/>'))
+    world.start("A", N1)
+    world.start("B", N2)
+    world.away = {N2}
+    world.stop("A", N1)
+    assert not world.broken
