@@ -30,7 +30,6 @@ from run_tests_plan import (
 
 DURATIONS = Path("tests/durations.tsv")
 PYTEST = (sys.executable, "-m", "pytest")
-LOW_PRIORITY = ("nice", "-n", "10")
 LABS_PER_PROCESSOR = 3
 SAMPLE_S = 1.0
 LAB_START_GAP_S = 3.0
@@ -62,13 +61,12 @@ class Run:
         self._reports.touch()
         tests = stem.with_suffix(".tests")
         tests.write_text("\n".join(job.tests))
-        priority = () if job.is_real else LOW_PRIORITY
         self.began = time.time()
         self.meter = CpuMeter(self.began)
         with self.log.open("wb") as log:
             # In a session of its own: Ctrl-C reaches it once, from `stop`, and it removes its labs.
             self.process = subprocess.Popen(
-                [*priority, *PYTEST, f"--reports-to={self._reports}", f"@{tests}"],
+                [*PYTEST, f"--reports-to={self._reports}", f"@{tests}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
             )  # fmt: skip
 

@@ -118,8 +118,8 @@ def find_next(
 ) -> Job | None:
     """Return the first waiting job that may start now.
 
-    Real-node jobs start while their loads fit on the processors. The others run at a lower
-    priority and use what is left: one at a time beside labs, one per processor without labs.
+    Real-node jobs start while their loads fit on the processors. The others use what is
+    left: one for two processors while there are labs, then one for each processor.
     """
     labs = [job for job in running if job.is_real]
     room = processors * LOAD_PER_PROCESSOR - sum(job.load for job in labs)
