@@ -1,8 +1,9 @@
 """Compare with the conformance kits beside the checkout, where they are present.
 
-    tools/conformance.py [scheduler|cli] [--out DIR] [--failures N] [--record] [CASE ...]
+    tools/conformance.py [scheduler|cli] [--out DIR] [--failures N] [--check | --record] [CASE ...]
 
-The kits are not part of the product and nothing of them is copied here.
+The kits are not part of the product and nothing of them is copied here: conformance_known.tsv has
+only the names of the cases that are known to differ.
 """
 
 import argparse
@@ -21,47 +22,89 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 REPO = HERE.parent
 KITS = REPO.parent / "shared" / "conformance"
+KNOWN = HERE / "conformance_known.tsv"
 DEFAULT_NOW_MS = 1_798_761_600_000
 """2027-01-01: the kit asks for any time from 2026 on where a case names none."""
 
-Shares = dict[str, tuple[int, int]]
-"""By what was compared: how many agree, and of how many."""
+Verdicts = dict[str, dict[str, bool]]
+"""By what was compared, and then by case: whether it agrees."""
 LEVELS = {"L1": "placement", "L2": "actions", "L3": "ordering", "L4": "scores"}
 
 sys.path.insert(0, str(REPO / "src"))
 
 
 def main() -> int:
-    """Run the halves that were asked for; 0 only if all that were run found no difference."""
+    """Run the halves that were asked for; 0 if no case differs, or with --check no new one."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="scheduler, cli, or cases of the scheduler")
     parser.add_argument("--out", type=Path, help="keep the JSON files here")
-    parser.add_argument("--record", action="store_true", help="write bench/RESULTS.md")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--check", action="store_true", help=f"accept the cases in {KNOWN.name}")
+    mode.add_argument("--record", action="store_true", help="write that file and bench/RESULTS.md")
     parser.add_argument("--failures", type=int, default=1000, help="how many failures to list")
     arguments = parser.parse_args()
     halves = [name for name in arguments.names if name in HALVES] or list(HALVES)
     cases = [name for name in arguments.names if name not in HALVES]
     if cases:
         halves = ["scheduler"]
-    shares: Shares = {}
+    verdicts: Verdicts = {}
     for half in halves:
-        shares |= HALVES[half](cases, arguments)
-    if arguments.record and shares and not cases:
-        _record(shares)
-    return 0 if all(agreeing == total for agreeing, total in shares.values()) else 1
+        verdicts |= HALVES[half](cases, arguments)
+    if arguments.check:
+        return check(verdicts, read_known(KNOWN))
+    if arguments.record and verdicts and not cases:
+        write_known(KNOWN, verdicts)
+        _record(verdicts)
+    return 1 if _cases(verdicts, agreeing=False) else 0
 
 
-def _record(shares: Shares) -> None:
+def _cases(verdicts: Verdicts, *, agreeing: bool) -> set[tuple[str, str]]:
+    return {
+        (what, case)
+        for what, by_case in verdicts.items()
+        for case, agrees in by_case.items()
+        if agrees == agreeing
+    }
+
+
+def read_known(path: Path) -> set[tuple[str, str]]:
+    """Return the known differences: what was compared, and the case."""
+    rows = (line.partition("\t") for line in path.read_text().splitlines())
+    return {(what, case) for what, _, case in rows}
+
+
+def write_known(path: Path, verdicts: Verdicts) -> None:
+    """Replace the known differences of what was compared; the others stay."""
+    kept = {(what, case) for what, case in read_known(path) if what not in verdicts}
+    rows = sorted(kept | _cases(verdicts, agreeing=False))
+    path.write_text("".join(f"{what}\t{case}\n" for what, case in rows))
+
+
+def check(verdicts: Verdicts, known: set[tuple[str, str]]) -> int:
+    """Print the cases that changed; return 1 if one differs that agreed before."""
+    fixed = sorted(_cases(verdicts, agreeing=True) & known)
+    broken = sorted(_cases(verdicts, agreeing=False) - known)
+    for what, case in fixed:
+        print(f"agrees now (protect it with ./dev conformance --record): {what}: {case}")
+    for what, case in broken:
+        print(f"NO LONGER AGREES: {what}: {case}")
+    print(f"\n{len(broken)} new differences, {len(fixed)} fixed")
+    return 1 if broken else 0
+
+
+def _record(verdicts: Verdicts) -> None:
     sys.path.insert(0, str(REPO / "bench"))
     agreement = importlib.import_module("agreement")
-    agreement.keep({what: agreement.Share(*share) for what, share in shares.items()})
+    agreement.keep(
+        {what: agreement.Share(sum(each.values()), len(each)) for what, each in verdicts.items()}
+    )
     importlib.import_module("whole_report").rewrite_report()
 
 
 # The scheduler
 
 
-def scheduler_half(cases: list[str], arguments: argparse.Namespace) -> Shares:
+def scheduler_half(cases: list[str], arguments: argparse.Namespace) -> Verdicts:
     """Run every case in this process and print the totals by level and feature."""
     kit = KITS / "scheduler"
     if not (kit / "cases.tar.xz").exists():
@@ -88,9 +131,9 @@ def scheduler_half(cases: list[str], arguments: argparse.Namespace) -> Shares:
     for line in unexplained[: arguments.failures]:
         print(f"  {line}")
     for name, problem in sorted(broken.items()):
-        print(f"crashed: {name}: {problem}")
+        print(f"no decision: {name}: {problem}")
     return {
-        f"decisions: {title}": (sum(each[level] for each in verdicts.values()), len(verdicts))
+        f"decisions: {title}": {name: each[level] for name, each in verdicts.items()}
         for level, title in LEVELS.items()
     }
 
@@ -113,19 +156,21 @@ def _features(path: Path) -> dict[str, dict[str, str]]:
 def _run_cases(
     folder: Path, out: Path, names: list[str], rows: dict[str, dict[str, str]]
 ) -> dict[str, str]:
+    """Write each case's decision; read it as `paceline simulate` does, with its validation."""
     from paceline.cib.dates import parse_date_ms
-    from paceline.cib.read import snapshot_of_file
     from paceline.foresight.conformance import conformance_json
+    from paceline.foresight.input import snapshot_of_input
 
     broken: dict[str, str] = {}
     for name in names:
         now_ms = DEFAULT_NOW_MS
         words = rows.get(name, {}).get("args", "")
-        if words.startswith("-t "):
+        is_now_given = words.startswith("-t ")
+        if is_now_given:
             now_ms = parse_date_ms(words[3:].strip("'"))
         xml = (folder / "xml" / f"{name}.xml").read_bytes()
         try:
-            text = conformance_json(name, snapshot_of_file(xml, now_ms))
+            text = conformance_json(name, snapshot_of_input(xml, now_ms, is_now_given=is_now_given))
         except Exception as problem:
             where = traceback.extract_tb(problem.__traceback__)[-1]
             place = f"{Path(where.filename).name}:{where.lineno}"
@@ -193,7 +238,7 @@ def _print_table(
 # The command line
 
 
-def cli_half(_cases: list[str], arguments: argparse.Namespace) -> Shares:
+def cli_half(_cases: list[str], arguments: argparse.Namespace) -> Verdicts:
     """Run the kit's oracle on `pcs` and print the shares that agree."""
     from conformance_cli import run
 

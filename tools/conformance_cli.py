@@ -8,7 +8,6 @@ import contextlib
 import io
 import json
 import os
-import re
 import signal
 import socket
 import stat
@@ -34,17 +33,19 @@ sys.stderr.write(err)
 sys.exit(status)
 """
 BACKLOG = 64
-STEPS = (
-    ("exit status and state (0.11)", "rc,state", "0.11"),
-    ("exit status (0.9)", "rc", "0.9"),
-    ("stdout (0.11)", "stdout", "0.11"),
-    ("stderr (0.11)", "stderr", "0.11"),
-)
-"""What is compared, in which fields, for which dialect."""
+COMPARED = {
+    "0.11": {
+        "exit status and state": ("rc", "state"),
+        "stdout": ("stdout",),
+        "stderr": ("stderr",),
+    },
+    "0.9": {"exit status": ("rc",)},
+}
+"""By dialect of pcs: what is compared, and in which fields. Each command runs once."""
 
 
-def run(kit: Path, failures: int) -> dict[str, tuple[int, int]]:
-    """Print the commands that do not agree; return, by what was compared, how many do, and of all.
+def run(kit: Path, failures: int) -> dict[str, dict[str, bool]]:
+    """Print the commands that do not agree; return each one's verdict, by what was compared.
 
     Where the kit is missing nothing is returned.
     """
@@ -62,8 +63,8 @@ def run(kit: Path, failures: int) -> dict[str, tuple[int, int]]:
             os.waitpid(server, 0)
 
 
-def _compare(kit: Path, folder: Path, failures: int) -> dict[str, tuple[int, int]]:
-    shares: dict[str, tuple[int, int]] = {}
+def _compare(kit: Path, folder: Path, failures: int) -> dict[str, dict[str, bool]]:
+    verdicts: dict[str, dict[str, bool]] = {}
     scenarios = sorted(str(path) for path in (kit / "scenarios").glob("*.scn"))
     # The kit's agents, so that the figures are the same whatever this machine has installed.
     environment = {
@@ -72,21 +73,28 @@ def _compare(kit: Path, folder: Path, failures: int) -> dict[str, tuple[int, int
         "PACELINE_CACHE_DIR": str(folder / "cache"),
         "OCF_ROOT": str(folder / "ocf"),
     }
-    for title, fields, dialect in STEPS:
+    results = folder / "results.jsonl"
+    for dialect, compared in COMPARED.items():
+        required = ",".join(field for fields in compared.values() for field in fields)
         command = [
             sys.executable, str(kit / "diff_cli.py"), "check", "--candidate", str(folder / "pcs"),
-            "--require", fields, "--dialect", dialect, "--min", "0", *scenarios,
+            "--require", required, "--dialect", dialect, "--min", "0", "--quiet",
+            "--json", str(results), *scenarios,
         ]  # fmt: skip
-        done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-        agree = re.search(r"agree in .*?: (\d+)/(\d+) \((.*?)\)", done.stdout)
-        if agree:
-            shares[f"pcs: {title}"] = (int(agree[1]), int(agree[2]))
-        shown = f"{agree[1]}/{agree[2]} ({agree[3]})" if agree else done.stderr.strip()
-        print(f"{title:32s} {shown}")
-        differing = re.findall(r"^--- (?!state|stdout|stderr)(.*)$", done.stdout, re.M)
-        for line in differing[:failures]:
-            print(f"    {line}")
-    return shares
+        subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)
+        steps = {
+            f"{step['scenario']} #{step['n']}": step
+            for step in map(json.loads, results.read_text().splitlines())
+        }
+        for title, fields in compared.items():
+            agrees = verdicts[f"pcs: {title} ({dialect})"] = {
+                name: all(step["result"][field] != "differs" for field in fields)
+                for name, step in steps.items()
+            }
+            print(f"{f'{title} ({dialect})':32s} {sum(agrees.values())}/{len(agrees)}")
+            for name in [name for name in agrees if not agrees[name]][:failures]:
+                print(f"    {name}: {steps[name]['cmd']}")
+    return verdicts
 
 
 def _start_server(folder: Path) -> int:
