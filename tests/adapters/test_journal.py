@@ -2,6 +2,7 @@
 
 import asyncio
 import errno
+import itertools
 import os
 import tracemalloc
 from pathlib import Path
@@ -12,9 +13,12 @@ from hypothesis import strategies as st
 from tests.forgetful_disk import ForgetfulDisk
 
 from paceline.adapters.cib_on_disk import (
+    OLDER_FOLDER,
+    OLDER_MAX,
     SUPERSEDED_FOLDER,
     SUPERSEDED_MAX,
     check_cib_files,
+    keep_superseded,
     read_cib_copy,
     write_cib_files,
 )
@@ -348,6 +352,23 @@ def test_configuration_that_lost_has_a_file_of_its_own_and_the_oldest_go(tmp_pat
     assert (tmp_path / "cib.superseded" / "cib-6.9.ab_c.xml").read_bytes() == b"<cib n='9'/>"
 
 
+def test_oldest_versions_are_pruned_when_there_are_too_many(tmp_path: Path) -> None:
+    last = OLDER_MAX + 3
+    for number in range(1, last + 1):
+        write_cib_files(tmp_path, b"%d" % number, str(number))
+    kept = [int(path.read_bytes()) for path in sorted((tmp_path / OLDER_FOLDER).iterdir())]
+    assert kept == list(range(last - OLDER_MAX, last))
+
+
+def test_oldest_superseded_configurations_are_pruned_whatever_their_names(tmp_path: Path) -> None:
+    versions = [str(number) for number in range(SUPERSEDED_MAX + 2, 0, -1)]
+    for age, version in enumerate(versions):
+        keep_superseded(tmp_path, version.encode(), version)
+        os.utime(tmp_path / SUPERSEDED_FOLDER / f"cib-{version}.xml", (age, age))
+    kept = {path.read_text() for path in (tmp_path / SUPERSEDED_FOLDER).iterdir()}
+    assert kept == set(versions[2:])
+
+
 def test_small_journal_is_read_with_little_memory(tmp_path: Path) -> None:
     written(tmp_path, entry(1, b"one"))
     tracemalloc.start()
@@ -382,6 +403,37 @@ def test_refused_batch_keeps_its_place_before_what_came_meanwhile(
             journal.write(entry(2, b"two", checkpoint=checkpoint))
             assert isinstance(await events.get(), JournalFailed)
         assert await events.get() == JournalWritten(sequence=2)
+        await journal.close()
+
+    asyncio.run(asyncio.wait_for(play(), 20))
+    assert JournalFile(tmp_path).open().records == records
+
+
+def test_changes_keep_their_order_when_the_disk_refuses_several_attempts(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paceline.adapters.journal.RETRY_SECONDS", 0.01)
+    records = tuple(b"change %d" % number for number in range(6))
+
+    async def play() -> None:
+        events: asyncio.Queue[JournalWritten | JournalFailed] = asyncio.Queue()
+        journal = FileJournal(events.put_nowait, tmp_path, on_problem=pytest.fail)
+        journal.read()
+        attempts = itertools.count(1)
+
+        def refuse(_file: int) -> None:
+            # The journal reports only a new error, and the test waits for each attempt.
+            raise OSError(errno.ENOSPC, f"no room at attempt {next(attempts)}")
+
+        with monkeypatch.context() as full:
+            full.setattr(os, "fdatasync", refuse)
+            for sequence, record in enumerate(records, start=1):
+                journal.write(entry(sequence, record))
+                while (await events.get()).sequence != sequence:
+                    pass
+        while not isinstance(event := await events.get(), JournalWritten):
+            pass
+        assert event.sequence == len(records)
         await journal.close()
 
     asyncio.run(asyncio.wait_for(play(), 20))

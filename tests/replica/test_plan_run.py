@@ -1,5 +1,6 @@
 """A plan under way: what becomes eligible, what is carried over, what is held."""
 
+import pytest
 from msgspec.structs import replace
 from replica_plans import action, cluster, fence
 
@@ -75,6 +76,28 @@ def test_action_in_flight_is_carried_over_when_the_new_plan_wants_it_too() -> No
     run = run_of(state, plan, number=2)
     assert run_through(run.begin()) == ()
     assert refs(run.settle("old/1/1", is_done=True)) == ["v/2/2"]
+
+
+@pytest.mark.parametrize(
+    ("task", "field", "old", "new"),
+    [
+        ("start", "digest", "of the old parameters", "of the new parameters"),
+        ("start", "router", "n2", "n3"),
+        ("monitor", "interval_ms", 10_000, 20_000),
+        ("cancel", "cancels", "monitor", "status"),
+    ],
+)
+def test_action_in_flight_is_not_carried_over_when_the_new_plan_wants_it_otherwise(
+    task: str, field: str, old: object, new: object
+) -> None:
+    """A start with old parameters must not release what waits for the start with the new ones."""
+    state = State(b"")
+    flying(state, replace(action(9, task, "A", "n1"), **{field: old}))
+    wanted = replace(action(1, task, "A", "n1"), **{field: new})
+    run = run_of(state, Plan(actions=(wanted, action(2, "start", "B", "n1", after=(1,)))), number=2)
+    assert run_through(run.begin()) == ()
+    assert run.has_held
+    assert run.is_complete and not run.is_done
 
 
 def test_action_is_held_when_something_else_is_in_flight_there() -> None:
