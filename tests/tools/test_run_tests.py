@@ -1,0 +1,163 @@
+"""The parallel runner and the rules of the suite: jobs, their order, timeouts, and skips in CI."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from run_tests_cpu import CpuMeter, tree_cpu_s
+from run_tests_plan import (
+    SPLIT_ABOVE_S,
+    Case,
+    Duration,
+    Job,
+    find_next,
+    format_durations,
+    make_jobs,
+    parse_durations,
+)
+
+ROOT = Path(__file__).parents[2]
+LAB = frozenset({"lab"})
+
+
+def lab_cases(file: str, count: int, **more: object) -> list[Case]:
+    return [Case(id=f"{file}::test_{n}", **{"markers": LAB, **more}) for n in range(count)]
+
+
+def each_takes(cases: list[Case], wall_s: float, cpu_s: float = 1.0) -> dict[str, Duration]:
+    return {case.id: Duration(wall_s=wall_s, cpu_s=cpu_s) for case in cases}
+
+
+def job(name: str, load: float, *, is_real: bool = True) -> Job:
+    return Job(name=name, tests=(), is_real=is_real, wall_s=1, load=load)
+
+
+def test_longest_job_is_first_and_has_the_recorded_load() -> None:
+    short, long = lab_cases("tests/lab/test_a.py", 3), lab_cases("tests/lab/test_b.py", 2)
+    pure = [Case(id="tests/lab/test_a.py::test_x"), Case(id="tests/lab/deep/test_c.py::test_y")]
+    jobs = make_jobs([*short, *pure, *long], each_takes(short, 2) | each_takes(long, 40, 10))
+    assert [(each.name, len(each.tests), each.load) for each in jobs] == [
+        ("tests/lab/test_b.py", 2, 0.25),
+        ("tests/lab/test_a.py", 3, 0.5),
+        ("tests/lab/", 2, 1.0),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("more", "sizes"),
+    [
+        ({}, [3, 3]),
+        ({"shares_fixture": True}, [6]),
+        ({"shares_fixture": True, "markers": LAB | {"any_order"}}, [3, 3]),
+    ],
+)
+def test_long_file_is_split_unless_its_tests_depend_on_a_shared_lab(
+    more: dict[str, object], sizes: list[int]
+) -> None:
+    cases = lab_cases("tests/lab/test_a.py", 6, **more)
+    jobs = make_jobs(cases, each_takes(cases, SPLIT_ABOVE_S / 4))
+    assert [len(each.tests) for each in jobs] == sizes
+    assert [test for each in jobs for test in each.tests] == [case.id for case in cases]
+
+
+def test_lab_starts_only_while_the_processors_have_room() -> None:
+    heavy, light = job("heavy", 1.0), job("light", 0.2)
+    assert find_next([heavy, light], [job("runs", 1.0)], processors=2, labs_max=6) == light
+    assert find_next([heavy], [job("runs", 1.0)], processors=2, labs_max=6) is None
+    assert find_next([heavy], [job("runs", 1.0)], processors=4, labs_max=6) == heavy
+    assert find_next([light], [job("runs", 0.1)], processors=2, labs_max=1) is None
+
+
+def test_lab_that_never_fits_runs_alone() -> None:
+    huge = job("huge", 5.0)
+    assert find_next([huge], [], processors=1, labs_max=3) == huge
+
+
+def test_pure_jobs_use_every_processor_only_when_no_lab_is_left() -> None:
+    first, second = job("first", 1.0, is_real=False), job("second", 1.0, is_real=False)
+    assert find_next([second], [first, job("lab", 0.1)], processors=2, labs_max=6) is None
+    assert find_next([second], [first], processors=2, labs_max=6) == second
+
+
+def test_durations_are_read_as_they_were_written() -> None:
+    durations = {"tests/a.py::test_x[with space]": Duration(wall_s=12.5, cpu_s=0.5)}
+    assert parse_durations(format_durations(durations)) == durations
+
+
+def test_processor_time_of_a_killed_lab_is_kept() -> None:
+    meter = CpuMeter(100.0)
+    for now, tree_s in ((101.0, 2.0), (102.0, 0.5), (103.0, 1.5)):
+        meter.add(now, tree_s)
+    assert (meter.between(99, 110), meter.between(100.5, 102.5)) == (3.0, 1.5)
+
+
+def test_processor_time_includes_that_of_living_descendants() -> None:
+    busy = "import time\nwhile time.process_time() < 0.2: pass\nprint(flush=True); input()"
+    words = ["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", busy]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
+        shell.stdout.readline()
+        used_s = tree_cpu_s(shell.pid)
+        shell.communicate(b"\n")
+    assert used_s >= 0.15
+
+
+def run_suite(
+    folder: Path, tests: str, *arguments: str, ci: str = ""
+) -> subprocess.CompletedProcess[str]:
+    """Run the real runner on a project with this checkout's settings and one file of tests."""
+    (folder / "tests").mkdir()
+    shutil.copy(ROOT / "pyproject.toml", folder)
+    shutil.copy(ROOT / "tests/suite_plugin.py", folder / "tests/conftest.py")
+    (folder / "tests/test_some.py").write_text(f"import os, time, pytest\n{tests}")
+    return subprocess.run(
+        [sys.executable, ROOT / "tools/run_tests.py", *arguments],
+        cwd=folder, capture_output=True, text=True, check=False,
+        env={**os.environ, "CI": ci, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+             "PYTEST_PLUGINS": "pytest_timeout"},
+    )  # fmt: skip
+
+
+SKIPS = """
+def test_lost(): pytest.skip("no program")
+@pytest.mark.may_skip
+def test_expected(): pytest.skip("no real time")
+"""
+
+
+def test_skip_passes_outside_ci_and_only_passed_tests_are_recorded(tmp_path: Path) -> None:
+    done = run_suite(tmp_path, SKIPS + "@pytest.mark.lab\ndef test_good(): pass", "--record")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "1 passed, 2 skipped" in done.stdout
+    recorded = parse_durations((tmp_path / "tests/durations.tsv").read_text())
+    assert list(recorded) == ["tests/test_some.py::test_good"]
+
+
+def test_unexpected_skip_fails_in_ci(tmp_path: Path) -> None:
+    done = run_suite(tmp_path, SKIPS, ci="true")
+    assert done.returncode == 1
+    assert "test_lost: unexpected skip in CI: no program" in done.stdout
+    assert "1 failed, 1 skipped" in done.stdout
+
+
+def test_skipped_module_fails_in_ci(tmp_path: Path) -> None:
+    done = run_suite(tmp_path, "pytest.importorskip('no_such_module')", ci="true")
+    assert done.returncode == 1
+    assert "unexpected skip in CI" in done.stdout
+
+
+def test_hanging_test_and_crashed_process_fail_the_run(tmp_path: Path) -> None:
+    tests = """
+@pytest.mark.timeout(0.1)
+def test_hangs(): time.sleep(1000)
+@pytest.mark.lab
+def test_crashes(): os._exit(0)
+def test_has_the_default_timeout(request): assert float(request.config.getini("timeout")) > 0
+"""
+    done = run_suite(tmp_path, tests)
+    assert done.returncode == 1
+    assert "test_hangs: Failed: Timeout" in done.stdout
+    assert "Not run:\n  tests/test_some.py::test_crashes" in done.stdout
+    assert "1 failed, 1 not run, 1 passed" in done.stdout
