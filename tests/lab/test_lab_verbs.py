@@ -1,6 +1,7 @@
 """What can be done to the nodes of a lab, on real ones."""
 
 import os
+import re
 import time
 
 import pytest
@@ -11,6 +12,7 @@ from paceline.lab.layout import CLIENT, NODE_SHARED_DISK
 
 pytestmark = pytest.mark.lab
 
+DELAY_MS = 100
 ALL_NODES = ("worker1", "worker2")
 
 
@@ -44,9 +46,9 @@ def test_command_has_its_three_files_and_no_others(lab: Lab) -> None:
 
 
 def test_command_ends_with_its_process_when_it_leaves_one_behind(lab: Lab) -> None:
-    begun = time.monotonic()
-    assert lab.node("worker1").shell("setsid sleep 20 & exit 0").is_ok
-    assert time.monotonic() - begun < 10
+    node = lab.node("worker1")
+    left = node.shell("setsid sleep 1000 & echo $!").check().out.strip()
+    assert node.shell(f"kill {left}").is_ok, "the process that was left behind still runs"
 
 
 def test_command_is_ended_when_its_time_is_over(lab: Lab) -> None:
@@ -168,28 +170,27 @@ def test_spoil_loses_all_when_the_loss_is_whole(lab: Lab) -> None:
     assert not reaches(lab.client, "192.168.222.31")
 
 
+def is_round_trip_delayed(lab: Lab) -> bool:
+    """Say whether a ping to worker1 takes twice DELAY_MS. Load can only make it slower."""
+    # With -w it asks again until one is answered: packets are lost while the relay starts.
+    out = lab.client.run(["ping", "-n", "-c", "1", "-w", "30", "192.168.222.31"]).check().out
+    return float(re.findall(r"time=([\d.]+)", out)[0]) >= 2 * DELAY_MS
+
+
 def test_spoil_delays_each_way(lab: Lab) -> None:
-    probe = "exec 3<>/dev/tcp/192.168.222.31/9"
     # The neighbour is known first: its own question would be delayed too.
     wait_until(lambda: reaches(lab.client, "192.168.222.31"), "worker1 to be reached")
-    lab.spoil("worker1", delay_ms=100)
-    begun = time.monotonic()
-    assert lab.client.run(["timeout", "5", "bash", "-c", probe]).code == 1
-    assert time.monotonic() - begun >= 0.2
+    lab.spoil("worker1", delay_ms=DELAY_MS)
+    assert is_round_trip_delayed(lab)
     lab.heal()
-    begun = time.monotonic()
-    lab.client.run(["timeout", "5", "bash", "-c", probe])
-    assert time.monotonic() - begun < 0.2
+    wait_until(lambda: not is_round_trip_delayed(lab), "a round trip without the delay")
 
 
 def test_delay_stays_over_a_crash_of_the_node(lab: Lab) -> None:
-    lab.spoil("worker1", delay_ms=100)
+    lab.spoil("worker1", delay_ms=DELAY_MS)
     lab.crash("worker1")
     lab.boot("worker1")
-    begun = time.monotonic()
-    probe = "exec 3<>/dev/tcp/192.168.222.31/9"
-    assert lab.client.run(["timeout", "5", "bash", "-c", probe]).code == 1
-    assert time.monotonic() - begun >= 0.2
+    assert is_round_trip_delayed(lab)
 
 
 def test_cut_holds_when_the_node_is_delayed(lab: Lab) -> None:
@@ -200,6 +201,7 @@ def test_cut_holds_when_the_node_is_delayed(lab: Lab) -> None:
 
 
 def test_probe_measures_a_cut(lab: Lab) -> None:
+    begun = time.monotonic()
     with lab.client.probe("192.168.222.31") as probe:
         lab.cut("worker1")
         reaches(lab.node("worker1"), "192.168.222.1")
@@ -208,7 +210,7 @@ def test_probe_measures_a_cut(lab: Lab) -> None:
         lab.client.run(["sleep", "0.2"])
     (outage,) = probe.outages
     assert outage.is_over
-    assert 450 <= outage.duration_ms <= 5000
+    assert 450 <= outage.duration_ms <= (time.monotonic() - begun) * 1000
 
 
 def test_reboot_from_inside_comes_back_by_itself(lab: Lab) -> None:

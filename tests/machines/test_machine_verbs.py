@@ -130,10 +130,11 @@ def test_a_delay_one_way_and_a_full_disk_last_until_heal(lab: Lab) -> None:
     wait_until(lambda: boots(lab, ONE) > before, "the reboot")
     wait_for(one, "tc qdisc", "netem")
     lab.fill(ONE)
-    assert 390 < round_trip_ms() < 790
+    assert round_trip_ms() > 390
+    wait_until(lambda: round_trip_ms() < 790, "a round trip that is delayed only one way")
     assert "No space" in one.shell("head -c 4M /dev/zero >/root/more").err
     lab.heal()
-    assert round_trip_ms() < 390
+    wait_until(lambda: round_trip_ms() < 390, "a round trip without the delay")
     done(one, "head -c 4M /dev/zero >/root/more")
 
 

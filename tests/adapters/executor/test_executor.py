@@ -3,7 +3,6 @@
 import asyncio
 import gc
 import os
-import time
 from pathlib import Path
 
 import pytest
@@ -118,15 +117,20 @@ def test_agent_sees_the_standards_variables(site: Site, make_operation: Operatio
 def test_operation_ends_at_exit_when_a_daemon_holds_the_output(
     site: Site, make_operation: OperationMaker
 ) -> None:
-    site.agent("agent", "setsid sleep 5 & exit 0")
+    """The daemon lives until the test has the result, so the result did not wait for it."""
+    held = site.folder / "held"
+    held.touch()
+    daemon = f"while [ -e {held} ]; do sleep 0.05; done"
+    site.agent("agent", f"setsid sh -c '{daemon}' & exit 0")
 
     async def play() -> None:
-        began = time.monotonic()
         site.executor().execute(make_operation("start"))
         assert result_of((await site.wait_for(1))[0]).entry.rc == 0
-        assert time.monotonic() - began < 4
 
-    asyncio.run(play())
+    try:
+        asyncio.run(play())
+    finally:
+        held.unlink()
 
 
 def test_output_is_bounded_when_the_agent_prints_without_end(
