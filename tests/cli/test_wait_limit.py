@@ -17,7 +17,10 @@ def test_user_is_let_go_and_the_restart_ends_when_a_change_hangs(
     is_served: bool, tmp_path: Path
 ) -> None:
     with slow_node(tmp_path, "configure", is_served=is_served) as node:
-        with node.start("pcs resource restart Web --wait=1") as pcs:
+        # A service that is still loading would use up the wait, and refuse to begin.
+        with node.start("pcs resource config") as first:
+            assert "Web" in first.communicate(timeout=PATIENCE_S)[0]
+        with node.start("pcs resource restart Web --wait=3") as pcs:
             out, err = pcs.communicate(timeout=PATIENCE_S / 2)
         assert (pcs.returncode, out) == (1, "")
         assert "may still take effect" in err and "pcs status" in err
