@@ -3,6 +3,7 @@
 Every row that a client was told to be committed is there on the promoted standby.
 """
 
+import os
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -45,7 +46,7 @@ def lab() -> Iterator[Lab]:
     """Two nodes; the first holds a fresh database, the second a copy of it."""
     need_lab()
     folder = programs()
-    with Lab("real-postgres", nodes=2) as lab:
+    with Lab(f"real-postgres-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
         first, second = lab.nodes
         for node in lab.nodes:
