@@ -185,7 +185,8 @@ def run_jobs(jobs: Sequence[Job], logs: Path, *, labs_max: int) -> list[Run]:
                 verdict = "ok" if run.process.returncode == 0 else f"FAILED, see {run.log}"
                 print(
                     f"{_clock(time.time() - began):>6} [{len(runs) - len(running)}/{len(jobs)}]"
-                    f" {run.job.name}: {verdict} ({time.time() - run.began:.0f} s)",
+                    f" {run.job.name}: {verdict} ({time.time() - run.began:.0f} s,"
+                    f" {run.meter.between(began, time.time()):.0f} s of processor time)",
                     flush=True,
                 )
     except KeyboardInterrupt:
