@@ -21,6 +21,7 @@ CLONE, PROMOTABLE, MIGRATABLE, TICKETED = "k", "p", "m", "t"
 SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 TICKET = "permit"
 CONFIGS = ("any", "builtin", "generated")
+DEVICE_NAMES = ("power", "power2")
 DEVICES = ("plain", "ipmi", "pair")
 """One that reboots; one whose reboot is split into off and on; two in a level, asked at once."""
 
@@ -235,7 +236,8 @@ def edit_cib(cib: bytes, marker: str, chance: Chance, nodes: tuple[str, ...]) ->
         words = f"location {name} on {node}: {score}"
     else:
         for element in constraints.findall("rsc_location"):
-            constraints.remove(element)
+            if element.get("rsc") not in DEVICE_NAMES:  # An opt-in cluster needs those to fence.
+                constraints.remove(element)
         words = "clear all locations"
     return _counted(root), words
 
@@ -312,7 +314,7 @@ def _pair(parent: etree._Element, pair_id: str, name: str, value: str) -> None:
 
 
 def _add_devices(configuration: etree._Element, kind: str, hosts: str) -> None:
-    names = ("power", "power2") if kind == "pair" else ("power",)
+    names = DEVICE_NAMES if kind == "pair" else DEVICE_NAMES[:1]
     agent = {"class": "stonith", "type": "fence_ipmilan" if kind == "ipmi" else "fence_sim"}
     for name in names:
         device = etree.SubElement(
