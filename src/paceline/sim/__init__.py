@@ -7,13 +7,18 @@ judge (`invariants`), who looks only at the world's own records.
 
     clock, chance      virtual time; one generator of chance per concern
     engine, quorum     what Corosync does, one-sided deliveries and late callbacks included
+    quorum_device      a quorum device's votes, delays and outages
     machine, disk      power, boots, the journal with what a crash leaves of it
     services, agents   what really runs, and the agents that start, stop, watch (and lie)
     devices            fence devices with a ledger
     daemon, planner    the wiring of one replica: effects carried out, events fed
     clients, cibs      administrators and the configurations that they write
+    generated          configurations from the scheduler's `generators`
     faults, world      what goes wrong, and the whole
     invariants, trace  the judge; digest and story of a run
+    copy_judge, order_judge, expectations
+                       the judge's rules on copies, on orders, and on the final placement
+    rulebook, terms    a configuration as the judge reads it; which one applies to an action
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
     run, cli           one run of the product's own replica and scheduler; `paceline sim`
 """
