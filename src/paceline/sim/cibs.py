@@ -75,6 +75,7 @@ def first_cib(
     root = etree.fromstring(base)
     configuration = _child(root, "configuration")
     crm_config = _child(configuration, "crm_config")
+    del crm_config[:]  # The base has a set with the same id.
     properties = etree.SubElement(crm_config, "cluster_property_set", id="cib-bootstrap-options")
     for name, value in (
         ("stonith-enabled", "true" if options.is_fencing_on else "false"),

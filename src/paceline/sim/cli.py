@@ -83,6 +83,12 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--quorum-device", choices=CHOICES, help=f"its algorithm; faults: {','.join(QDEVICE_KINDS)}"
     )
+    add(
+        "--admins",
+        choices=("commands", "edits"),
+        default=RunOptions().admins,
+        help="administrators run the real commands, or make six kinds of edits",
+    )
     add("--story", action="store_true", help="print the story of seeds that hold, too")
     add("--whole", action="store_true", help="print the whole story of a failing seed")
     add("--no-shrink", action="store_true", help="do not make a failing seed shorter")
@@ -137,6 +143,7 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         shapes=shapes,
         devices=chosen.devices,
         has_watchdogs=has_watchdogs,
+        admins=chosen.admins,
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )
 

@@ -7,6 +7,7 @@ from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity, Stored
 from paceline.scheduler import schedule
 from paceline.scheduler.explain import explain
+from paceline.sim.admins.world import CommandWorld
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
 from paceline.sim.planner import Planner
@@ -27,9 +28,10 @@ def run_seed(
     """
     planner = Planner(schedule, explain)
     was_enabled = gc.isenabled()
+    world = CommandWorld if options.admins == "commands" and options.has_clients else World
     gc.disable()
     try:
-        return World(
+        return world(
             seed, options, make=make or _make_replica, planner=planner, faults=faults
         ).run()
     finally:

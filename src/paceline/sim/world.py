@@ -103,6 +103,8 @@ class RunOptions:
     """One of `quorum_device.CHOICES`; "any" lets the seed decide."""
     has_clients: bool = True
     """Administrators change things meanwhile."""
+    admins: str = "edits"
+    """How they do it: with six kinds of `edits`, or with the real `commands`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -377,12 +379,7 @@ class World:
         cleanup_ms = self.clock.now_ms + CLEANUP_AFTER_MS
         rule, reasons, is_clean = "L1", ["not looked"], False
         while self.clock.now_ms < end_ms:
-            for machine in self.machines:
-                machine.power_on()
-                if not machine.is_stack_wanted:
-                    machine.start_stack()
-            for remote in self.remotes.values():
-                remote.mend()
+            self._start_all()
             self._run_ms(LOOK_EVERY_MS)
             if not is_clean and self.clock.now_ms >= cleanup_ms:
                 self.judge.check_nothing_missed(self.machines, self.planner)
@@ -395,6 +392,14 @@ class World:
                 self._drill()
                 return
         self.judge.accuse(rule or "L3", "", "; ".join(reasons) or "it plans on and on")
+
+    def _start_all(self) -> None:
+        for machine in self.machines:
+            machine.power_on()
+            if not machine.is_stack_wanted:
+                machine.start_stack()
+        for remote in self.remotes.values():
+            remote.mend()
 
     def _drill(self) -> None:
         """Fence a calm cluster's node by hand: a device shoots once, however soon it is back."""

@@ -2,4 +2,10 @@
 
 repertoire   the command lines they know, and the commands that they never run
 drawing      a sequence of command lines for a given cluster; also used on real nodes
+    world        a run with commands; `operators` type them, and undo them at the end
+    shell        one command line through the real dispatch, with the ports that follow
+    daemon_socket  the daemon's real request handling, in front of a simulated daemon
+    host, network  systemd, files and agents of a machine; calls between machines
+    process      blocking code that waits in virtual time
+    receipts     what each command asked for and was told, for the judge
 """

@@ -86,14 +86,13 @@ def draw(sight: Sight, chance: Chance, entries: Sequence[Entry] = REPERTOIRE) ->
 
     Run them in order, with pauses. The cluster may refuse any of them.
     """
-    root = parse_cib(sight.cib)
     is_batch = chance.percent(BATCH_PERCENT)
     usable = [entry for entry in entries if not is_batch or Mark.EDITS in entry.marks] or entries
-    subjects = _subjects(sight, root, chance)
+    subjects = subjects_of(sight, chance)
     for _ in range(DRAWS_MAX):
         first = chance.weighted([(entry, entry.weight) for entry in usable])
         form = chance.pick(forms_of(first.line))
-        names = next((each for each in subjects if _fits(form, each)), None)
+        names = next((each for each in subjects if fits(form, each)), None)
         if names is not None:
             break
     else:
@@ -103,10 +102,10 @@ def draw(sight: Sight, chance: Chance, entries: Sequence[Entry] = REPERTOIRE) ->
     done, undone = [], []
     for entry, form in steps:
         own = names | {"id": _fresh_id(chance)}
-        done.append(_line(form, entry.marks, own))
-        undo = [each for line in entry.undo for each in forms_of(line) if _fits(each, own)]
+        done.append(fill(form, entry.marks, own))
+        undo = [each for line in entry.undo for each in forms_of(line) if fits(each, own)]
         if undo and chance.percent(UNDO_PERCENT):
-            undone.append(_line(chance.pick(undo), entry.marks, own))
+            undone.append(fill(chance.pick(undo), entry.marks, own))
     if is_batch and Mark.EDITS in first.marks:
         done = _as_batch(done, names | {"id": _fresh_id(chance)})
     return (*done, *chance.shuffled(undone))
@@ -157,23 +156,25 @@ def _follow_ups(
     for _ in range(count):
         entry = chance.weighted(weights)
         form = chance.pick(forms_of(entry.line))
-        if _fits(form, names):
+        if fits(form, names):
             yield entry, form
 
 
 def _as_batch(lines: list[Line], names: dict[str, str]) -> list[Line]:
     """Return the same edits made to a file, which is then pushed."""
-    begin = _line(BATCH_BEGIN, frozenset(), names)
+    begin = fill(BATCH_BEGIN, frozenset(), names)
     edits = [Line(argv=("pcs", "-f", begin.argv[-1], *line.argv[1:])) for line in lines]
     marks = frozenset(mark for line in lines for mark in line.marks)
-    return [begin, *edits, _line(BATCH_END, marks, names)]
+    return [begin, *edits, fill(BATCH_END, marks, names)]
 
 
-def _fits(form: str, names: dict[str, str]) -> bool:
+def fits(form: str, names: dict[str, str]) -> bool:
+    """Say whether all placeholders of a form have a value."""
     return all(name in names or name == "id" for name in Template(form).get_identifiers())
 
 
-def _line(form: str, marks: frozenset[Mark], names: dict[str, str]) -> Line:
+def fill(form: str, marks: frozenset[Mark], names: dict[str, str]) -> Line:
+    """Return a form as a command line; `names` has the values of its placeholders."""
     return Line(
         argv=tuple(shlex.split(Template(form).substitute(names))),
         form=form,
@@ -187,8 +188,9 @@ def _fresh_id(chance: Chance) -> str:
     return f"admin{chance.between(100_000, 999_999)}"
 
 
-def _subjects(sight: Sight, root: Element, chance: Chance) -> list[dict[str, str]]:
+def subjects_of(sight: Sight, chance: Chance) -> list[dict[str, str]]:
     """Return the values of the placeholders: one set per primitive, in a random order."""
+    root = parse_cib(sight.cib)
     tops = [top for top in root.iterfind("configuration/resources/*") if _is_free(top, sight.site)]
     common = _cluster_names(sight, root, chance)
     subjects = [

@@ -1,0 +1,157 @@
+"""A simulated daemon's socket: requests go through the real daemon's parser and `Answerer`."""
+
+import json
+from collections.abc import Callable, Coroutine
+from typing import ParamSpec, Protocol, TypeVar, cast
+
+from msgspec import structs
+
+from paceline.adapters.daemon_client import ANSWER_SLACK_MS
+from paceline.daemon.answers import Answerer, Peer, encode_line, refusal
+from paceline.daemon.checking import check_configuration
+from paceline.daemon.notes import NoteLog
+from paceline.daemon.requests import AskChange, parse_request
+from paceline.model.errors import InvalidRequestError, InvariantError, UnreachableError
+from paceline.model.identifiers import RequestId
+from paceline.model.json import JsonRecord
+from paceline.ports.daemon import AnswerLostError
+from paceline.replica.requests import Outcome, Request, RequestAnswer
+from paceline.sim.admins.absent import Absent
+from paceline.sim.admins.process import Process
+from paceline.sim.daemon import Daemon
+
+ROOT = Peer(uid=0, pid=1, is_trusted=True)
+_Arguments = ParamSpec("_Arguments")
+_Result = TypeVar("_Result")
+
+
+class Witness(Protocol):
+    """Sees what one command reads and asks for, so that the answers can be judged."""
+
+    def saw_state(self, daemon: Daemon) -> None:
+        """The command may have read this daemon's configuration."""
+        ...
+
+    def name_request(self, given: str) -> str:
+        """Return a reproducible id for a request; equal ids that are not empty stay equal."""
+        ...
+
+    def submit(
+        self, request_id: RequestId, request: Request, answer: Callable[[RequestAnswer], None]
+    ) -> None:
+        """Give a request to the daemon."""
+        ...
+
+
+class DaemonSocket:
+    """The port `Daemon` for one process."""
+
+    def __init__(self, process: Process, witness: Witness, delay_ms: Callable[[], int]) -> None:
+        """`delay_ms` says how long a command computes before it asks for a change."""
+        self._process, self._witness, self._delay_ms = process, witness, delay_ms
+
+    def ask(self, request: JsonRecord, *, timeout_ms: int = 60_000) -> JsonRecord:
+        """Send a request and return the answer. Raises UnreachableError, AnswerLostError."""
+        self._process.check_alive()
+        answer: JsonRecord = json.loads(self._exchange(json.dumps(request).encode(), timeout_ms))
+        return answer
+
+    def _exchange(self, line: bytes, timeout_ms: int) -> bytes:
+        try:
+            ask = parse_request(line)
+        except InvalidRequestError as problem:
+            return encode_line(refusal("bad-request", str(problem)))
+        if isinstance(ask, AskChange):
+            ask = structs.replace(ask, request_id=self._witness.name_request(ask.request_id))
+            self._process.pause(self._delay_ms())
+        daemon = self._process.machine.daemon
+        if daemon is None:
+            raise UnreachableError("no daemon answers")
+        connection = _Connection(self._process, daemon, self._witness, timeout_ms + ANSWER_SLACK_MS)
+        connection.wait(lambda: True, timeout_ms)
+        self._witness.saw_state(daemon)
+        answerer = Answerer(
+            connection,
+            identity=daemon.identity,
+            notes=cast(NoteLog, Absent("the daemon's log")),
+            clock=connection,
+            check_configuration=check_configuration,
+            run_aside=_run_at_once,
+        )
+        return _finish(answerer.answer(ask, ROOT))
+
+
+class _Connection:
+    """The daemon's driver and clock for one request. Its coroutines block and never suspend."""
+
+    is_leaving = False
+
+    def __init__(
+        self, process: Process, daemon: Daemon, witness: Witness, patience_ms: int
+    ) -> None:
+        self.replica = daemon.replica
+        self._process, self._daemon, self._witness = process, daemon, witness
+        self._gives_up_ms = self.now_ms() + patience_ms
+
+    @property
+    def changes(self) -> int:
+        return self._daemon.handled
+
+    def now_ms(self) -> int:
+        return self._process.machine.boot_ms()
+
+    def wall_ms(self) -> int:
+        return self._process.machine.wall_ms()
+
+    def wait(self, is_reached: Callable[[], bool], timeout_ms: int) -> bool:
+        """Wait in the daemon. Raises AnswerLostError if it dies, or the client gives up first."""
+        daemon, until_ms = self._daemon, self.now_ms() + timeout_ms
+
+        def is_over() -> bool:
+            if not daemon.is_alive:
+                return True
+            return not daemon.is_frozen and (self.now_ms() >= until_ms or is_reached())
+
+        if not self._process.wait_until(is_over, self._gives_up_ms - self.now_ms()):
+            raise AnswerLostError("no answer came from the daemon: timed out")
+        if not daemon.is_alive and not is_reached():
+            raise AnswerLostError("the daemon closed the connection without an answer")
+        return is_reached()
+
+    async def submit(
+        self, request_id: RequestId, request: Request, *, timeout_ms: int
+    ) -> RequestAnswer:
+        if not self._daemon.is_alive:
+            raise AnswerLostError("the daemon closed the connection without an answer")
+        answers: list[RequestAnswer] = []
+        self._witness.submit(request_id, request, answers.append)
+        if self.wait(lambda: bool(answers), timeout_ms):
+            return answers[0]
+        return RequestAnswer(outcome=Outcome.UNKNOWN, code="no-answer")
+
+    async def wait_until(self, is_reached: Callable[[], bool], *, timeout_ms: int) -> bool:
+        daemon = self._daemon
+        return self.wait(
+            lambda: daemon.is_alive and not daemon.depth() and is_reached(), timeout_ms
+        )
+
+    async def wait_for_whole(self) -> None:
+        """A simulated daemon handles each event at once."""
+
+    def internals(self) -> dict[str, str]:
+        return {}
+
+
+async def _run_at_once(
+    work: Callable[_Arguments, _Result], /, *args: _Arguments.args, **kwargs: _Arguments.kwargs
+) -> _Result:
+    return work(*args, **kwargs)
+
+
+def _finish(coroutine: Coroutine[None, None, bytes]) -> bytes:
+    """Return the result of a coroutine that never suspends."""
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        return bytes(end.value)
+    raise InvariantError("an answer waits for an asyncio loop, and the simulator has none")

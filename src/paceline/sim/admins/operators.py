@@ -1,0 +1,266 @@
+"""Administrators who type real commands while the faults go on, and undo them at the end.
+
+Each sequence of commands is a fault of the kind `commands`, with its own source of chance. So a
+failing run can be shrunk to the sequences that matter.
+"""
+
+import traceback
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from paceline.model.identifiers import NodeName
+from paceline.model.status import NodeKind
+from paceline.sim.admins.daemon_socket import DaemonSocket
+from paceline.sim.admins.drawing import Line, Sight, Site, draw, restore
+from paceline.sim.admins.host import conf_of
+from paceline.sim.admins.network import Network
+from paceline.sim.admins.process import Process
+from paceline.sim.admins.receipts import NOT_SAFE_WARNING, Receipts
+from paceline.sim.admins.repertoire import REPERTOIRE, Entry, Mark
+from paceline.sim.admins.shell import Exit, Shell
+from paceline.sim.chance import Chance
+from paceline.sim.cibs import has_markers
+from paceline.sim.clients import Administrators
+from paceline.sim.clock import MS, Clock, Moment
+from paceline.sim.faults import Fault
+from paceline.sim.invariants import Judge
+from paceline.sim.machine import Machine
+from paceline.sim.trace import Trace
+
+KIND = "commands"
+AGENTS = ("ocf:heartbeat:Dummy", "ocf:heartbeat:Stateful")
+FOLDER = "/root"
+SEQUENCES = 12
+SPACING_MS = 16_000
+SEQUENCE_MS = 15_000
+"""About how long a sequence takes: the faults are not over before."""
+PAUSES_MS = [((0, 50), 25), ((200, 3_000), 45), ((3_000, 15_000), 30)]
+"""Between two commands: a script, a quick person, a slow one."""
+PATIENCE_MS = 20_000
+"""After this time an administrator leaves a command running and types the next one."""
+LOOK_MS = 250
+COMPUTING_MS = (1, 40)
+"""From reading the configuration to submitting the change."""
+TOLD_CHARACTERS_MAX = 300
+
+
+@dataclass(slots=True)
+class Job:
+    """One command that was typed; `end` is None until it exits."""
+
+    line: Line
+    process: Process
+    receipts: Receipts
+    end: Exit | None = None
+
+
+def with_sequences(faults: tuple[Fault, ...], chance: Chance, from_ms: int) -> tuple[Fault, ...]:
+    """Return the faults with sequences of commands between them."""
+    sequences, at_ms = [], from_ms
+    for number in range(1, SEQUENCES + 1):
+        at_ms += chance.between(0, SPACING_MS)
+        sequences.append(Fault(at_ms, KIND, (), SEQUENCE_MS, str(number)))
+    return tuple(sorted((*faults, *sequences), key=lambda fault: fault.at_ms))
+
+
+class Operators:
+    """All administrators of a run who use real commands."""
+
+    def __init__(
+        self,
+        seed: int,
+        network: Network,
+        *,
+        clients: Administrators,
+        judge: Judge,
+        clock: Clock,
+        trace: Trace,
+        nodes_min: int,
+    ) -> None:
+        """No node is removed from a cluster that has only `nodes_min`."""
+        self.network = network
+        self.jobs: list[Job] = []
+        self._seed, self._clients, self._judge = seed, clients, judge
+        self._clock, self._trace, self._nodes_min = clock, trace, nodes_min
+        self._chance = Chance(seed, "operators")
+        self._first = b""
+        self._pausing: list[Moment] = []
+        self._is_over = False
+        self._repair: list[Job] = []
+
+    def begin(self) -> None:
+        """Save the first configuration on every host, as a careful administrator does."""
+        self._first = next((self.sight(machine).cib for machine in self._able()), b"")
+        for host in self.network.hosts.values():
+            host.content[f"{FOLDER}/saved.xml"] = self._first
+
+    def begin_sequence(self, name: str, entries: Sequence[Entry] = REPERTOIRE) -> None:
+        """Look at the cluster on some node, and begin to type what comes to mind."""
+        chance = Chance(self._seed, f"{KIND}-{name}")
+        able = self._able()
+        if able and not self._is_over:
+            machine = chance.pick(able)
+            self._continue(list(draw(self.sight(machine), chance, entries)), machine, chance)
+
+    def change_nodes(self, fault: Fault) -> None:
+        """Carry out the fault `add-node` or `remove-node` with the real command."""
+        words = f"pcs cluster node {fault.kind.removesuffix('-node')}"
+        entries = [entry for entry in REPERTOIRE if entry.line.startswith(words)]
+        self.begin_sequence(f"{fault.kind}-{fault.at_ms}", entries)
+
+    def hurry(self) -> None:
+        """Let an administrator who is pausing type now, so that a command meets a fault."""
+        self._pausing = [moment for moment in self._pausing if moment.act is not None]
+        if self._pausing:
+            moment = self._chance.pick(self._pausing)
+            act, moment.act = moment.act, None
+            if act is not None:
+                act()
+
+    def sight(self, machine: Machine) -> Sight:
+        """Return what an administrator sees on a machine whose daemon runs."""
+        if machine.daemon is None:
+            raise ValueError(f"no daemon runs on {machine.name}")
+        replica, older = machine.daemon.replica, machine.written_cibs[:-1]
+        return Sight(
+            site=Site(agents=AGENTS, folder=FOLDER, spares=tuple(self.network.unused)),
+            cib=replica.configuration,
+            status=replica.status(),
+            checkpoints=tuple(number for number, cib in enumerate(older) if has_markers(cib)),
+        )
+
+    def type(self, line: Line, machine: Machine) -> Job:
+        """Start one command on a machine."""
+
+        def work(process: Process) -> None:
+            socket = DaemonSocket(process, receipts, lambda: self._chance.between(*COMPUTING_MS))
+            try:
+                job.end = Shell(self.network, process, socket).run(line.argv)
+            except Exception as error:  # whatever a handler raises is a finding
+                place = traceback.extract_tb(error.__traceback__)[-1].name
+                self._judge.accuse("raised", machine.name, f"{line}: {error!r} in {place}")
+                return
+            receipts.saw_exit(job.end, self._clock.now_us)
+            problem = " ".join(job.end.err.split())[:TOLD_CHARACTERS_MAX] if job.end.status else ""
+            machine.tell(f"[{number}] exit {job.end.status} {problem}".rstrip())
+
+        number = len(self.jobs) + 1
+        machine.tell(f"[{number}] $ {line}")
+        self.network.hosts[machine.name].content.update(line.files)
+        receipts = Receipts(self._clients, machine, number, str(line))
+        job = Job(line, self.network.spawn(machine, work), receipts)
+        self.jobs.append(job)
+        if line.vouches_off:
+            self._unplug(NodeName(line.vouches_off), job)
+        return job
+
+    def _able(self) -> list[Machine]:
+        return [
+            machine
+            for machine in self.network.members
+            if machine.daemon is not None
+            and not machine.daemon.is_frozen
+            and has_markers(machine.daemon.replica.configuration)
+        ]
+
+    def _continue(self, lines: list[Line], home: Machine, chance: Chance) -> None:
+        """Type the next line; go on when it has ended, after a pause."""
+        if not lines or self._is_over:
+            return
+        line, able = lines.pop(0), self._able()
+        machine = home if home in able or not able else chance.pick(able)
+        if line.on in self.network.hosts:
+            machine = self.network.hosts[line.on].machine
+
+        def pause() -> None:
+            pause_ms = chance.between(*chance.weighted(PAUSES_MS))
+            moment = self._clock.after_ms(pause_ms, lambda: self._continue(lines, home, chance))
+            self._pausing.append(moment)
+
+        if not machine.is_on or machine.is_frozen or not self._is_sensible(line):
+            pause()
+            return
+        job, until_ms = self.type(line, machine), self._clock.now_ms + PATIENCE_MS
+        self._when(lambda: not job.process.is_alive or self._clock.now_ms >= until_ms, pause)
+
+    def _is_sensible(self, line: Line) -> bool:
+        """Change the nodes one at a time, and only so that a node's id stays that of its name."""
+        if line.vouches_off:
+            return line.vouches_off in self.network.hosts
+        if Mark.CHANGES_NODES not in line.marks or "node" not in line.argv:
+            return True
+        members = self.network.members
+        is_busy = any(Mark.CHANGES_NODES in j.line.marks and j.process.is_alive for j in self.jobs)
+        if is_busy or not all(machine.has_cluster for machine in members):
+            return False
+        if "add" in line.argv:
+            next_id = max(machine.node_id for machine in members) + 1
+            return f"node{next_id}" in line.argv and f"node{next_id}" in self.network.unused
+        return len(members) > self._nodes_min
+
+    def _unplug(self, name: NodeName, job: Job) -> None:
+        """Make it true that a node is off, until the cluster has taken the statement or refused."""
+        machine = self.network.hosts[name].machine
+        machine.power_off("unplugged by an administrator")
+        machine.unplugged += 1
+        self._judge.saw_confirmed_off(name)
+
+        def plug_in() -> None:
+            machine.unplugged -= 1
+            machine.power_on()
+
+        self._when(lambda: not job.process.is_alive and job.receipts.is_answered(), plug_in)
+
+    def _when(
+        self, is_reached: Callable[[], bool], act: Callable[[], None], wait_ms: int = 5
+    ) -> None:
+        if is_reached():
+            act()
+        else:
+            longer_ms = min(2 * wait_ms, LOOK_MS)
+            self._clock.after_us(wait_ms * MS, lambda: self._when(is_reached, act, longer_ms))
+
+    # When the faults are over.
+
+    def stop_work(self) -> None:
+        """Interrupt all commands; what they asked of daemons and services goes on."""
+        self._is_over = True
+        for job in self.jobs:
+            job.process.kill()
+
+    def repair(self) -> str:
+        """Go on undoing what the commands did. Return what is still missing; empty when done."""
+        members = self.network.members
+        for host in self.network.hosts.values():
+            if host.machine not in members:
+                host.machine.power_off("it is not in the cluster")
+                host.machine.is_gone = True
+        if any(job.process.is_alive for job in self._repair):
+            return f"{self._repair[-1].line} does not end"
+        quorate = [m for m in self._able() if m.daemon and m.daemon.replica.status().is_quorate]
+        if not quorate:
+            return "no node has quorum"
+        done = {job.line.argv for job in self._repair if _is_safely_done(job)}
+        lines = self._repair_lines(quorate[0], done)
+        if not lines:
+            return ""
+        self._repair.append(self.type(lines[0], quorate[0]))
+        return f"{lines[0]} does not succeed"
+
+    def _repair_lines(self, machine: Machine, done: set[tuple[str, ...]]) -> list[Line]:
+        """Finish a removal that was left half done, then restore the first configuration."""
+        members, sight = self.network.members, self.sight(machine)
+        for destroyed in (each for each in members if not each.has_cluster):
+            self.network.reload(conf_of(machine.node_list))
+            return [Line(argv=("pcs", "cluster", "node", "remove", destroyed.name))]
+        names = {each.name for each in members}
+        forget = [
+            Line(argv=("pcs", "cluster", "node", "clear", n.name, "--force"), vouches_off=n.name)
+            for n in sight.status.nodes
+            if n.kind is NodeKind.MEMBER and n.name not in names
+        ]
+        return [line for line in (*forget, *restore(sight, self._first)) if line.argv not in done]
+
+
+def _is_safely_done(job: Job) -> bool:
+    return job.end is not None and job.end.status == 0 and NOT_SAFE_WARNING not in job.end.err

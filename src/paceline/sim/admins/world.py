@@ -1,0 +1,98 @@
+"""A world whose administrators use the real commands.
+
+configured --faults and commands--> healed --commands undone--> settled, or time over --> judged
+"""
+
+from paceline.model.identifiers import NodeId, NodeName
+from paceline.sim.admins.network import Network
+from paceline.sim.admins.operators import KIND, Operators, with_sequences
+from paceline.sim.chance import Chance
+from paceline.sim.daemon import ReplicaMaker
+from paceline.sim.faults import Fault
+from paceline.sim.machine import Machine
+from paceline.sim.planner import Planner
+from paceline.sim.world import (
+    FAULTS_FROM_MS,
+    SETTLES_BY_MS,
+    SMALLEST_TO_REMOVE_FROM,
+    RunOptions,
+    RunResult,
+    World,
+)
+
+REPAIR_LOOK_MS = 1_000
+
+
+class CommandWorld(World):
+    """One run with real commands. There is always a spare machine that can be added."""
+
+    def __init__(
+        self,
+        seed: int,
+        options: RunOptions,
+        *,
+        make: ReplicaMaker,
+        planner: Planner,
+        faults: tuple[Fault, ...] | None = None,
+    ) -> None:
+        """Make everything that the seed says; `faults` replaces faults and commands."""
+        super().__init__(seed, options, make=make, planner=planner, faults=faults)
+        if faults is None:
+            self.faults = with_sequences(self.faults, Chance(seed, "sequences"), FAULTS_FROM_MS)
+        network = Network(self.machines, [self._make_spare()], self.engine, self._configure_nodes)
+        self.operators = Operators(
+            seed,
+            network,
+            clients=self.clients,
+            judge=self.judge,
+            clock=self.clock,
+            trace=self.trace,
+            nodes_min=SMALLEST_TO_REMOVE_FROM - 1 + options.has_watchdogs,
+        )
+        self.clients.hurry = self.operators.hurry
+
+    def _make_spare(self) -> Machine:
+        self._spare_id = NodeId(len(self.machines) + 1)
+        name = NodeName(f"node{self._spare_id}")
+        self.names = tuple(dict.fromkeys((*self.names, name)))
+        spare = self._make_machine(self._spare_id, self.machines[0].node_list)
+        spare.devices, spare.has_cluster = self.devices, False
+        self._by_name[name] = self._powers[name] = spare
+        ids = tuple(machine.node_id for machine in self.machines)
+        self.engine.configure((*ids, self._spare_id))  # Gives it a Corosync, which does not run.
+        self.engine.configure(ids)
+        spare.power_on()
+        return spare
+
+    def run(self) -> RunResult:
+        """Run it all and return what came of it."""
+        try:
+            return super().run()
+        finally:
+            self.operators.network.close()
+
+    def begin(self) -> bool:
+        """Switch all on; say whether the first configuration was taken."""
+        is_taken = super().begin()
+        self.operators.begin()
+        return is_taken
+
+    def _do(self, fault: Fault) -> None:
+        if fault.kind == KIND:
+            self.operators.begin_sequence(fault.detail)
+        elif fault.kind in ("add-node", "remove-node"):
+            self.operators.change_nodes(fault)
+        else:
+            super()._do(fault)
+
+    def _settle(self) -> None:
+        """Undo what the commands did: it may legitimately keep resources from running."""
+        self.operators.stop_work()
+        end_ms = self.clock.now_ms + SETTLES_BY_MS
+        while missing := self.operators.repair():
+            if self.clock.now_ms >= end_ms:
+                self.judge.accuse("L1", "", f"the commands cannot be undone: {missing}")
+                return
+            self._start_all()
+            self._run_ms(REPAIR_LOOK_MS)
+        super()._settle()
