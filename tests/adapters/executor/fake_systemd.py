@@ -22,6 +22,7 @@ class Unit(ServiceInterface):
         self.load_state = "loaded" if is_there else "not-found"
         self.active_state = "inactive"
         self.start = start
+        self.state_after_stop = "inactive"
         self.is_up = False
         """It runs, whatever comes of a start."""
         self.job = 0
@@ -92,7 +93,10 @@ class Manager(ServiceInterface):
     @dbus_method()
     def StopUnit(self, name: "s", mode: "s") -> "o":  # type: ignore[name-defined]  # noqa: F821
         self.calls.append(f"StopUnit {name} {mode}")
-        return self._begin(name, "done", "inactive")
+        unit = self.units[name]
+        if (unit.load_state, unit.active_state) == ("not-found", "inactive"):
+            raise DBusError(f"{NAME}.NoSuchUnit", f"Unit {name} not loaded.")
+        return self._begin(name, "done", unit.state_after_stop)
 
     @dbus_method()
     def CancelJob(self, number: "u") -> None:  # type: ignore[name-defined]  # noqa: F821

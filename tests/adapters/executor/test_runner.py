@@ -140,3 +140,26 @@ def test_service_is_a_unit_before_it_is_a_script(
     if has_script:
         site.agent(name, "", kind="lsb")
     assert service.resolve_service(name, site.folders.lsb, site.folders.systemd) == expected
+
+
+def test_service_stays_with_the_init_script_that_started_it(
+    site: Site, make_operation: OperationMaker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """An upgrade brings a unit file, and systemd knows nothing of what the script started."""
+
+    def run(task: str) -> HistoryEntry:
+        return only_answer(Site(site.folder), make_operation(task, "web", agent_class="service"))
+
+    monkeypatch.setattr(service, "UNIT_FOLDERS", (site.folder,))
+    monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", f"unix:path={site.folder}/no-bus")
+    site.folders.systemd.mkdir()
+    script = site.agent("web", f"echo $1 >> {site.folder}/calls", kind="lsb")
+    assert run("start").rc == 0
+    (site.folder / "web.service").touch()
+    assert run("monitor").rc == 0
+    script.rename(site.folder / "aside")
+    assert run("stop").outcome is OperationOutcome.NOT_INSTALLED
+    (site.folder / "aside").rename(script)
+    assert run("stop").rc == 0
+    assert "systemd" in run("start").exit_reason
+    assert (site.folder / "calls").read_text().split() == ["start", "status", "stop"]

@@ -183,3 +183,47 @@ def test_nothing_is_kept_of_a_wait_for_a_job_however_it_ends(tmp_path: Path) -> 
         assert not systemd._waiting
 
     play(tmp_path, story, Unit("web.service"), Unit("slow.service", start="hang"))
+
+
+@pytest.mark.parametrize("load_state", ["masked", "not-found"])
+def test_unit_that_runs_is_found_and_stopped_whatever_became_of_its_file(
+    tmp_path: Path, load_state: str
+) -> None:
+    unit = Unit("web.service")
+    unit.load_state, unit.active_state = load_state, "active"
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        assert (await systemd.run("web", "monitor", timeout_ms=TIMEOUT_MS)).rc == 0
+        assert (await systemd.run("web", "stop", timeout_ms=TIMEOUT_MS)).rc == 0
+        assert unit.active_state == "inactive"
+        after = await systemd.run("web", "monitor", timeout_ms=TIMEOUT_MS)
+        assert after.rc == (7 if load_state == "masked" else 5)
+
+    play(tmp_path, story, unit)
+
+
+@pytest.mark.parametrize("state", ["active", "deactivating"])
+def test_stop_fails_when_its_job_is_done_and_the_unit_is_not_stopped(
+    tmp_path: Path, state: str
+) -> None:
+    unit = Unit("web.service")
+    unit.active_state, unit.state_after_stop = "active", state
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        assert (await systemd.run("web", "stop", timeout_ms=500)).rc == 1
+
+    play(tmp_path, story, unit)
+
+
+def test_probe_waits_for_a_start_job_that_is_still_queued(tmp_path: Path) -> None:
+    unit = Unit("web.service")
+    unit.job = 99
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        asking = asyncio.ensure_future(systemd.run("web", "monitor", timeout_ms=TIMEOUT_MS))
+        while not unit.looks:  # noqa: ASYNC110  # the made-up systemd counts them
+            await asyncio.sleep(0.005)
+        unit.active_state, unit.job = "active", 0
+        assert (await asking).rc == 0
+
+    play(tmp_path, story, unit)

@@ -47,7 +47,7 @@ from paceline.adapters.executor.results import (
     not_supported,
     with_last_error,
 )
-from paceline.adapters.executor.service import resolve_service, script_path
+from paceline.adapters.executor.service import ServiceClasses, script_path
 from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.secret_values import (
@@ -70,6 +70,7 @@ MONITOR_TRIES = 2
 """How often a fence device is asked whether it is well, where it does not say."""
 OPERATIONS_FOLDER = "operations"
 STARTED_FOLDER = "started"
+SERVICES_FOLDER = "service-classes"
 ORPHANED_JOB_SECONDS_MAX = 10.0
 _NOT_RUNNING = 7
 _MONITOR_TASKS = frozenset({"monitor", "status"})
@@ -100,6 +101,9 @@ class AgentRunner:
         self._base = base_environment(folders, os.environ)
         self._diagnosis = DiagnosisFolder(folders.diagnosis)
         self._systemd = SystemdUnits(folders.systemd)
+        self._services = ServiceClasses(
+            folders.runtime / SERVICES_FOLDER, folders.lsb, folders.systemd
+        )
         self._devices: set[ResourceId] = set()
         self._tasks: set[asyncio.Task[None]] = set()
         self._running = 0
@@ -183,9 +187,12 @@ class AgentRunner:
         operation = msgspec.structs.replace(operation, action=action)
         agent_class = agent.agent_class
         if agent_class == "service":
-            agent_class = resolve_service(
-                agent.agent_type, self._folders.lsb, self._folders.systemd
-            )
+            agent_class = self._services.class_of(agent.agent_type)
+            try:
+                on_answer = self._following(agent.agent_type, agent_class, action.task, on_answer)
+            except OSError as error:
+                self._later(on_answer, self._no_room(error))
+                return
         match agent_class:
             case "ocf" if replica := find_replica(operation):
                 self._spawn_task(self._run_container(operation, agent, replica, on_answer))
@@ -197,6 +204,26 @@ class AgentRunner:
                 self._spawn_task(self._run_unit(operation, agent.agent_type, on_answer))
             case _:
                 self._later(on_answer, not_run(f"there are no agents of class '{agent_class}'"))
+
+    def _following(
+        self, service: str, agent_class: str, task: str, on_answer: AnswerHandler
+    ) -> AnswerHandler:
+        """Return a handler that keeps a service with its class while it runs. Raises OSError."""
+        if task == "start":
+            self._services.remember(service, agent_class)
+
+        def answered(answer: Answer) -> None:
+            rc = answer.rc if answer.outcome is OperationOutcome.DONE else None
+            with contextlib.suppress(OSError):  # then what was noted before stays
+                if task in _MONITOR_TASKS and rc == 0:
+                    self._services.remember(service, agent_class)
+                elif (task == "stop" and rc == 0) or (
+                    task in _MONITOR_TASKS and rc == _NOT_RUNNING
+                ):
+                    self._services.forget(service, agent_class)
+            on_answer(answer)
+
+        return answered
 
     def fence(self, operation: FenceOperation, on_answer: AnswerHandler) -> None:
         """Run a fence agent against its target; `NOT_SUPPORTED` where it has no such action."""

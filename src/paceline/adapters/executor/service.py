@@ -28,6 +28,39 @@ def resolve_service(name: str, lsb_folder: Path, systemd_folder: Path) -> str:
     return "systemd" if systemd_folder.is_dir() else "lsb"
 
 
+class ServiceClasses:
+    """Remembers in /run which class runs each active service, until it is known to be stopped.
+
+    A package upgrade can add a unit file or remove an init script while the service runs. The other
+    class would then report "stopped" for a service that it never started.
+    """
+
+    def __init__(self, folder: Path, lsb_folder: Path, systemd_folder: Path) -> None:
+        """Keep one file per service in `folder`; the other two are as for `resolve_service`."""
+        self._folder = folder
+        self._lsb_folder = lsb_folder
+        self._systemd_folder = systemd_folder
+
+    def class_of(self, name: str) -> str:
+        """Return the class that may be running the service, else the one that would start it."""
+        for agent_class in ("lsb", "systemd"):
+            if self._path(name, agent_class).exists():
+                return agent_class
+        return resolve_service(name, self._lsb_folder, self._systemd_folder)
+
+    def remember(self, name: str, agent_class: str) -> None:
+        """Note that this class may be running the service. Raises OSError."""
+        self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self._path(name, agent_class).touch()
+
+    def forget(self, name: str, agent_class: str) -> None:
+        """Note that this class has found the service stopped. Raises OSError."""
+        self._path(name, agent_class).unlink(missing_ok=True)
+
+    def _path(self, name: str, agent_class: str) -> Path:
+        return self._folder / f"{as_plain_name(name)}.{agent_class}"
+
+
 def script_path(folder: Path, name: str) -> Path:
     """Return where the init script is; never a place outside of the folder."""
     return folder / as_plain_name(name)

@@ -3,6 +3,8 @@
 Before a start a drop-in in /run keeps systemd from restarting the unit by itself and stops it
 before the cluster software at shutdown; a stop takes it away again.
 
+Only ActiveState says whether a unit runs: masking a unit or removing its file stops nothing.
+
 Source: org.freedesktop.systemd1(5).
 """
 
@@ -30,7 +32,9 @@ TRANSITION_POLL_SECONDS = 0.2
 JOBS_KEPT_MAX = 1000
 OK, GENERIC, NOT_INSTALLED, NOT_RUNNING = 0, 1, 5, 7
 _RUNNING_STATES = frozenset({"active", "reloading", "refreshing"})
-_MOVING_STATES = frozenset({"activating", "deactivating"})
+_STOPPED_STATES = frozenset({"inactive", "failed"})
+"""Values of ActiveState. Any other, such as activating or deactivating, is waited for."""
+_NO_SUCH_UNIT = "org.freedesktop.systemd1.NoSuchUnit"
 _ABSENT_STATES = frozenset({"not-found", "masked"})
 
 
@@ -111,11 +115,9 @@ class SystemdUnits:
     async def _run(self, unit: str, task: str) -> UnitAnswer:
         if task in ("monitor", "status"):
             return await self._monitor(unit)
-        path = await self._unit_path(unit)
-        is_absent = await self._property(path, "LoadState") in _ABSENT_STATES
         if task == "stop":
-            return await self._stop(unit, is_absent=is_absent)
-        if is_absent:
+            return await self._stop(unit)
+        if await self._property(await self._unit_path(unit), "LoadState") in _ABSENT_STATES:
             return _absent(unit)
         if task == "start":
             await self._write_override(unit)
@@ -134,27 +136,45 @@ class SystemdUnits:
             return UnitAnswer(outcome=OperationOutcome.DONE, rc=GENERIC, reason=reason)
         return answer
 
-    async def _stop(self, unit: str, *, is_absent: bool) -> UnitAnswer:
+    async def _stop(self, unit: str) -> UnitAnswer:
+        """Stop a unit; it is a success only if systemd then reports that the unit is stopped."""
         # First the drop-in: with its `Before=` the unit's stop would wait for the end of the
         # daemon's own stop, which waits for the unit's.
         await self._remove_override(unit)
-        if is_absent:
-            return UnitAnswer(outcome=OperationOutcome.DONE, rc=OK)
-        return await self._job(unit, "StopUnit")
+        try:
+            answer = await self._job(unit, "StopUnit")
+        except SystemdError as error:
+            # systemd takes no job for a unit that is neither loaded nor active.
+            if error.error_name != _NO_SUCH_UNIT:
+                raise
+            answer = UnitAnswer(outcome=OperationOutcome.DONE, rc=OK)
+        if answer.rc != OK:
+            return answer
+        state = await self._settled_state(await self._unit_path(unit))
+        if state in _STOPPED_STATES:
+            return answer
+        reason = f"unit {unit} is still {state} after its stop (systemctl status {unit})"
+        return UnitAnswer(outcome=OperationOutcome.DONE, rc=GENERIC, reason=reason)
 
     async def _monitor(self, unit: str) -> UnitAnswer:
         """Say what the unit is; one that is on its way is waited for."""
         path = await self._unit_path(unit)
-        if await self._property(path, "LoadState") in _ABSENT_STATES:
-            return _absent(unit)
-        state = await self._property(path, "ActiveState")
-        while state in _MOVING_STATES:
-            await asyncio.sleep(TRANSITION_POLL_SECONDS)
-            state = await self._property(path, "ActiveState")
+        state = await self._settled_state(path)
         if state in _RUNNING_STATES:
             return UnitAnswer(outcome=OperationOutcome.DONE, rc=OK)
+        if await self._property(path, "LoadState") == "not-found":
+            return _absent(unit)
         reason = f"unit {unit} is {state}" if state == "failed" else ""
         return UnitAnswer(outcome=OperationOutcome.DONE, rc=NOT_RUNNING, reason=reason)
+
+    async def _settled_state(self, path: str) -> str:
+        """Return ActiveState once the unit runs, or is stopped with no job that could start it."""
+        while True:
+            has_job = await self._job_of(path)  # First: a job that ends now shows in the state.
+            state = await self._property(path, "ActiveState")
+            if state in _RUNNING_STATES or (state in _STOPPED_STATES and not has_job):
+                return state
+            await asyncio.sleep(TRANSITION_POLL_SECONDS)
 
     async def _job(self, unit: str, method: str) -> UnitAnswer:
         """Queue a job and wait for its end; a newer job for the unit may replace it."""
