@@ -225,3 +225,62 @@ def test_ban_counts_however_it_names_the_device_and_whatever_else_likes_the_node
 def test_device_in_a_disabled_group_is_not_used() -> None:
     off = '<meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>'
     assert levels(f'<group id="g">{device("a")}{off}</meta_attributes></group>') == []
+
+
+@pytest.mark.parametrize(
+    ("configured", "reboot", "off"),
+    [
+        ({"action": "off"}, "off", "off"),
+        ({"action": "disable"}, "disable", "disable"),
+        ({"action": "reboot"}, "reboot", "off"),
+        ({"action": "status"}, "reboot", "off"),
+        ({"action": "off", "pcmk_reboot_action": "cycle"}, "cycle", "off"),
+    ],
+)
+def test_old_action_parameter_replaces_the_actions_that_fence(
+    configured: dict[str, str], reboot: str, off: str
+) -> None:
+    actions = [made(**configured).action_for(task) for task in ("reboot", "off", "on", "list")]
+    assert actions == [reboot, off, "on", "list"]
+
+
+@pytest.mark.parametrize(
+    ("configured", "expected"),
+    [
+        ({"nodename": "10.0.0.7"}, {"nodename": "10.0.0.7", "port": "3", "plug": "3"}),
+        ({"port": "dynamic"}, {"port": "3", "plug": "3"}),
+        ({"plug": "dynamic"}, {"port": "3", "plug": "3"}),
+        ({"port": ""}, {"port": "3", "plug": "3"}),
+        ({"pcmk_host_argument": "plug"}, {"plug": "3"}),
+        ({"pcmk_host_argument": "vm", "port": "623"}, {"vm": "3", "port": "623"}),
+        ({"pcmk_host_argument": "vm", "vm": "dynamic"}, {"vm": "3"}),
+        ({"pcmk_host_argument": "nodename"}, {"nodename": "3"}),
+        ({"pcmk_host_argument": "NONE"}, {}),
+    ],
+)
+def test_agent_is_told_the_target_unless_the_configuration_names_one(
+    configured: dict[str, str], expected: dict[str, str]
+) -> None:
+    given = made(pcmk_host_map="node1:3", **configured).parameters_for("node1")
+    assert dict(given) == {"nodename": "node1", **expected}
+
+
+def test_maximum_delay_also_limits_the_base_delay() -> None:
+    assert made(pcmk_delay_base="30s", pcmk_delay_max="10s").delay_ms("node1", 1, 2) == 10_000
+
+
+def test_only_a_negative_action_limit_means_no_limit() -> None:
+    assert [made(pcmk_action_limit=word).at_once for word in ("-1", "0", "2")] == [0, 1, 2]
+
+
+def test_device_that_a_rule_allows_is_used_in_an_opt_in_cluster() -> None:
+    opt_in = (
+        '<cluster_property_set id="o">'
+        '<nvpair id="s" name="symmetric-cluster" value="false"/></cluster_property_set>'
+    )
+    rule = (
+        '<rsc_location id="l" rsc="a"><rule id="r" score="0">'
+        '<expression id="e" attribute="#uname" operation="defined"/></rule></rsc_location>'
+    )
+    assert fencers(options=opt_in, constraints=rule) == ["n2", "n3"]
+    assert fencers(options=opt_in, constraints=rule.replace('"0"', '"-1"')) == []

@@ -176,3 +176,18 @@ def test_second_device_waits_for_the_first_when_the_order_may_matter(
     second: dict[str, object],
 ) -> None:
     assert fence("off", supplies(**second), lambda *_: 1) == (["one off", "one off"], False)
+
+
+def test_node_stays_off_when_the_device_has_the_old_parameter_action_off() -> None:
+    board = replace(
+        device("a", pcmk_host_list="n2"),
+        agent_type="fence_ipmilan",
+        parameters=(("action", "off"),),
+    )
+    assert fence("reboot", ((board,),), lambda _device, _task: 0) == (["a off"], True)
+
+
+def test_list_and_status_are_retried_as_often_as_configured() -> None:
+    flaky = device("a", pcmk_list_retries="2", pcmk_status_retries="3")
+    asked, _ = fence("off", ((flaky,),), lambda _device, _task: 1)
+    assert asked == ["a list"] * 2 + ["a status"] * 3

@@ -40,6 +40,13 @@ HEURISTICS = "fence_heuristics_"
 AT_ONCE = 1
 """How much a device is asked at once, where it does not say (pcmk_action_limit)."""
 _SPECIAL = re.compile(r"pcmk_\w+|priority|provides|stonith-timeout")
+_PLUG_NAMES = ("port", "plug")
+_ANY_TARGET = ("", "dynamic")
+_NO_FENCING = frozenset(
+    {"", "reboot", "on", "status", "monitor", "list", "list-status", "metadata", "validate-all"}
+)
+"""Values of the old parameter `action` that replace nothing. All but `reboot` would succeed
+without fencing the node."""
 _ESCAPED = re.compile(r"\\(.)")
 _MAPPED = re.compile(r"((?:\\.|[^\s;:=])+)\s*[:=]\s*((?:\\.|[^\s;])+)")
 _SEPARATORS = re.compile(r"[\s,;]+")
@@ -99,22 +106,27 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
 
     def action_for(self, task: str) -> str:
         """Return the agent's word for a task."""
-        return self.find_special(f"pcmk_{task}_action") or task
+        if chosen := self.find_special(f"pcmk_{task}_action"):
+            return chosen
+        # Old configurations say `action=off` for what is `pcmk_reboot_action=off` today.
+        old = dict(self.parameters).get("action", "")
+        return old if task in ("reboot", "off") and old.lower() not in _NO_FENCING else task
 
     def timeout_ms(self, task: str, default_ms: int) -> int:
         """Return the time limit of one run."""
         return _duration(self.find_special(f"pcmk_{task}_timeout"), default_ms)
 
     def retries(self, task: str) -> int:
-        """Return how often it is tried in all."""
+        """Return how often it is tried in all. A question is repeated only on request."""
         word = self.find_special(f"pcmk_{task}_retries") or ""
-        return min(RETRIES_MAX, max(1, int(word))) if word.isdecimal() else RETRIES
+        default = 1 if task in ("list", "status") else RETRIES
+        return min(RETRIES_MAX, max(1, int(word))) if word.isdecimal() else default
 
     @property
     def at_once(self) -> int:
         """How many of its actions may run beside one another; 0: any number."""
         word = self.find_special("pcmk_action_limit") or ""
-        return max(0, number_or(word, AT_ONCE))
+        return max(0, number_or(word, AT_ONCE) or AT_ONCE)
 
     def delay_ms(self, target: str, rank: int, ranks: int) -> int:
         """Return how long to wait before an off or reboot.
@@ -124,6 +136,7 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
         """
         base_ms = _duration(_for_target(self.find_special("pcmk_delay_base"), target), 0)
         max_ms = _duration(self.find_special("pcmk_delay_max"), 0)
+        base_ms = min(base_ms, max_ms) if max_ms else base_ms
         spread_ms = max(0, max_ms - base_ms)
         return base_ms + (spread_ms * rank // (ranks - 1) if ranks > 1 else 0)
 
@@ -133,15 +146,19 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
         return any(name in ("pcmk_delay_base", "pcmk_delay_max") for name, _ in self.special)
 
     def parameters_for(self, target: str) -> tuple[tuple[str, str], ...]:
-        """Return what the agent gets: its own parameters, the node's name and its plug."""
+        """Return what the agent gets: its own parameters, the node's name and its plug.
+
+        A configured name or plug is kept, unless the plug is `dynamic`.
+        """
         words = dict(self.parameters)
-        words["nodename"] = target
         argument = self.find_special("pcmk_host_argument") or "port"
-        plug = self.plug_of(target)
-        if argument != "none" and not words.get("port") and not words.get("plug"):
-            words.setdefault(argument, plug)
-            if argument == "port":
-                words.setdefault("plug", plug)
+        if argument.lower() != "none":
+            # Agents take `port` and `plug` as two names of one parameter.
+            names = _PLUG_NAMES if argument in _PLUG_NAMES else (argument,)
+            if all(words.get(name, "").lower() in _ANY_TARGET for name in names):
+                given = [name for name in names if name in words or argument == "port"]
+                words |= dict.fromkeys((argument, *given), self.plug_of(target))
+        words["nodename"] = words.get("nodename") or target
         return tuple(sorted(words.items()))
 
     def is_listed(self, target: str, output: str) -> bool:
@@ -248,19 +265,20 @@ def _usable_by(
     """Return the devices that constraints let a node use: those it does not have to avoid.
 
     Where a device runs as a resource is no matter. Rules are not looked at: they may speak of the
-    time, and of attributes that a lost node has no more.
+    time, and of attributes that a lost node has no more. In an opt-in cluster, a rule that could
+    allow a device is taken to allow it.
     """
-    here = [
-        each
-        for each in configuration.constraints
-        if isinstance(each, LocationConstraint) and is_same_name(each.node, node)
-    ]
+    locations = [one for one in configuration.constraints if isinstance(one, LocationConstraint)]
+    here = [each for each in locations if is_same_name(each.node, node)]
+    allowing = [one for one in locations if any((rule.score or 0) >= 0 for rule in one.rules)]
     symmetric = possible_values(configuration.options, "symmetric-cluster")
     is_opt_in = not any(parse_flag(value, True) for value in symmetric)
 
     def is_usable(device: FenceDevice) -> bool:
         scores = [each.score for each in here if _is_about(each, device)]
-        return reduce(add_scores, scores) >= 0 if scores else not is_opt_in
+        if scores:
+            return reduce(add_scores, scores) >= 0
+        return not is_opt_in or any(_is_about(each, device) for each in allowing)
 
     return tuple(filter(is_usable, devices))
 

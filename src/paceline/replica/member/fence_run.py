@@ -106,6 +106,7 @@ class FenceRun:
         self._tries = self._spent_ms = 0
         self._asked: set[str] = set()
         self._asking = ""
+        self._questions = 0
         self._current = OperationId("")
         self._used: list[str] = []
         self._said: list[str] = []
@@ -231,7 +232,13 @@ class FenceRun:
 
         One whose agent can say neither is for every node.
         """
-        asked, self._asking = self._asking, ""
+        asked = self._asking
+        is_answer = is_ok or (asked == "status" and result.rc == STATUS_OFF)
+        self._questions += 1
+        is_failed = result.outcome is OperationOutcome.DONE and not is_answer
+        if is_failed and self._questions < step.device.retries(asked):
+            return self._run(step, asked)
+        self._asking, self._questions = "", 0
         if asked == "list" and not is_ok:
             self._asking = "status"
             return self._run(step, "status")
