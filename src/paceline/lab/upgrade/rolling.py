@@ -120,6 +120,8 @@ class RollingUpgrade:
                 node = owner
                 self._lab.nodes[0].run(["pcs", "cluster", "stop", "--all"]).check()
                 self._lab.nodes[0].run(["pcs", "cluster", "start", "--all", "--wait=60"]).check()
+                # A grant does not outlive a stop of the whole cluster.
+                self._lab.nodes[0].run(["crm_ticket", "-t", "T", "--grant", "--force"]).check()
             case Act.CRASH:  # whoever fences it switches it on again
                 node = owner
                 self._hands.cut_power([node])

@@ -35,21 +35,21 @@ class Recovered(Struct, frozen=True, gc=False, kw_only=True):
 def recover(stored: Stored) -> Recovered:
     """Return the state to begin with.
 
-    A node that was away forgets booth's tickets: another site may have them by now. Members that
-    stayed tell it otherwise; where none did, booth does.
+    A node that was away forgets which tickets were granted: another site may have them by now.
+    Members that stayed up give the grants back; if none did, booth or an administrator must.
     """
     found = _read_journal(stored)
     if found.state is None or stored.was_current:
         return found
-    tickets = tuple(map(_unless_lent, found.state.tickets))
+    tickets = tuple(map(_without_grant, found.state.tickets))
     state = msgspec.structs.replace(found.state, tickets=tickets)
     return msgspec.structs.replace(found, state=state, is_journal_stale=state != found.state)
 
 
-def _unless_lent(ticket: TicketStatus) -> TicketStatus:
+def _without_grant(ticket: TicketStatus) -> TicketStatus:
     if dict(ticket.attributes).keys() >= LENT_BY_BOOTH:
         return TicketStatus(ticket=ticket.ticket, is_standby=ticket.is_standby)
-    return ticket
+    return msgspec.structs.replace(ticket, is_granted=False)
 
 
 def _read_journal(stored: Stored) -> Recovered:
