@@ -10,6 +10,7 @@ from paceline.api.past_ports import answer_peer
 from paceline.model.corosync_conf import parse_corosync_conf, read_names
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
+from paceline.model.sbd_devices import devices_in, parse
 from paceline.ports.node import LoginVerdict, Node
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -309,7 +310,9 @@ def _read_ring(request: ReadRing, node: Node) -> RingRead:
 def _read_sbd(request: ReadSbd, node: Node) -> SbdRead:
     (state,) = node.services.states((Service.SBD,))
     watchdog = request.watchdog
+    settings = (node.files.read(FileName.SBD_CONFIG) or b"").decode(errors="replace")
     return SbdRead(
+        device_count=len(devices_in(parse(settings))),
         is_installed=node.sbd.is_installed(),
         is_enabled=state.enabled == "enabled",
         is_running=state.active == "active",

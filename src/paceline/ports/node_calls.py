@@ -377,6 +377,8 @@ class SbdRead(Struct, frozen=True, kw_only=True):
     is_running: bool
     watchdog_is_missing: bool = False
     missing_devices: tuple[str, ...] = ()
+    device_count: int = 0
+    """How many devices its settings name; older releases do not say."""
 
 
 class ReadStatus(Struct, frozen=True, kw_only=True):

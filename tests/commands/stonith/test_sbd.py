@@ -3,7 +3,8 @@
 import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 
-from paceline.commands.stonith.sbd_settings import parse, read_words, render
+from paceline.commands.stonith.sbd_settings import read_words, render
+from paceline.model.sbd_devices import parse
 from paceline.ports.node_calls import FileName, Service
 
 DISK = "/dev/sdb"
@@ -29,9 +30,8 @@ def test_enable_writes_the_settings_of_each_node_and_enables_the_service(pcs: Cl
         f"stonith sbd enable device={DISK} watchdog=/dev/watchdog1@n2 SBD_WATCHDOG_TIMEOUT=10"
     )
     assert "n1: SBD config saved\nn2: SBD config saved\n" in out
-    assert (status, err) == (
-        0, "Warning: Cluster restart is required in order to apply these changes.\n"
-    )  # fmt: skip
+    assert status == 0
+    assert err.endswith("\nWarning: Cluster restart is required in order to apply these changes.\n")
     assert _settings(pcs, "n1") == {
         "SBD_DELAY_START": "no",
         "SBD_DEVICE": DISK,

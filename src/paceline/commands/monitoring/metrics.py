@@ -17,7 +17,6 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of
-from paceline.commands.stonith.sbd_settings import devices_in, parse
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
 from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
@@ -25,6 +24,7 @@ from paceline.display.metrics.own import daemon_families, fail_over_families, fe
 from paceline.display.status.view import view_of
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.rights import Right
+from paceline.model.sbd_devices import devices_in, parse
 from paceline.model.status import ClusterStatus, last_real_fencings
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import FileName

@@ -21,8 +21,6 @@ from paceline.commands.stonith.sbd_settings import (
     OWN,
     SbdWords,
     check_words,
-    devices_in,
-    parse,
     read_words,
     render,
 )
@@ -30,6 +28,7 @@ from paceline.display.tool_output import read_fields, slot_records
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.sbd_devices import devices_in, few_devices_warning, parse
 from paceline.ports.node_calls import (
     ControlServices,
     File,
@@ -149,6 +148,8 @@ def _switch(request: Request, ports: Ports, names: Sequence[str], action: Servic
 
 def _check_nodes(request: Request, ports: Ports, asked: SbdWords, names: Sequence[str]) -> None:
     """Have every node look at its watchdog and devices; report what does not fit."""
+    if warning := few_devices_warning(min((len(asked.devices_of(n)) for n in names), default=0)):
+        request.findings.warn("few-sbd-devices", warning)
     validates = not request.has("no-watchdog-validation")
     looks: list[tuple[str, NodeRequest]] = []
     for name in names:
@@ -358,7 +359,8 @@ COMMANDS = (
         options=("force", "skip-offline", "no-watchdog-validation", "dry-run", *_LIVE),
         help="Write sbd's settings on all nodes and let sbd start with Corosync.",
         details="Options: SBD_WATCHDOG_TIMEOUT (5), SBD_DELAY_START (no), SBD_STARTMODE (always), "
-        "SBD_TIMEOUT_ACTION; up to 3 devices a node. Devices are prepared by 'stonith sbd device "
+        "SBD_TIMEOUT_ACTION; up to 3 devices a node, and with fewer the outage of one resets "
+        "all nodes. Devices are prepared by 'stonith sbd device "
         "setup', and the cluster fences by a resource of the agent fence_sbd.",
     ),
     Command(

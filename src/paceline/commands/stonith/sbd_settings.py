@@ -146,18 +146,3 @@ def render(asked: SbdWords, node: str) -> str:
 
 def _quoted(value: str) -> str:
     return value if _PLAIN.fullmatch(value) else f'"{value}"'
-
-
-def parse(text: str) -> dict[str, str]:
-    """Return the settings of a file, whoever wrote it."""
-    found = {}
-    for line in text.splitlines():
-        name, equals, value = line.strip().partition("=")
-        if equals and not name.startswith("#"):
-            found[name.strip()] = value.strip().strip("\"'")
-    return found
-
-
-def devices_in(settings: Mapping[str, str]) -> tuple[str, ...]:
-    """Return the devices that a file names."""
-    return tuple(one.strip() for one in settings.get("SBD_DEVICE", "").split(";") if one.strip())
