@@ -94,6 +94,18 @@ TasksMax=infinity
 WantedBy=multi-user.target
 """
 
+SBD_DROP_IN = f"{UNIT_FOLDER}/sbd.service.d/paceline.conf"
+SBD_DROP_IN_TEXT = """\
+# Written by Paceline. fence_sbd reports success even if nobody reads its message, so a node must
+# not go on running resources without sbd. /run/paceline/node exists until the daemon has left the
+# cluster cleanly. While it does, sbd is killed, not stopped, and its watchdog resets the node.
+[Service]
+ExecStop=
+ExecStop=/bin/sh -c 'if [ -e /run/paceline/node ]; then \\
+    echo "Paceline did not stop cleanly: the watchdog will reset this node"; kill -KILL $MAINPID; \\
+    else kill -TERM $MAINPID; fi'
+"""
+
 REMOTE_UNIT = """\
 [Unit]
 Description=Paceline's remote node: runs services for a cluster, without Corosync
@@ -321,7 +333,7 @@ class Installation:
             else:
                 lines += self._link(f"{UNIT_FOLDER}/{unit.alias}", unit.name)
             lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
-        return lines
+        return lines + self._write(SBD_DROP_IN, SBD_DROP_IN_TEXT, 0o644)
 
     def _has_stand_in(self) -> bool:
         is_alias = (self._root / UNIT_FOLDER / STAND_IN).is_symlink()
