@@ -30,7 +30,8 @@ class Scenario:
     `full`: the address and the web server. `vip`: the address alone, while a web server that the
     cluster does not know runs on every node, so that the outage is the address's alone.
 
-    `timers`: `token` is 1000 ms on both sides; `default` what each side's `cluster setup` leaves;
+    `timers`: `token` is 1000 ms on both sides; `default` what each side's `cluster setup` leaves
+    on bare metal, which without fencing are Corosync's default timers;
     `tuned` what `paceline tune` sets, and the same token and consensus for the peer.
     """
 
@@ -90,9 +91,7 @@ SCENARIOS = (
             ),
         ),
     ),
-    _crash(
-        "crash-default", "default", Figure(key="outage", title="crash, timers as set up", bar_s=1.8)
-    ),
+    _crash("crash-default", "default", Figure(key="outage", title="crash, timers as set up")),
     _crash(
         "crash-default-tuned",
         "tuned",

@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 TOKEN = "corosync-cmapctl -g runtime.config.totem.token"
 CONF = "cat /etc/corosync/corosync.conf"
-APPLY = "paceline tune --apply --force --watch"
+APPLY = "paceline tune --apply --force --without-fencing --watch"
 
 
 @pytest.fixture(scope="module")

@@ -193,7 +193,7 @@ def test_watchdog_does_not_count_when_the_option_is_less_than_twice_its_time() -
 def test_nobody_counts_on_a_watchdog_that_would_reset_all_when_one_is_lost() -> None:
     bus = guarded(*NAMES, watchdog_ms=1500)
     (said,) = [note for note in bus["worker1"].notes if note.code == "watchdog"]
-    assert "too short for Corosync's token" in said.message
+    assert "too short, because Corosync can stall for 3.25s" in said.message
 
 
 def test_node_that_is_there_is_not_fed_any_more_when_it_is_to_be_fenced() -> None:
@@ -215,3 +215,17 @@ def test_watchdog_is_fed_without_quorum_when_nobody_counts_on_it() -> None:
     bus.tick(30_000)
     until_ms = bus["worker1"].fed_until_ms
     assert until_ms is not None and until_ms > bus.now_ms - 1000
+
+
+def test_watchdog_does_not_count_when_a_quorum_device_can_outlast_it() -> None:
+    bus = guarded("worker1", "worker2", timeout="0", device_votes=1)
+    for name in bus.nodes:
+        bus.feed(name, WatchdogArmed(reset_ms=RESET_MS, token_ms=1000, ring_ms=33_250))
+    properties = options(stonith_enabled="true", stonith_watchdog_timeout="10s")
+    bus.ask("worker1", configure(bus, "worker1", properties=properties))
+    bus.settle()
+    bus.tick(3000)
+    assert any("sync_timeout" in note.message for note in bus["worker1"].notes)
+    bus.dropped = lambda sender, receiver: True  # Corosync waits for the device's vote.
+    bus.tick(20_000)
+    assert is_fed(bus, "worker1")

@@ -13,10 +13,13 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from paceline import __version__
+from paceline.adapters.daemon_client import DaemonClient
 from paceline.adapters.engine_tools import QuorumTool
+from paceline.adapters.host_platform import read_platform
 from paceline.adapters.node_link import LinkError, greet, resolve_all
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.run_command import run_bounded
+from paceline.adapters.settings_file import read_settings_file
 from paceline.model.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
 from paceline.model.node_name import is_address, is_host_name_of
@@ -69,6 +72,7 @@ class LocalHostLook:
         self._paths, self._files, self._services = paths, files, services
         path = environment.get("PATH") or SEARCH_PATH
         self._environment = {"PATH": path, "LC_ALL": "C"}
+        self._given = environment
         self._corosync_system = environment.get("PACELINE_COROSYNC_SYSTEM", "")
 
     def name(self) -> str:
@@ -90,6 +94,7 @@ class LocalHostLook:
     def facts(self, names: Sequence[str]) -> NodeFacts:
         """Return everything about this machine."""
         cluster_name, cluster_nodes = self._cluster()
+        settings = {**read_settings_file(), **self._given}
         with ThreadPoolExecutor(max_workers=PROBES_AT_ONCE_MAX) as pool:
             resolved = tuple(zip(names, pool.map(resolve_all, names), strict=True))
             services = self._services.states(CLUSTER_SERVICES)
@@ -113,6 +118,10 @@ class LocalHostLook:
             corosync_system=self._corosync_system,
             links=self._links(),
             quorum=self._quorum(),
+            platform=settings.get("PACELINE_PLATFORM") or read_platform(),
+            remote_key=self._digest(FileName.REMOTE_AUTHKEY),
+            watchdog_ms=self._watchdog_ms(settings),
+            watchdog_fencing_ms=self._watchdog_fencing_ms(),
             firewall=self._firewall(),
             log_folders=tuple(folder for folder in COROSYNC_LOG_FOLDERS if Path(folder).is_dir()),
         )
@@ -154,13 +163,39 @@ class LocalHostLook:
         return "", ()
 
     def _engine_files(self) -> tuple[tuple[str, str], ...]:
-        found = []
-        for name in (FileName.COROSYNC_CONF, FileName.COROSYNC_AUTHKEY):
-            with contextlib.suppress(OSError):
-                content = self._files.read(name)
-                if content is not None:
-                    found.append((name.value, hashlib.sha256(content).hexdigest()))
-        return tuple(found)
+        names = (FileName.COROSYNC_CONF, FileName.COROSYNC_AUTHKEY)
+        return tuple((name.value, digest) for name in names if (digest := self._digest(name)))
+
+    def _digest(self, name: FileName) -> str:
+        with contextlib.suppress(OSError):
+            content = self._files.read(name)
+            if content is not None:
+                return hashlib.sha256(content).hexdigest()
+        return ""
+
+    def _watchdog_ms(self, settings: Mapping[str, str]) -> int:
+        """Return the timeout that the running daemon got from its watchdog, else the set one."""
+        if not settings.get("PACELINE_WATCHDOG"):
+            return 0
+        with contextlib.suppress(UnreachableError):
+            answer = DaemonClient(self._given).ask({"do": "internals"}, timeout_ms=PROGRAM_MS_MAX)
+            figures = answer.get("internals")
+            if isinstance(figures, dict) and str(figures.get("watchdog-ms")).isdecimal():
+                return int(str(figures["watchdog-ms"]))
+        seconds = settings.get("PACELINE_WATCHDOG_TIMEOUT", "").removesuffix("s")
+        return 1000 * int(seconds) if seconds.isdecimal() else 0
+
+    def _watchdog_fencing_ms(self) -> int:
+        """Read it from this node's copy of the configuration, which a stopped cluster has too."""
+        try:
+            document = (self._paths.state / "cib.xml").read_bytes()
+        except OSError:
+            return 0
+        if b"watchdog-timeout" not in document:
+            return 0
+        from paceline.replica.member.settings import read_settings  # Slow to load.
+
+        return read_settings(document, self.time_ms()).watchdog_timeout_ms
 
     def _corosync_version(self) -> str:
         """Return what `corosync -v` says: `Corosync Cluster Engine, version '3.1.7'`."""

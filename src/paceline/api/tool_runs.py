@@ -12,7 +12,7 @@ from paceline.adapters.agent_metadata import InstalledAgents
 from paceline.adapters.cib_live import LiveCib
 from paceline.adapters.daemon_client import DaemonClient
 from paceline.api.speaking import SpeakingTerminal, tool_daemon
-from paceline.api.wiring import make_node, make_peers
+from paceline.api.wiring import make_engine_tools, make_node, make_peers
 from paceline.commands.dispatch.run import Terminal
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
@@ -52,6 +52,7 @@ def run_served_tool(
         load_agents=lambda: InstalledAgents(ours),
         open_node=lambda: make_node(ours, waits),
         open_peers=lambda: make_peers(ours, waits),
+        open_engine_tools=lambda: make_engine_tools(ours, waits),
         waits=waits,
     )
     try:

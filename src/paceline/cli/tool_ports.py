@@ -14,6 +14,7 @@ from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:
     from paceline.ports.agents import AgentLibrary, AgentRunner
+    from paceline.ports.engine_tools import EngineTools
     from paceline.ports.node import Node
     from paceline.ports.peers import Peers
 
@@ -38,6 +39,7 @@ def tool_ports(daemon: Daemon, name: str, waits: Waits = SILENT) -> ToolPorts:
         load_runner=lambda: _load_runner(waits),
         open_node=lambda: _open_node(waits),
         open_peers=lambda: _open_peers(waits),
+        open_engine_tools=lambda: _open_engine_tools(waits),
         waits=waits,
         original_cib=_cluster(daemon, name) if os.environ.get("CIB_shadow") else None,  # noqa: SIM112  # Pacemaker's name
     )
@@ -65,6 +67,12 @@ def _open_peers(waits: Waits) -> "Peers":
     from paceline.api.wiring import make_peers
 
     return make_peers(os.environ, waits)
+
+
+def _open_engine_tools(waits: Waits) -> "EngineTools":
+    from paceline.api.wiring import make_engine_tools
+
+    return make_engine_tools(os.environ, waits)
 
 
 def _write_file(path: str, content: bytes) -> None:

@@ -44,11 +44,11 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
+from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.configuration.commands import property_commands
 from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote, set_lines
-from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
 
 _NO_WATCHDOG = (
@@ -164,7 +164,7 @@ def _check_watchdog_timeout(request: Request, ports: Ports, name: str, value: st
     if timeout_ms is None:
         request.findings.add(bad_value(name, value, TIME_INTERVAL))
         return
-    own_ms = _own_watchdog_ms(ports) if timeout_ms else 0
+    own_ms = own_watchdog_ms(ports) if timeout_ms else 0
     if timeout_ms and not own_ms:
         request.findings.error(
             "watchdog-without-sbd",
@@ -177,18 +177,6 @@ def _check_watchdog_timeout(request: Request, ports: Ports, name: str, value: st
             f"{name} must be at least {2 * own_ms / 1000:g}s: twice the time after "
             "which the watchdog resets this node (PACELINE_WATCHDOG_TIMEOUT)",
         )
-
-
-def _own_watchdog_ms(ports: Ports) -> int:
-    """Return the time limit of the watchdog that this node's daemon feeds; 0 where it has none."""
-    if not ports.cib.is_live:
-        return 0
-    try:
-        figures = ports.daemon.ask({"do": "internals"}).get("internals")
-    except UnreachableError:
-        return 0
-    word = figures.get("watchdog-ms") if isinstance(figures, dict) else None
-    return int(word) if isinstance(word, str) and word.isdecimal() else 0
 
 
 def _report_missing(request: Request, names: list[str], set_id: str) -> None:

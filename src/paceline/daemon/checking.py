@@ -8,6 +8,8 @@ from paceline.cib.read import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
 from paceline.model.errors import InvalidRequestError
+from paceline.model.watchdog_times import why_too_short
+from paceline.replica.member.settings import read_settings
 
 
 def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) -> str:
@@ -23,3 +25,17 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
     except ValueError as problem:
         return f"the configuration cannot be read: {problem}"
     return "\n".join(each.message for each in found)
+
+
+def check_watchdog_timeout(
+    running: bytes, submitted: bytes, *, ring_ms: int, reset_ms: int, now_ms: int
+) -> str:
+    """Return why a new stonith-watchdog-timeout is too short for Corosync; empty if it is not.
+
+    `ring_ms` is how long Corosync may stall, `reset_ms` the timeout of this node's watchdog. An
+    unchanged value is accepted, so that a cluster with short times can still be administered.
+    """
+    fencing_ms = read_settings(submitted, now_ms).watchdog_timeout_ms
+    if fencing_ms <= 0 or fencing_ms == read_settings(running, now_ms).watchdog_timeout_ms:
+        return ""
+    return why_too_short(ring_ms, fencing_ms=fencing_ms, reset_ms=reset_ms)

@@ -41,8 +41,8 @@ from paceline.adapters.stopped_cib import StoppedCib
 from paceline.adapters.urgency import Urgency, go_first, is_engine_urgent
 from paceline.adapters.watchdog_device import can_be_disarmed
 from paceline.adapters.watchdog_feeder import WatchdogFeeder
-from paceline.daemon.answers import Answerer
-from paceline.daemon.checking import check_configuration
+from paceline.daemon.answers import Answerer, Checker
+from paceline.daemon.checking import check_configuration, check_watchdog_timeout
 from paceline.daemon.driver import Driver
 from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.loop import StallMeter, make_loop
@@ -132,6 +132,7 @@ class Daemon:
         self._is_engine_blocked = False
         self._driver: Driver | None = None
         self._feeder: WatchdogFeeder | None = None
+        self._reset_ms = 0
         self._notes = NoteLog(
             settings,
             node=os.uname().nodename.partition(".")[0],
@@ -154,10 +155,11 @@ class Daemon:
         )
         self._warn_of_level(self._settings)
         inlet = Inlet()
-        engine = CorosyncEngine(
-            lambda event: self._from_engine(event, inlet),
+        engine: CorosyncEngine = CorosyncEngine(
+            lambda event: self._from_engine(event, engine, inlet),
             loop=self._loop,
             on_blocked=self._on_engine_blocked,
+            on_reloaded=lambda: self._tell_watchdog_times(engine, inlet),
         )
         journal = FileJournal(
             inlet, self._settings.state_dir, on_problem=self._on_disk_problem, loop=self._loop
@@ -208,7 +210,18 @@ class Daemon:
                     **journal.internals(),
                 }
 
-            return await self._serve(driver, identity, inlet, figures, edit)
+            def check(running: bytes, submitted: bytes, *, is_forced: bool) -> str:
+                return check_configuration(
+                    running, submitted, is_forced=is_forced
+                ) or check_watchdog_timeout(
+                    running,
+                    submitted,
+                    ring_ms=engine.ring_ms(),
+                    reset_ms=self._reset_ms,
+                    now_ms=self._clock.wall_ms(),
+                )
+
+            return await self._serve(driver, identity, inlet, figures, edit, check=check)
         finally:
             self._notifier.tell("STOPPING=1")
             if executor is not None:
@@ -270,7 +283,7 @@ class Daemon:
         )
         return self._identity
 
-    def _from_engine(self, event: Event, inlet: Inlet) -> None:
+    def _from_engine(self, event: Event, engine: CorosyncEngine, inlet: Inlet) -> None:
         """Hand an event on, unless Corosync takes us for another node than we are."""
         me = self._identity
         if isinstance(event, EngineConnected):
@@ -279,6 +292,14 @@ class Daemon:
             if me is not None and number != me.node_id:
                 raise InvariantError(f"this node's id is {number} now, and was {me.node_id}")
         inlet(event)
+        if isinstance(event, EngineConnected):
+            self._tell_watchdog_times(engine, inlet)
+
+    def _tell_watchdog_times(self, engine: CorosyncEngine, inlet: Inlet) -> None:
+        """Tell the replica what an armed watchdog has to outlast."""
+        if self._reset_ms:
+            token_ms, ring_ms = engine.token_ms(), engine.ring_ms()
+            inlet(WatchdogArmed(reset_ms=self._reset_ms, token_ms=token_ms, ring_ms=ring_ms))
 
     def _on_engine_blocked(self, is_blocked: bool) -> None:
         """Tell of a Corosync that lives and passes nothing on: the cluster cannot decide then."""
@@ -347,10 +368,16 @@ class Daemon:
 
         def on_armed(reset_ms: int) -> None:
             self._notes.say("notice", "watchdog-fed", f"{path} is fed from now on")
-            inlet(WatchdogArmed(reset_ms=reset_ms, token_ms=engine.token_ms()))
+            self._reset_ms = reset_ms
+            inlet(
+                WatchdogArmed(
+                    reset_ms=reset_ms, token_ms=engine.token_ms(), ring_ms=engine.ring_ms()
+                )
+            )
 
         def on_problem(problem: str) -> None:
             self._notes.say("error", "watchdog-failed", problem)
+            self._reset_ms = 0
             inlet(WatchdogArmed(reset_ms=0, token_ms=0))
 
         return WatchdogFeeder(
@@ -373,6 +400,8 @@ class Daemon:
         inlet: Inlet,
         figures: Callable[[], dict[str, str]],
         edit: LateEdit,
+        *,
+        check: Checker,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -381,7 +410,7 @@ class Daemon:
             identity=identity,
             notes=self._notes,
             clock=self._clock,
-            check_configuration=check_configuration,
+            check_configuration=check,
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
         )

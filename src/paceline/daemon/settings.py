@@ -8,7 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-SETTINGS_FILE = Path("/etc/paceline/paceline.conf")
+from paceline.adapters.settings_file import SETTINGS_FILE, read_settings_file
+
 LEVELS = ("debug", "info", "notice", "warning", "error")
 """The levels of notes, most talkative first."""
 
@@ -38,7 +39,7 @@ class Settings:
 
 def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) -> Settings:
     """Return the settings. A file that is missing is fine; an unknown level counts as `info`."""
-    words = {**_read_file(file), **environment}
+    words = {**read_settings_file(file), **environment}
     defaults = Settings()
     given = words.get("PACELINE_LOG_LEVEL", "")
     level = given.lower()
@@ -56,12 +57,3 @@ def read_settings(environment: Mapping[str, str], file: Path = SETTINGS_FILE) ->
         log_level=level if level in LEVELS else defaults.log_level,
         unknown_level="" if level in LEVELS else given,
     )
-
-
-def _read_file(file: Path) -> dict[str, str]:
-    try:
-        lines = file.read_text(encoding="utf-8", errors="replace").splitlines()
-    except OSError:
-        return {}
-    pairs = (line.partition("=") for line in map(str.strip, lines) if not line.startswith("#"))
-    return {name.strip(): value.strip().strip("\"'") for name, is_, value in pairs if is_}

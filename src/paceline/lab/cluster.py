@@ -69,10 +69,11 @@ def fence_device_command(node: str) -> str:
 
 
 def allow_real_time(lab: Lab) -> None:
-    """Let `cluster setup` measure plain nodes as it does real machines, until they boot."""
+    """Let `cluster setup` measure plain nodes as it does bare metal, until they boot."""
     lab.shell_everywhere(
         "systemctl stop paceline-api\n"
         "export PACELINE_COROSYNC_SYSTEM=${PACELINE_COROSYNC_SYSTEM/sched_rr=no/}\n"
+        "export PACELINE_PLATFORM=bare-metal\n"
         "setsid -f paceline-api >>/var/log/lab/paceline-api.log 2>&1\n"
         "until ss -ltn | grep -q :2224; do sleep 0.2; done"
     )

@@ -10,7 +10,7 @@ Times are milliseconds. Source: corosync.conf(5); exec/totemconfig.c of Corosync
 libknet/threads_heartbeat.c of knet 1.25.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paceline.model.corosync_conf import TWO_NODE, TWO_NODES, Section, read_link_numbers, read_nodes
 
@@ -23,6 +23,9 @@ FINE_OPTIONS = (
     "token_retransmits_before_loss_const",
 )  # fmt: skip
 """Timers that the steps count on being as Corosync makes them."""
+TUNED = "# Set by 'paceline tune'."
+"""The comment that distinguishes a step that a user chose from one of `cluster setup`."""
+DEFAULT_TIMERS_COMMAND = "pcs cluster config update totem token= consensus="
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -135,6 +138,41 @@ def find_step(root: Section) -> Step | None:
     return None
 
 
+def has_setups_step(root: Section) -> bool:
+    """Say whether the timers are as `cluster setup` chose them for bare metal."""
+    step = find_step(root)
+    if step is None or any(text == TUNED for _, text in root.comments):
+        return False
+    is_unchanged = _number(root.whole("totem"), "consensus") in (0, step.consensus_ms)
+    return is_unchanged and AS_SET_UP.token_ms <= step.token_ms <= TOKEN_MS_DEFAULT
+
+
+def has_quick_timers(root: Section) -> bool:
+    """Say whether a node is declared lost sooner than with Corosync's default timers."""
+    usual_ms = read_timers(without_timers(root)).noticed_ms
+    return len(read_nodes(root)) > 1 and read_timers(root).noticed_ms < usual_ms
+
+
+def unfenced_warning(root: Section) -> str:
+    """Return the warning for quick timers in a cluster without fencing."""
+    return (
+        "Fencing is off and Corosync's timers are quick: if a node stalls for more than "
+        f"{read_timers(root).borne_ms / 1000:.1f} s, its resources can run twice. For the default "
+        f"timers run '{DEFAULT_TIMERS_COMMAND}'"
+    )
+
+
+def without_timers(root: Section) -> Section:
+    """Return the configuration with Corosync's default token and consensus, and without a step."""
+    return with_totem(without_step(root), token="", consensus="")
+
+
+def as_tuned(root: Section) -> Section:
+    """Return the configuration with the comment that `paceline tune` chose its step."""
+    others = tuple(each for each in root.comments if each[1] != TUNED)
+    return replace(root, comments=(*others, (("totem  {", "token"), TUNED)))
+
+
 def with_step(root: Section, step: Step) -> Section:
     """Return the configuration with these timers."""
     consensus = str(step.consensus_ms) if is_pair(root) else ""
@@ -147,6 +185,7 @@ def without_step(root: Section) -> Section:
     step = find_step(root)
     if step is None:
         return root
+    root = replace(root, comments=tuple(each for each in root.comments if each[1] != TUNED))
     if _number(root.whole("totem"), "consensus") == step.consensus_ms:
         root = with_totem(root, consensus="")
     none = [(name, "") for name in PING_OPTIONS]

@@ -165,10 +165,13 @@ class WatchdogArmed(Struct, frozen=True, gc=False, kw_only=True):
 
     `reset_ms` is 0 where the device does not say it, or fails. `token_ms` is the time limit of
     Corosync's token (0: not known): so long and longer nothing is proved when a node is lost.
+    `ring_ms` is how long at most, with consensus and quorum device (0: by the token alone). The
+    event comes again when Corosync's timers change.
     """
 
     reset_ms: int
     token_ms: int
+    ring_ms: int = 0
 
 
 class InboxEmpty(Struct, frozen=True, gc=False, kw_only=True):

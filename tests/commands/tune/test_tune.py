@@ -167,11 +167,11 @@ def test_timers_follow_what_was_seen_and_quicker_ones_are_tried_at_the_old_total
     assert cluster.loaded == loaded
 
 
-def test_without_fencing_it_goes_below_a_new_cluster_only_when_asked() -> None:
+def test_without_fencing_it_goes_below_the_default_timers_only_when_asked() -> None:
     cluster = Cluster("totem", "token=3000")
     cluster.property = UNFENCED
     assert "runs services twice" in cluster.tune(apply="", force="")
-    assert cluster.timers == (1000, 400)
+    assert cluster.timers == (3000, 3600)
     cluster.tune(apply="", **{"without-fencing": ""})
     assert cluster.timers == (500, 200)
 

@@ -62,15 +62,18 @@ class CorosyncEngine:
         loop: asyncio.AbstractEventLoop | None = None,
         group: str = GROUP,
         on_blocked: Callable[[bool], None] = lambda is_blocked: None,
+        on_reloaded: Callable[[], None] = lambda: None,
     ) -> None:
         """Give events to `handler`; nothing happens before `start`.
 
         `on_blocked` is told when Corosync has taken no message for long, and when it does again.
+        `on_reloaded` is told when its nodes or timers have changed.
         """
         self._handler = handler
         self._loop = loop or asyncio.get_running_loop()
         self._group = group
         self._on_blocked = on_blocked
+        self._on_reloaded = on_reloaded
         self._threads = start_threads("corosync", 2)
         self._stopping = threading.Event()
         self._connection: Connection | None = None
@@ -122,6 +125,10 @@ class CorosyncEngine:
     def notice_ms(self) -> int:
         """Return how long Corosync takes to give a silent node up, as it said last."""
         return 0 if self._node_list is None else self._node_list.notice_ms
+
+    def ring_ms(self) -> int:
+        """Return how long Corosync may deliver nothing after a node is lost; 0 if not known yet."""
+        return 0 if self._node_list is None else self._node_list.ring_ms
 
     def token_ms(self) -> int:
         """Return the time limit of Corosync's token, as it has it now; 0 while it is away."""
@@ -363,6 +370,7 @@ class CorosyncEngine:
         self._node_list = node_list
         if is_new:
             self._handler(node_list.configured)
+        self._on_reloaded()
 
     def _is_own(self, sender: MemberAddress) -> bool:
         return self._connection is not None and sender == self._connection.address

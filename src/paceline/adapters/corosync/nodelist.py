@@ -5,11 +5,13 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from paceline.model.identifiers import NodeId, NodeName
+from paceline.model.watchdog_times import device_wait_ms, ring_ms
 from paceline.replica.events import NodesConfigured
 
 NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
+DEVICE_KEYS = ("quorum.device.model", "quorum.device.sync_timeout")
 _NODE_KEY = re.compile(r"nodelist\.node\.(\d+)\.(nodeid|name|ring0_addr|quorum_votes)")
 _ADDRESS = re.compile(r"[0-9.]+|[0-9a-fA-F:.%]*:[0-9a-fA-F:.%a-z]*")
 
@@ -36,6 +38,8 @@ class NodeList:
     is_two_node: bool
     notice_ms: int = 0
     """How long Corosync takes to give a silent node up: its limits token and consensus."""
+    ring_ms: int = 0
+    """How long it may deliver nothing after a node is lost."""
 
 
 def is_reloading(cmap: Keys) -> bool:
@@ -64,6 +68,8 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
             continue
         nodes[node_id] = _name(entry, host_name if node_id == local else "")
         votes[node_id] = _whole(entry, "quorum_votes", 1)
+    token_ms, consensus_ms = (_number(cmap.find(key)) for key in NOTICE_KEYS)
+    model, sync_timeout = (str(cmap.find(key) or "") for key in DEVICE_KEYS)
     return NodeList(
         configured=NodesConfigured(
             cluster_name=str(cmap.find("totem.cluster_name") or ""),
@@ -72,7 +78,12 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
         votes=tuple(sorted(votes.items())),
         device_votes=_number(cmap.find("quorum.device.votes")),
         is_two_node=_number(cmap.find("quorum.two_node")) == 1,
-        notice_ms=sum(_number(cmap.find(key)) for key in NOTICE_KEYS),
+        notice_ms=token_ms + consensus_ms,
+        ring_ms=ring_ms(
+            token_ms,
+            notice_ms=token_ms + consensus_ms,
+            device_ms=device_wait_ms(model, sync_timeout),
+        ),
     )
 
 

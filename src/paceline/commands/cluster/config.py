@@ -296,7 +296,7 @@ COMMANDS = (
         right=Right.EVERYTHING,
         arguments="[transport <name>=[<value>]...] [compression <name>=[<value>]...] "
         "[crypto <name>=[<value>]...] [totem <name>=[<value>]...]",
-        options=("skip-offline", "request-timeout"),
+        options=("force", "skip-offline", "request-timeout"),
         help="Change corosync settings; an empty value removes one.",
     ),
     Command(

@@ -1,13 +1,22 @@
-"""The timers that `cluster setup` gives a new cluster (`docs/tuning.md`)."""
+"""The timers of a new cluster, and of one that gets a new node (`docs/tuning.md`)."""
+
+from collections.abc import Mapping
 
 from paceline.model.corosync_conf import Section, read_nodes
+from paceline.model.findings import Findings
+from paceline.model.platforms import CLOUDS, token_floor_ms, why_not_quick
 from paceline.model.ring_timers import (
     AS_SET_UP,
     STEPS,
     TOKEN_MS_DEFAULT,
+    find_step,
+    has_quick_timers,
+    has_setups_step,
     has_timers,
     read_timers,
     with_step,
+    with_totem,
+    without_timers,
 )
 from paceline.ports.node_calls import MeasureStandstill, NodeRequest, StandstillMeasured
 from paceline.ports.peers import PeerProblem, Peers
@@ -17,15 +26,21 @@ MARGIN = 10
 """So many times the longest standstill has to be borne: seconds tell little of months."""
 
 
-def with_first_timers(peers: Peers, conf: Section) -> tuple[Section, str]:
+def with_first_timers(
+    findings: Findings, peers: Peers, conf: Section, platforms: Mapping[str, str]
+) -> tuple[Section, str]:
     """Return the configuration with timers, and a line on what was chosen and why.
 
-    Where any timer was given, or there is nothing to choose, nothing is added, measured or said.
+    `platforms` are by node name. Only bare metal is measured, and only if no timer was given.
     """
+    if token_floor_ms(platforms):
+        return with_platform_timers(findings, conf, platforms)
     names = [node.name for node in read_nodes(conf)]
     is_knet = conf.whole("totem").find_option("transport") == "knet"
     if has_timers(conf) or len(names) == 1 or not is_knet:
         return conf, ""
+    if why := why_not_quick(platforms):
+        return _told(conf, why)
     if conf.whole("system").find_option("sched_rr") == "no":
         return _told(conf, "it is not to run in real time here")
     asked: list[tuple[str, NodeRequest]] = [
@@ -45,6 +60,36 @@ def with_first_timers(peers: Peers, conf: Section) -> tuple[Section, str]:
         if is_allowed and read_timers(tuned).borne_ms >= MARGIN * longest_ms:
             return _told(tuned, why)
     return _told(conf, why)
+
+
+def with_platform_timers(
+    findings: Findings, conf: Section, platforms: Mapping[str, str]
+) -> tuple[Section, str]:
+    """Return the configuration with timers that fit every node's platform, and what changed.
+
+    Timers are only ever made slower. Those that a user gave stay, with a warning.
+    """
+    why, floor_ms = why_not_quick(platforms), token_floor_ms(platforms)
+    token_ms = read_timers(conf).token_ms
+    if token_ms < floor_ms:
+        totem = conf.whole("totem")
+        chosen = (None, *(str(cloud.token_ms) for cloud in CLOUDS.values()))
+        is_ours = totem.find_option("token") in chosen and not totem.find_option("consensus")
+        if is_ours or find_step(conf):
+            return _told(with_totem(without_timers(conf), token=str(floor_ms)), why)
+        findings.warn(
+            "token-too-short",
+            f"The token of {token_ms} ms is kept, but {why}: "
+            f"pcs cluster config update totem token={floor_ms} consensus=",
+        )
+    elif why and has_setups_step(conf):
+        return _told(without_timers(conf), why)
+    elif why and has_quick_timers(conf) and find_step(conf):
+        findings.warn(
+            "timers-not-measured",
+            f"The timers of 'paceline tune' are kept, but {why}: run 'paceline tune' again",
+        )
+    return conf, ""
 
 
 def _told(conf: Section, why: str) -> tuple[Section, str]:

@@ -11,9 +11,11 @@ concerns the new node alone.
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from paceline.commands.cluster.first_timers import with_platform_timers
 from paceline.commands.cluster.link_addresses import find_addresses_like
 from paceline.commands.corosync.file import check_engine_takes
 from paceline.commands.corosync.spreading import spread
+from paceline.commands.corosync.watchdogs import check_watchdogs
 from paceline.commands.peers.asking import ask_all, check_all_present
 from paceline.commands.peers.checks import (
     check_fitness,
@@ -117,6 +119,12 @@ def look(request: Request, ports: Ports, peers: Peers, words: NodeWords) -> Newc
     _check_log_folder(findings, root, name, facts[name])
     new = _place(findings, words, members, present, facts[name])
     after = with_safe_timers(with_nodes(root, (*members, new)))
+    everyone = {name: facts[name], **present}
+    platforms = {node: each.platform for node, each in everyone.items()}
+    after, chosen = with_platform_timers(findings, after, platforms)
+    check_watchdogs(request, root, after, everyone)
+    if chosen:
+        request.progress(chosen)
     old, text = render_corosync_conf(root), render_corosync_conf(after)
     check_engine_takes(request, ports, text, old=old)
     settings = stonith_sbd.prepare_node(

@@ -115,7 +115,7 @@ def _set_up_nodes(request: Request, ports: Ports, words: SetupWords) -> Outcome:
     nodes = _addressed(request, peers, words, facts)
     requests = _certificate_requests(request, peers, names)
     request.findings.stop_if_errors()
-    cluster = _timed(request, peers, _prepare(words, nodes, facts, requests, node))
+    cluster = _timed(request, peers, _prepare(words, nodes, facts, requests, node), facts)
     if request.has("no-keys-sync"):
         cluster = replace(cluster, keys=())
     check_engine_takes(request, ports, cluster.conf.content.decode())
@@ -282,9 +282,13 @@ def _prepare(
     )
 
 
-def _timed(request: Request, peers: Peers, cluster: NewCluster) -> NewCluster:
+def _timed(
+    request: Request, peers: Peers, cluster: NewCluster, facts: dict[str, NodeFacts]
+) -> NewCluster:
     """Return the cluster with the timers that fit its nodes; say what was chosen."""
-    conf, chosen = with_first_timers(peers, parse_corosync_conf(cluster.conf.content.decode()))
+    conf = parse_corosync_conf(cluster.conf.content.decode())
+    platforms = {name: each.platform for name, each in facts.items()}
+    conf, chosen = with_first_timers(request.findings, peers, conf, platforms)
     if not chosen:
         return cluster
     if not request.is_classic:

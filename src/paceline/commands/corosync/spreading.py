@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from paceline.cib.wording import quoted
 from paceline.commands.corosync.file import check_engine_takes, show_difference
+from paceline.commands.corosync.watchdogs import check_watchdogs
 from paceline.commands.peers.asking import FILES_MS_MAX, check_all_present
 from paceline.commands.peers.checks import check_own_addresses
 from paceline.commands.peers.members import read_cluster_conf
@@ -126,6 +127,7 @@ def spread_conf(
     changed = [node for node in read_nodes(conf) if node not in old_nodes]
     check_own_addresses(request.findings, changed, present)
     request.findings.stop_if_errors()
+    check_watchdogs(request, old, conf, present)
     if needs_stopped:
         running = [
             name

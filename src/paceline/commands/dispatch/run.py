@@ -2,7 +2,8 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Protocol
 
 from paceline import PCS_RELEASE, __version__
@@ -12,6 +13,7 @@ from paceline.commands.dispatch.routing import Route, known_prefix, next_words, 
 from paceline.commands.dispatch.table import AREAS, commands_of
 from paceline.commands.dispatch.usage import overview, usage_of
 from paceline.commands.request.contract import Command, Outcome, Ports, Request, Style, UsageError
+from paceline.commands.request.fencing_switch import FencingSwitch, TimerPorts
 from paceline.commands.request.options import ParsedWords
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError
@@ -200,6 +202,15 @@ def _run_command(
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
     """Call the handler, and wait where that is asked of a command that does not do so itself."""
+    if ports.cib.is_live:
+        timer_ports = TimerPorts(
+            read_conf=partial(ports.files.read, ports.corosync_conf_path),
+            open_peers=ports.open_peers,
+            open_engine_tools=ports.open_engine_tools,
+            now_ms=ports.now_ms,
+            warn=partial(request.findings.warn, "timers-without-fencing"),
+        )
+        ports = replace(ports, cib=FencingSwitch(ports.cib, timer_ports))
     if not request.has("wait") or "wait" in command.options:
         return command.handler(request, ports)
     from paceline.commands.request.waiting import check_wait, wait_if_asked  # few ask for it

@@ -1,9 +1,11 @@
 """`paceline doctor [NODE...]`: every precondition from each node to each, with the fix."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from contextlib import suppress
 
 from msgspec.structs import replace
 
+from paceline.cib.tree import parse_cib
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.doctor.checks import (
     Check,
@@ -13,6 +15,7 @@ from paceline.commands.doctor.checks import (
     is_broken,
     shared_addresses,
 )
+from paceline.commands.doctor.fencing import check_sbd, check_timers, check_watchdog_times
 from paceline.commands.doctor.quorum import check_quorum
 from paceline.commands.peers.checks import names_as_addresses, was_reached
 from paceline.commands.peers.members import NO_CLUSTER, read_conf
@@ -24,7 +27,7 @@ from paceline.model.corosync_conf import (
     read_link_ports,
     read_nodes,
 )
-from paceline.model.errors import InvalidRequestError
+from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.json import Json
 from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
@@ -37,9 +40,12 @@ from paceline.ports.node_calls import (
     PeersSeen,
     ProbePeers,
     ReadFacts,
+    ReadSbd,
+    SbdRead,
     TryDatagrams,
 )
 from paceline.ports.peers import PORT, PeerProblem, Peers
+from paceline.replica.member.settings import read_settings
 
 ANSWER_MS_MAX = 9_000
 """How long a node may take: its own looking at a silent node takes up to 5 s."""
@@ -49,6 +55,7 @@ SIZE_SMALL = 64
 SIZE_HEADERS = 28
 """IPv4 and UDP: what of the MTU is not payload."""
 MTU_USUAL = 1500
+SBD_AGENTS = ("fence_sbd", "external/sbd")
 _OTHER_PORTS = (
     "Other ports of the firewall lists are needed only with what uses them: 3121/tcp (remote "
     "nodes), 5403/tcp (quorum device), 21064/tcp (DLM), 9929/tcp+udp (booth)."
@@ -62,7 +69,8 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     names = tuple(dict.fromkeys(request.arguments)) or _default_names(conf, peers)
     token = ports.open_node().random_bytes(TOKEN_BYTES).hex()
     found = _look(peers, names, token, conf)
-    checks = [(name, (*own, *_check_cluster(name, found, conf))) for name, own in examine(found)]
+    more = _check_members(ports, found, conf)
+    checks = [(name, (*own, *more.get(name, ()))) for name, own in examine(found)]
     status = 1 if is_broken(checks) or request.findings.has_errors() else 0
     if wants_json(request):
         records: list[Json] = [
@@ -81,11 +89,29 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     return Outcome(text=text, status=status)
 
 
-def _check_cluster(name: str, found: Examined, conf: Section) -> Iterator[Check]:
-    """Make the checks that concern a node as a member of this node's cluster."""
-    facts = found.facts.get(name)
-    if facts is not None and find_name(name, found.node_names.values()):
-        yield from check_quorum(name, facts, conf)
+def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, list[Check]]:
+    """Make the checks that concern nodes as members of this node's cluster."""
+    members = {n: f for n, f in found.facts.items() if find_name(n, found.node_names.values())}
+    if not members:
+        return {}
+    is_unfenced = has_sbd_device = False
+    with suppress(UnreachableError, InvalidRequestError):  # stopped, or not readable for this user
+        document = ports.cib.read().document
+        is_unfenced = not read_settings(document, ports.now_ms()).is_fencing_on
+        devices = parse_cib(document).iterfind("configuration/resources//primitive")
+        has_sbd_device = not is_unfenced and any(each.get("type") in SBD_AGENTS for each in devices)
+    asked: list[tuple[str, NodeRequest]] = [(name, ReadSbd()) for name in members]
+    sbds = dict(ports.open_peers().ask(asked, SbdRead, wait_ms_max=ANSWER_MS_MAX))
+    checks = {}
+    for name, facts in members.items():
+        checks[name] = [
+            *check_quorum(name, facts, conf),
+            *check_timers(name, facts, conf, is_unfenced=is_unfenced),
+            *check_watchdog_times(facts, conf),
+        ]
+        if isinstance(sbd := sbds[name], SbdRead):
+            checks[name] += check_sbd(name, facts, sbd, is_relied_on=has_sbd_device)
+    return checks
 
 
 def _default_names(conf: Section, peers: Peers) -> tuple[str, ...]:
@@ -243,7 +269,8 @@ COMMANDS = (
         arguments="[<node>]...",
         options=(JSON,),
         help="Check every precondition from each node to each, and print the fix for each.",
-        details="Names, ports, clocks, packages, versions, disk, MTU, services, Corosync's links. "
+        details="Names, ports, clocks, packages, versions, disk, MTU, services, Corosync's links, "
+        "quorum and its device, timers, watchdog times, sbd, keys. "
         "Exit status 1 where something is broken.",
     ),
 )

@@ -6,7 +6,9 @@ Each node makes a key of its own and has the arbiter (a host with `pcs qdevice s
 from collections.abc import Sequence
 
 from paceline.commands.corosync.spreading import spread
+from paceline.commands.corosync.watchdogs import check_watchdogs
 from paceline.commands.peers.asking import check_all_present
+from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.corosync_conf import Section, read_cluster_name, read_nodes
@@ -52,6 +54,7 @@ def bring_device(request: Request, ports: Ports, conf: Section) -> None:
     """Let the cluster have the device that this corosync.conf has. Raises InvalidRequestError."""
     peers = ports.open_peers()
     present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
+    check_watchdogs(request, read_cluster_conf(ports), conf, present)
     names = tuple(present)
     request.progress("Setting up qdevice certificates on nodes...")
     give_certificates(request, peers, names, arbiter=arbiter_of(conf), conf=conf)

@@ -25,6 +25,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import kept_fencings, view_of_snapshot
+from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
 from paceline.display.status.last_fenced import (
@@ -51,9 +52,12 @@ from paceline.model.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.ring_timers import has_quick_timers, has_setups_step, unfenced_warning
 from paceline.model.state import NodeState, ResourceState
+from paceline.model.watchdog_times import configured_ring_ms, why_too_short
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import Service, ServiceState
+from paceline.replica.member.settings import read_settings
 
 NOT_RUNNING = "cluster is not currently running on this node"
 SERVICES = (
@@ -149,7 +153,7 @@ def status(request: Request, ports: Ports) -> Outcome:
     if asks_engine and _is_waiting_for_all(ports):
         found.insert(0, UNSEEN)
     if ports.cib.is_live and not view.is_engine_blocked:
-        found += _corosync_warnings(ports)
+        found += _corosync_warnings(ports, snapshot, is_full=is_full)
     fenced = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
     found += _fencing_warnings(request, view, fenced)
     if wants_json(request):
@@ -234,7 +238,7 @@ def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: b
     return found
 
 
-def _corosync_warnings(ports: Ports) -> list[str]:
+def _corosync_warnings(ports: Ports, snapshot: CibSnapshot, *, is_full: bool) -> list[str]:
     """Return the warnings that need corosync.conf. Corosync is asked only about a quorum device."""
     try:
         conf = read_conf(ports)
@@ -242,8 +246,19 @@ def _corosync_warnings(ports: Ports) -> list[str]:
         return []
     configured = votes_of(conf)
     votes = find_running_here(ports, configured, conf) if configured.device_votes else None
-    warning = device_warning(votes) if votes else ""
-    return [f"{warning}. {DEVICE_ADVICE}"] if warning else []
+    found = []
+    if votes and (warning := device_warning(votes)):
+        found.append(f"{warning}. {DEVICE_ADVICE}")
+    settings = read_settings(snapshot.document, ports.now_ms())
+    if (fencing_ms := settings.watchdog_timeout_ms) > 0:
+        silence_ms, reset_ms = configured_ring_ms(conf), own_watchdog_ms(ports)
+        if why := why_too_short(silence_ms, fencing_ms=fencing_ms, reset_ms=reset_ms):
+            found.append(why)
+    # Whoever chose quick timers was warned when fencing was turned off.
+    is_shown = is_full or has_setups_step(conf)
+    if is_shown and not settings.is_fencing_on and has_quick_timers(conf):
+        found.append(unfenced_warning(conf))
+    return found
 
 
 def _is_waiting_for_all(ports: Ports) -> bool:

@@ -18,6 +18,7 @@ from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and few tools run agents
     from paceline.ports.agents import AgentLibrary, AgentRunner
+    from paceline.ports.engine_tools import EngineTools
     from paceline.ports.node import Node
     from paceline.ports.peers import Peers
 
@@ -75,6 +76,7 @@ class ToolPorts(NamedTuple):
     pause: Callable[[int], None] = _refuse_to_pause
     """Waits so many milliseconds: in the user's own process only."""
     waits: Waits = SILENT
+    open_engine_tools: "Callable[[], EngineTools]" = _refuse_nodes
 
 
 Tool = Callable[[Sequence[str], ToolPorts], Said]

@@ -2,17 +2,18 @@
 
 from collections.abc import Sequence
 
+from paceline.commands.request.fencing_switch import FencingSwitch, TimerPorts
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.exit_statuses import EXIT_ERROR, EXIT_NOT_CONNECTED, EXIT_OLD
 from paceline.commands.tools.options import HelpAsked, ToolError
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.ports.cib_store import VersionMovedError
+from paceline.ports.cib_store import CibStore, VersionMovedError
 
 
 def guard(tool: Tool, name: str, words: Sequence[str], ports: ToolPorts) -> Said:
     """Run a tool; what the user or the world got wrong becomes a message and an exit status."""
     try:
-        return tool(words, ports)
+        return tool(words, _with_fencing_switch(name, ports))
     except HelpAsked:
         from paceline.commands.tools.help import help_text
 
@@ -26,3 +27,26 @@ def guard(tool: Tool, name: str, words: Sequence[str], ports: ToolPorts) -> Said
         return Said(status=EXIT_OLD, err=f"{name}: {error}")
     except InvalidRequestError as error:
         return Said(status=EXIT_ERROR, err=f"{name}: {error}")
+
+
+def _with_fencing_switch(name: str, ports: ToolPorts) -> ToolPorts:
+    """Return the ports with the running cluster behind a `FencingSwitch`."""
+
+    def read_conf() -> str:
+        from paceline.ports.node_calls import FileName  # Slow to load.
+
+        return (ports.open_node().files.read(FileName.COROSYNC_CONF) or b"").decode()
+
+    timer_ports = TimerPorts(
+        read_conf=read_conf,
+        open_peers=ports.open_peers,
+        open_engine_tools=ports.open_engine_tools,
+        now_ms=ports.now_ms,
+        warn=lambda text: ports.write_err(f"{name}: warning: {text}"),
+    )
+
+    def switched(store: CibStore) -> CibStore:
+        return FencingSwitch(store, timer_ports) if store.is_live else store
+
+    original = ports.original_cib
+    return ports._replace(cib=switched(ports.cib), original_cib=original and switched(original))

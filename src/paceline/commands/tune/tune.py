@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from msgspec import to_builtins
 
+from paceline.commands.peers.asking import check_all_present
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
@@ -12,15 +13,19 @@ from paceline.commands.tune.trial import change_timers, find_disorder, read_ring
 from paceline.foresight.false_alarms import judge
 from paceline.model.corosync_conf import Section, read_nodes
 from paceline.model.errors import refusal
+from paceline.model.platforms import token_floor_ms, why_not_quick
 from paceline.model.rights import Right
 from paceline.model.ring_record import DAYS_KEPT, Seen
 from paceline.model.ring_timers import (
     AS_SET_UP,
     FINE_OPTIONS,
     Timers,
+    as_tuned,
     read_timers,
     steps_for,
     with_step,
+    with_totem,
+    without_timers,
 )
 from paceline.ports.node_calls import Service
 from paceline.replica.member.settings import Settings, read_settings
@@ -43,16 +48,25 @@ def tune(request: Request, ports: Ports) -> Outcome:
     watch_ms = 1000 * _number(request, "watch", WATCH_SECONDS_DEFAULT, WATCH_SECONDS_MAX)
     conf = read_cluster_conf(ports)
     _check_tunable(conf)
-    settings = read_settings(ports.cib.read().document)
+    settings = read_settings(ports.cib.read().document, ports.now_ms())
     rings = read_rings(ports, conf, days)
     seen = {name: ring.seen for name, ring in rings.items()}
     now = read_timers(conf)
-    confs = {read_timers(c): c for c in (with_step(conf, step) for step in steps_for(conf))}
+    facts = check_all_present(request, ports.open_peers(), list(rings))
+    platforms = {name: each.platform for name, each in facts.items()}
+    cloud_ms = token_floor_ms(platforms)
+    choices = [as_tuned(with_step(conf, step)) for step in steps_for(conf)]
+    if cloud_ms:
+        choices.append(with_totem(without_timers(conf), token=str(cloud_ms)))
+    confs = {read_timers(each): each for each in choices}
     verdicts = [judge(timers, seen.values()) for timers in {**confs, now: conf}]
     verdicts.sort(key=lambda verdict: verdict.timers.noticed_ms)
     safe = [verdict.timers for verdict in verdicts if verdict.is_safe]
-    floor_ms, why = _floor(request, conf, seen, has_fencing=settings.is_fencing_on)
-    advised = next((timers for timers in safe if timers.noticed_ms >= floor_ms), None)
+    floor_ms, why = _floor(request, conf, seen, platforms, has_fencing=settings.is_fencing_on)
+    allowed = (each for each in safe if each.noticed_ms >= floor_ms and each.token_ms >= cloud_ms)
+    advised = next(allowed, None)
+    if cloud_ms and (not why or now.token_ms < cloud_ms or advised != now):
+        why = why_not_quick(platforms)
     if wants_json(request):
         told = {"nodes": seen, "verdicts": verdicts, "now": now, "advised": advised}
         return as_json(to_builtins(told, str_keys=True))
@@ -116,21 +130,28 @@ def _check_watchdogs(request: Request, ports: Ports, settings: Settings, slower:
 
 
 def _floor(
-    request: Request, conf: Section, seen: Mapping[str, Seen], *, has_fencing: bool
+    request: Request,
+    conf: Section,
+    seen: Mapping[str, Seen],
+    platforms: Mapping[str, str],
+    *,
+    has_fencing: bool,
 ) -> tuple[int, str]:
     """Return how soon a node may be lost at the soonest, in milliseconds, and why."""
     now_ms = read_timers(conf).noticed_ms
-    usual_ms = min(now_ms, read_timers(with_step(conf, AS_SET_UP)).noticed_ms)
+    default_ms = min(now_ms, read_timers(without_timers(conf)).noticed_ms)
+    bare_metal_ms = min(now_ms, read_timers(with_step(conf, AS_SET_UP)).noticed_ms)
     new = ", ".join(name for name, its in seen.items() if its.watched_ms < WATCHED_MS_MIN)
     idle = ", ".join(name for name, its in seen.items() if its.busy_ms < BUSY_MS_MIN)
     if new and not request.is_forced:
         return now_ms, f"less than {WATCHED_MS_MIN // MINUTE_MS} minutes were seen of {new}"
-    if idle and not request.is_forced:
-        return usual_ms, f"less than a minute under load was seen of {idle}"
     if not has_fencing and not request.has("without-fencing"):
-        return usual_ms, (
+        return default_ms, (
             "without fencing a false alarm runs services twice (--without-fencing accepts that)"
         )
+    if idle and not request.is_forced:
+        floor_ms = default_ms if why_not_quick(platforms) else bare_metal_ms
+        return floor_ms, f"less than a minute under load was seen of {idle}"
     return 0, ""
 
 
@@ -162,7 +183,7 @@ COMMANDS = (
         "--days takes fewer. --apply sets the advised timers of Corosync while services run. "
         f"Quicker ones are tried first, for {WATCH_SECONDS_DEFAULT} seconds or as --watch says, "
         "and taken back if the ring does not hold. --force does not wait until the nodes were seen "
-        "for ten minutes, and under load. Without fencing it goes below the timers of a new "
-        "cluster only with --without-fencing.",
+        "for ten minutes, and under load. Without fencing it goes below Corosync's default "
+        "timers only with --without-fencing. In a cloud it never goes below the vendor's token.",
     ),
 )

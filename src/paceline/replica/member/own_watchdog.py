@@ -14,6 +14,7 @@ from collections.abc import Callable
 
 from paceline.model.plan import ActionKind
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.watchdog_times import ring_ms, why_too_short
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
 from paceline.replica.identity import Identity
@@ -69,6 +70,7 @@ class OwnWatchdog:
         self._is_armed = False
         self._reset_ms = 0
         self._token_ms = 0
+        self._ring_ms = 0
         self._asks = 0
         self._asked: dict[int, int] = {}
         self._began_ms = 0
@@ -99,6 +101,7 @@ class OwnWatchdog:
         """The device is open, and says how long it waits."""
         self._is_armed = True
         self._reset_ms, self._token_ms = event.reset_ms, event.token_ms
+        self._ring_ms = event.ring_ms or ring_ms(event.token_ms)
 
     def view_established(self, _: ViewEstablished) -> None:
         """Everybody said Hello: what is proved in this view is of now."""
@@ -180,8 +183,10 @@ class OwnWatchdog:
             return
         is_wanted = self._settings.read().watchdog_timeout_ms > 0
         why_not = self._why_not_bound(view) if is_wanted else ""
-        if why_not:
+        if why_not and not self._has_promised:
             self._tell("warning", f"nobody counts on this node's watchdog: {why_not}")
+        elif why_not:
+            self._tell("error", f"this node's watchdog is no longer safe: {why_not}")
         if is_wanted and not why_not and self._has_on_disk():
             self._is_bound = self._has_promised = True
             self._promise(view, self._reset_ms)
@@ -225,12 +230,9 @@ class OwnWatchdog:
                 f"stonith-watchdog-timeout ({settings.watchdog_timeout_ms} ms) must be at least "
                 f"twice the watchdog's own time ({reset_ms} ms, PACELINE_WATCHDOG_TIMEOUT)"
             )
-        if 2 * reset_ms < ring_ms(self._token_ms):
-            return (
-                f"its time ({reset_ms} ms) is too short for Corosync's token ({self._token_ms} ms):"
-                " the loss of one node would reset all"
-            )
-        return ""
+        return why_too_short(
+            self._ring_ms, fencing_ms=settings.watchdog_timeout_ms, reset_ms=reset_ms
+        )
 
     def _tell(self, level: str, text: str) -> None:
         if text not in self._told:
@@ -244,14 +246,6 @@ class OwnWatchdog:
         if self._settings.read().no_quorum_policy == "ignore" or not self._is_at_rest():
             return False
         return runs_nothing(self._log.state.history_of(self._identity.node).values())
-
-
-def ring_ms(token_ms: int) -> int:
-    """Return how long the others may be silent while Corosync loses a node.
-
-    It takes up to 2.25 tokens (measured, docs/design.md); the members' Hellos come on top.
-    """
-    return token_ms * 9 // 4 + 1000
 
 
 def runs_nothing(rows: tuple[HistoryEntry, ...]) -> bool:

@@ -1,0 +1,29 @@
+"""Detect what this machine runs on, from the kernel's files alone: no network request is made."""
+
+import re
+from pathlib import Path
+
+from paceline.model.platforms import DMI_FIELDS, detect_platform
+
+_GUEST_CPU = re.compile(
+    r"^(flags\s*:.*\bhypervisor\b|vendor_id\s*: (User Mode Linux|IBM/S390)|platform\s*: pSeries)",
+    re.MULTILINE,
+)
+"""In /proc/cpuinfo. Linux on IBM Z and on pSeries always runs in a partition."""
+_GUEST_FILES = ("sys/hypervisor/type", "proc/device-tree/hypervisor/compatible")
+
+
+def read_platform(root: Path = Path("/")) -> str:
+    """Return one of `model.platforms.PLATFORMS`."""
+    dmi = {name: _read(root / "sys/class/dmi/id" / name) for name in DMI_FIELDS}
+    has_hypervisor = bool(_GUEST_CPU.search(_read(root / "proc/cpuinfo"))) or any(
+        _read(root / name) for name in _GUEST_FILES
+    )
+    return detect_platform(dmi, has_hypervisor=has_hypervisor)
+
+
+def _read(path: Path) -> str:
+    try:
+        return path.read_text(encoding="ascii", errors="replace").strip()
+    except OSError:
+        return ""

@@ -1,0 +1,68 @@
+"""The doctor's checks of timers, watchdog times and sbd. Pure."""
+
+from collections.abc import Iterator
+
+from paceline.commands.doctor.checks import Check, State
+from paceline.model.corosync_conf import Section
+from paceline.model.platforms import token_floor_ms, why_not_quick
+from paceline.model.ring_timers import (
+    DEFAULT_TIMERS_COMMAND,
+    has_quick_timers,
+    has_setups_step,
+    read_timers,
+    unfenced_warning,
+)
+from paceline.model.sbd_devices import few_devices_warning
+from paceline.model.watchdog_times import configured_ring_ms, why_too_short
+from paceline.ports.node_calls import NodeFacts, SbdRead, Service
+
+
+def check_timers(
+    name: str, facts: NodeFacts, conf: Section, *, is_unfenced: bool
+) -> Iterator[Check]:
+    """Report timers that are too quick for the node's platform, or for a cluster without fencing.
+
+    Quick timers that a user chose get a note; those of `cluster setup` get a warning.
+    """
+    platform = {name: facts.platform} if facts.platform else {}
+    floor_ms, token_ms = token_floor_ms(platform), read_timers(conf).token_ms
+    is_setups = has_setups_step(conf)
+    if token_ms < floor_ms:
+        yield Check(
+            what="timers",
+            state=State.WARNING,
+            detail=f"the token is {token_ms} ms, but {why_not_quick(platform)}",
+            fix=(f"pcs cluster config update totem token={floor_ms}",),
+        )
+    elif is_setups and (why := why_not_quick(platform)):
+        yield Check(
+            what="timers",
+            state=State.WARNING,
+            detail=f"the token of {token_ms} ms is meant for bare metal, but {why}",
+            fix=(DEFAULT_TIMERS_COMMAND,),
+        )
+    if is_unfenced and has_quick_timers(conf):
+        state = State.WARNING if is_setups else State.NOTE
+        yield Check(what="timers", state=state, detail=unfenced_warning(conf))
+
+
+def check_watchdog_times(facts: NodeFacts, conf: Section) -> Iterator[Check]:
+    """Report watchdog fencing that does not outlast the loss of another node."""
+    if why := why_too_short(
+        configured_ring_ms(conf), fencing_ms=facts.watchdog_fencing_ms, reset_ms=facts.watchdog_ms
+    ):
+        yield Check(what="watchdog", state=State.BROKEN, detail=why)
+
+
+def check_sbd(name: str, facts: NodeFacts, sbd: SbdRead, *, is_relied_on: bool) -> Iterator[Check]:
+    """Report too few devices, and an sbd that does not run although a fence device needs it."""
+    if is_relied_on and facts.is_active(Service.PACELINE) and not sbd.is_running:
+        restart = f"pcs cluster stop {name}; pcs cluster start {name}"
+        yield Check(
+            what="sbd",
+            state=State.BROKEN,
+            detail="not running: the sbd fence device could report this node fenced while it runs",
+            fix=(restart,) if sbd.is_enabled else ("pcs stonith sbd enable device=...", restart),
+        )
+    if (sbd.is_enabled or sbd.is_running) and (warning := few_devices_warning(sbd.device_count)):
+        yield Check(what="sbd", state=State.WARNING, detail=warning)

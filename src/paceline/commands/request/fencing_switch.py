@@ -1,0 +1,49 @@
+"""Notice when a command or tool turns fencing off, however it changes the configuration.
+
+Both front ends put a `FencingSwitch` around the running cluster's configuration. Tools must start
+fast, so everything else is imported only when a change is pushed.
+"""
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, NamedTuple
+
+from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
+
+if TYPE_CHECKING:
+    from paceline.ports.engine_tools import EngineTools
+    from paceline.ports.peers import Peers
+
+
+class TimerPorts(NamedTuple):
+    """What is needed to change Corosync's timers, and to tell the user."""
+
+    read_conf: Callable[[], str]
+    open_peers: "Callable[[], Peers]"
+    open_engine_tools: "Callable[[], EngineTools]"
+    now_ms: Callable[[], int]
+    warn: Callable[[str], None]
+
+
+class FencingSwitch:
+    """The running cluster's configuration. A push that turns fencing off undoes quick timers."""
+
+    is_live = True
+
+    def __init__(self, store: CibStore, ports: TimerPorts) -> None:
+        """Wrap `store`."""
+        self._store, self._ports = store, ports
+        self._last: CibSnapshot | None = None
+
+    def read(self) -> CibSnapshot:
+        """Return the configuration, and remember it as what a push changes."""
+        self._last = self._store.read()
+        return self._last
+
+    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
+        """Replace the configuration; raises what the store raises."""
+        from paceline.commands.request.quick_timers import follow_fencing
+
+        before = self._last or self._store.read()
+        outcome = self._store.push(document, based_on=based_on, is_forced=is_forced)
+        follow_fencing(self._ports, before.document, document)
+        return outcome

@@ -1,0 +1,16 @@
+"""Ask this node's daemon about the watchdog that it feeds."""
+
+from paceline.commands.request.contract import Ports
+from paceline.model.errors import UnreachableError
+
+
+def own_watchdog_ms(ports: Ports) -> int:
+    """Return the timeout of the watchdog that this node's daemon feeds; 0 if it has none."""
+    if not ports.cib.is_live:
+        return 0
+    try:
+        figures = ports.daemon.ask({"do": "internals"}).get("internals")
+    except UnreachableError:
+        return 0
+    word = figures.get("watchdog-ms") if isinstance(figures, dict) else None
+    return int(word) if isinstance(word, str) and word.isdecimal() else 0
