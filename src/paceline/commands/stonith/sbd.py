@@ -73,6 +73,8 @@ def enable(request: Request, ports: Ports) -> Outcome:
     present = tuple(check_all_present(request, peers, names))
     request.progress("Running SBD pre-enabling checks...")
     _check_nodes(request, ports, asked, present)
+    if warning := few_devices_warning(min(len(asked.devices_of(name)) for name in names)):
+        request.findings.warn("few-sbd-devices", warning)
     if request.has("dry-run"):
         for name in present:
             request.progress(f"{name}:\n{render(asked, name)}".rstrip("\n"))
@@ -148,8 +150,6 @@ def _switch(request: Request, ports: Ports, names: Sequence[str], action: Servic
 
 def _check_nodes(request: Request, ports: Ports, asked: SbdWords, names: Sequence[str]) -> None:
     """Have every node look at its watchdog and devices; report what does not fit."""
-    if warning := few_devices_warning(min((len(asked.devices_of(n)) for n in names), default=0)):
-        request.findings.warn("few-sbd-devices", warning)
     validates = not request.has("no-watchdog-validation")
     looks: list[tuple[str, NodeRequest]] = []
     for name in names:
