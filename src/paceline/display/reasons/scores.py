@@ -26,6 +26,7 @@ CONTRIBUTIONS = {
     "members-only": "it runs on cluster members only",
     "bundle-guest": "what is inside {source} comes from its bundle only",
     "no-promotion-score": "no promotion score was set for {source}",
+    "no-remote-key": "{source} has no key for remote nodes (pcs cluster sync brings it)",
     "node-score": "the score that every resource has on {source}",
     "node-unusable": "the node cannot run resources now",
     "not-configured": "the agent said that its configuration is wrong ({source})",
