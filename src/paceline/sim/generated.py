@@ -14,7 +14,9 @@ from paceline.sim.chance import Chance
 from paceline.sim.faults import Fault
 from paceline.sim.generators.mixed import make_cib
 from paceline.sim.generators.themes import THEMES, Shop
+from paceline.sim.generators.upheavals import everything_moves
 
+TANGLED_PERCENT = 40
 THEMES_MAX = 7
 """About a third of all themes only change the status, which is dropped."""
 KEPT_OPTIONS = ("stonith-enabled",)
@@ -27,11 +29,14 @@ ROLE_TASKS = ("promote", "demote")
 def generate(seed: int, *, nodes: int, ticket: str) -> bytes:
     """Return a `<configuration>` without fence devices, for `node1` and up, with one ticket."""
     chance = random.Random(f"{seed}/generated")
-    root = etree.fromstring(make_cib(2 * seed))  # An even seed has no themes yet.
+    # `everything_moves` has many dependencies, `make_cib` many options; its even seeds no themes.
+    is_tangled = chance.randrange(100) < TANGLED_PERCENT
+    root = etree.fromstring(everything_moves(seed) if is_tangled else make_cib(2 * seed))
     for device in root.findall("configuration/resources/primitive[@class='stonith']"):
         _remove_resource(root, device)
     shop = Shop(chance, root)
-    for number in sorted(chance.sample(range(len(THEMES)), chance.randint(1, THEMES_MAX))):
+    count = chance.randint(0, THEMES_MAX // 2 if is_tangled else THEMES_MAX)
+    for number in sorted(chance.sample(range(len(THEMES)), count)):
         if shop.tops():  # One theme removes a resource, maybe the only one.
             THEMES[number](shop)
     configuration = root[0]

@@ -12,6 +12,7 @@ S9  a refused change leaves nothing behind
 S10 a late result changes nothing
 S11 agents run in the mandatory order (`order_judge`)
 S12 every plan satisfies the rules of `plan_rules`
+S13 the interlock never has to refuse a start or promotion
 L1  it settles within a bound once the faults stop, and the next plan is empty
 L2  what can run runs, once; what must not run does not, and what does not run has a reason
 L3  nobody plans on and on
@@ -205,6 +206,8 @@ class Judge:
                     self._saw_execute(machine, effect.message)
             elif isinstance(effect, ExecuteFence):
                 self._saw_fence(machine, effect)
+            elif isinstance(effect, Note) and effect.code == "interlock-refused":
+                self.accuse("S13", machine.name, effect.message)
             elif isinstance(effect, ComputePlan):
                 self._check_late(machine, effect.status)
             elif isinstance(effect, Send) and self.has_watchdogs:
@@ -477,8 +480,10 @@ class Judge:
             return
         daemons = [machine.daemon for machine in machines if machine.daemon is not None]
         first = daemons[0].replica
-        words = _left_to_do(planner.plan(first.configuration, first.status()))
-        if words:
+        status = first.status()
+        plan = planner.plan(first.configuration, status)
+        words = _left_to_do(plan)
+        if words and not planner.is_balancing(first.configuration, status, plan):
             self.accuse("L2", "", f"all are idle, and nobody did: {', '.join(words[:6])}")
 
     def unsettled(self, machines: list[Machine], planner: Planner) -> tuple[str, list[str]]:
@@ -495,12 +500,14 @@ class Judge:
         self._check_late(machines[0], status)
         plan = planner.plan(first.configuration, status)
         words = _left_to_do(plan)
-        if words:
+        if words and not planner.is_balancing(first.configuration, status, plan):
             return "L1", [f"the next plan is not empty: {', '.join(words[:6])}"]
         nodes = [machine.name for machine in machines]
         nodes += [name for name, remote in machines[0].remotes.items() if remote.is_on]
         expected = Expectations(self._ledger.read(first.configuration), status, nodes)
-        wrong = [*expected.find_misplaced(self._services), *find_unknown(self._services, plan)]
+        wrong = [*expected.find_misplaced(self._services)]
+        if not words:  # Only an empty plan's placements are those of the present.
+            wrong += find_unknown(self._services, plan)
         return ("L2", wrong) if wrong else ("", [])
 
 

@@ -90,6 +90,19 @@ class Planner:
             found.causes or found.failures or any(verdict.refusal for verdict in found.verdicts)
         )
 
+    def is_balancing(self, configuration: bytes, status: ClusterStatus, plan: Plan) -> bool:
+        """Say whether a plan moves a resource between nodes of equal score.
+
+        Without stickiness such a tie is decided by the load, which the previous plan has changed.
+        As in Pacemaker, that alone causes no new plan.
+        """
+        if self._explain is None:
+            return False
+        snapshot = Snapshot(configuration=self.read(configuration), status=status)
+        stopped = sorted({action.resource for action in plan.actions if action.task == "stop"})
+        found = (self._explain(snapshot, resource) for resource in stopped)
+        return any(cause.code == "less-loaded" for each in found if each for cause in each.causes)
+
     def _scheduled(self, snapshot: Snapshot) -> Plan:
         plan = self._schedule(snapshot)
         self._calls += 1
