@@ -132,3 +132,13 @@ def test_acls_are_shown_as_they_are_enforced() -> None:
     assert pcs("acl")[1].startswith("ACLs are enabled")
     pcs("acl disable")
     assert not is_enabled(parse_cib(pcs.cib.document))
+
+
+def test_next_plan_is_due_when_a_date_spec_changes_an_option() -> None:
+    evening = EXPIRED.replace('"lt" end="2020-01-01"/>', '"date_spec">').replace(
+        "</rule>", '<date_spec id="s" hours="18-23"/></date_expression></rule>'
+    )
+    document = cib(nvset("a", "maintenance-mode=true", rule=evening))
+    noon = Moment(NOW_MS)
+    assert not read_options(read_configuration(document.encode()), noon).maintenance_mode
+    assert noon.recheck_ms == NOW_MS + 6 * 3_600_000

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.json import Json, JsonRecord
-from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
+from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError, outcome_of
 from paceline.ports.daemon import AnswerLostError, Daemon
 
 if TYPE_CHECKING:
@@ -36,9 +36,14 @@ class LiveCib:
         *,
         user: str,
         client: str,
+        wants_durable: bool = False,
         pause: Callable[[float], None] = time.sleep,
     ) -> None:
-        """Act for `user` by way of the program `client` (both are kept with the change)."""
+        """Act for `user` by way of the program `client` (both are kept with the change).
+
+        With `wants_durable` a push also waits for the fencing of absent nodes, as tools need it.
+        """
+        self._wants_durable = wants_durable
         self._daemon = daemon
         self._pause = pause
         self._user = user
@@ -60,6 +65,7 @@ class LiveCib:
             document=str(answer.get("configuration", "")).encode(),
             version=str(answer.get("version", "")),
             status=_read_status(answer.get("status")),
+            is_pending=answer.get("is_pending") is True,
         )
 
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
@@ -77,10 +83,9 @@ class LiveCib:
             "request_id": f"{self._client}-{os.urandom(12).hex()}",
             "force": is_forced,
         }
-        answer = self._submit(request)
-        if answer.get("ok") is True:
-            is_safe = answer.get("outcome") != "not-yet-safe"
-            return PushOutcome(is_safe=is_safe, waits_for=str(answer.get("waits_for") or ""))
+        answer = self._submit({**request, "durable": True} if self._wants_durable else request)
+        if (outcome := outcome_of(answer)) is not None:
+            return outcome
         code, message = str(answer.get("code", "refused")), str(answer.get("message", ""))
         if answer.get("outcome") == "unknown":
             raise UnreachableError(f"{UNKNOWN} ({message or code})")

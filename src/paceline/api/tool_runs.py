@@ -43,7 +43,7 @@ def run_served_tool(
     asked = {key: value for key, value in theirs.items() if key.startswith(AGENT_PREFIXES)}
     ports = ToolPorts(
         daemon=daemon,
-        cib=LiveCib(daemon, user="root", client=name),
+        cib=LiveCib(daemon, user="root", client=name, wants_durable=True),
         environment=asked,
         read_file=_refuse_file,
         read_input=_refuse_input,

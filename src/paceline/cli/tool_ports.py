@@ -137,7 +137,7 @@ def _store(daemon: Daemon, name: str) -> CibStore:
 def _cluster(daemon: Daemon, name: str) -> CibStore:
     from paceline.adapters.cib_live import LiveCib
 
-    return LiveCib(daemon, user=_user(), client=name)
+    return LiveCib(daemon, user=_user(), client=name, wants_durable=True)
 
 
 def _user() -> str:

@@ -55,7 +55,9 @@ from paceline.model.status import ChangeOrigin
 from paceline.ports.clock import Clock
 from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity
+from paceline.replica.member.pending_requests import wants_durable
 from paceline.replica.requests import (
+    SURVIVORS_ONLY,
     ClearHistory,
     Configure,
     ConfirmOff,
@@ -278,6 +280,8 @@ class Answerer:
         await self._driver.wait_for_whole()
         replica = self._driver.replica
         parts: Json = {"ok": True, "version": replica.version}
+        if Part.CONFIGURATION in ask.parts and replica.internals().get("change-pending"):
+            parts["is_pending"] = True
         shown = Readable(configuration=replica.configuration, has_status=True)
         status = replica.status() if Part.STATUS in ask.parts else None
         user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
@@ -372,7 +376,7 @@ class Answerer:
         name = ask.request_id or self._next_id()
         limit_ms = FENCE_MS_MAX if isinstance(ask, AskFence | AskShutdown) else ANSWER_MS_MAX
         answer = await self._driver.submit(RequestId(name), request, timeout_ms=limit_ms)
-        return to_record(answer)
+        return to_record(answer, must_be_durable=wants_durable(request))
 
     def _next_id(self) -> str:
         me = self._identity
@@ -393,6 +397,7 @@ class Answerer:
                     origin=origin,
                     is_forced=ask.force,
                     is_repeated=ask.repeated,
+                    wants_durable=ask.durable or peer.remote is not None,
                 )
             case AskSetAttributes():
                 node = self._node(ask.node) if ask.node else peer.remote or self._identity.node
@@ -414,6 +419,7 @@ class Answerer:
                     ticket=self._ticket_as_kept(ask.ticket),
                     values=tuple(ask.values.items()),
                     is_removed=ask.remove,
+                    wants_durable=ask.durable,
                 )
             case AskFence():
                 return FenceNode(
@@ -489,7 +495,7 @@ def _as_kept(shown: str, kept: Iterable[str]) -> str:
     return next((name for name in kept if as_plain_text(name) == shown), shown)
 
 
-def to_record(answer: RequestAnswer) -> Json:
+def to_record(answer: RequestAnswer, *, must_be_durable: bool = False) -> Json:
     """Return a replica's answer as it goes to the client."""
     is_ok = answer.outcome in (Outcome.ACKNOWLEDGED, Outcome.NOT_YET_SAFE)
     record: Json = {
@@ -501,6 +507,9 @@ def to_record(answer: RequestAnswer) -> Json:
     }
     if answer.outcome is Outcome.NOT_YET_SAFE:
         record["waits_for"] = answer.detail
+        if must_be_durable and answer.code != SURVIVORS_ONLY:
+            message = f"the change is not yet safe and may be lost: it waits for {answer.detail}"
+            return {**record, "ok": False, "message": message}
     return record if is_ok else {**record, "message": answer.detail or answer.code}
 
 

@@ -10,13 +10,16 @@ another on a connection; each is answered before the next is read.
 
 `configuration` is the `<cib>` document without status, `status` is `model.status.ClusterStatus` as
 JSON (fields by their names; defaults may be left out). Only the named parts come; `version` always.
+With `configuration` comes `"is_pending": true` if it has a change that is not yet durable.
 
     {"do": "configure", "configuration": "<cib ...>", "based_on": "VERSION", "user": "",
-     "client": "cibadmin", "force": false, "request_id": "", "repeated": false}
+     "client": "cibadmin", "force": false, "request_id": "", "repeated": false, "durable": false}
       -> {"ok": true, "outcome": "acknowledged", "code": "", "detail": "", "version": "..."}
 
 `outcome` is acknowledged, not-yet-safe (then `waits_for` says for what; `ok` is true), refused,
 failed or unknown. A refused one has `code`, such as version-moved, no-quorum or invalid.
+With `durable`, and always for a remote node, the answer waits up to 30 s for the change to become
+safe. Then `ok` is true for not-yet-safe only if waiting cannot help (`code` is on-survivors-only).
 `user` counts only from root and hacluster, in every request; others read and change things under
 their own name. Where access control lists are on (`enable-acl`), users but root and hacluster read
 and change what these allow. The same `request_id` asked again gets the same answer; who asks again
@@ -27,7 +30,8 @@ requests below answer in this form too.
     {"do": "clear-history", "resources": [], "nodes": [], "only_failed": true, "task": "",
      "interval_ms": null}
     {"do": "declare-failed", "resource": "IP", "node": "NAME"}
-    {"do": "set-ticket", "ticket": "T", "values": {"granted": "true"}, "remove": false}
+    {"do": "set-ticket", "ticket": "T", "values": {"granted": "true"}, "remove": false,
+     "durable": false}
     {"do": "fence", "node": "NAME", "task": "reboot", "client": "", "delay_ms": 0}
     {"do": "confirm-off", "node": "NAME", "user": ""}
     {"do": "forget-fencing", "node": ""}
@@ -104,6 +108,7 @@ class AskConfigure(Struct, frozen=True, kw_only=True, tag_field="do", tag="confi
     force: bool = False
     request_id: str = ""
     repeated: bool = False
+    durable: bool = False
 
 
 class AskSetAttributes(Struct, frozen=True, kw_only=True, tag_field="do", tag="set-attributes"):
@@ -143,6 +148,7 @@ class AskSetTicket(Struct, frozen=True, kw_only=True, tag_field="do", tag="set-t
     ticket: str
     values: dict[str, str | None] = {}
     remove: bool = False
+    durable: bool = False
     user: str = ""
     request_id: str = ""
 

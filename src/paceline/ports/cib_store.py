@@ -3,6 +3,7 @@
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from paceline.model.errors import PacelineError
+from paceline.model.json import JsonRecord
 
 if TYPE_CHECKING:  # its library is slow to load, and commands on a file need none of it
     from paceline.model.status import ClusterStatus
@@ -23,6 +24,8 @@ class CibSnapshot(NamedTuple):
     document: bytes
     version: str
     status: "ClusterStatus | None" = None
+    is_pending: bool = False
+    """The document has a change that is not yet durable."""
 
 
 class PushOutcome(NamedTuple):
@@ -30,6 +33,17 @@ class PushOutcome(NamedTuple):
 
     is_safe: bool = True
     waits_for: str = ""
+    is_final: bool = False
+    """It is not safe, and waiting cannot help: the cluster carries on without the absent nodes."""
+
+
+def outcome_of(answer: JsonRecord) -> PushOutcome | None:
+    """Return the outcome that the daemon's answer to a change means; None if it was not taken."""
+    if answer.get("outcome") == "not-yet-safe":
+        waits_for = str(answer.get("waits_for") or "")
+        is_final = answer.get("code") == "on-survivors-only"
+        return PushOutcome(is_safe=False, waits_for=waits_for, is_final=is_final)
+    return PushOutcome() if answer.get("ok") is True else None
 
 
 class CibStore(Protocol):

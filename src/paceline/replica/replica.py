@@ -85,7 +85,7 @@ class Replica:
         self._membership = Membership(identity, log, outlet, self._liveness, disk)
         self._execution = Execution(identity, log, outlet, settings, stored.started)
         self._fencing = FenceOrders(identity, log, outlet, settings)
-        self._answering = Answering(identity, log, outlet, settings)
+        self._answering = Answering(identity, log, outlet, settings, disk)
         self._coordinator = Coordinator(identity, log, outlet, settings, self.status)
         self._leaving = Leaving(
             identity, log, outlet, settings, self._execution, self._fencing, disk
@@ -177,6 +177,7 @@ class Replica:
             **self._coordinator.internals(),
             "operations": str(self._execution.counts()),
             "requests": str(len(self._answering.waiting)),
+            "change-pending": "yes" if self._answering.is_change_pending else "",
             "barred": "after a stall" if self._membership.is_barred else "",
             "awaited-copies": ", ".join(self._log.awaited),
             "watchdog-ms": str(self._watchdog.reset_ms or ""),

@@ -17,7 +17,8 @@ class Configure(Struct, frozen=True, gc=False, kw_only=True, tag=True):
 
     `configuration` is the whole `<cib>` document without status. `is_forced` accepts it without
     quorum, marked as not safe (DESIGN 3). `is_repeated`: it was asked before, perhaps elsewhere,
-    and may have taken effect where these members cannot know of it.
+    and may have taken effect where these members cannot know of it. `wants_durable`: do not
+    answer "not yet safe" while waiting may still make it safe (`DURABLE_WAIT_MS`).
     """
 
     based_on: str
@@ -25,6 +26,7 @@ class Configure(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     origin: ChangeOrigin
     is_forced: bool = False
     is_repeated: bool = False
+    wants_durable: bool = False
 
 
 class SetAttributes(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -67,6 +69,8 @@ class SetTicket(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     ticket: str
     values: tuple[tuple[str, str | None], ...]
     is_removed: bool = False
+    wants_durable: bool = False
+    """As for `Configure`."""
 
 
 class FenceNode(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -132,6 +136,11 @@ class Outcome(StrEnum):
     """It was tried and failed (a fencing)."""
     UNKNOWN = "unknown"
     """Nobody can say whether it took effect; ask again with the same id."""
+
+
+SURVIVORS_ONLY = "on-survivors-only"
+"""The code of a change that is not yet safe, and that no waiting can make safer: every member has
+it on disk, and the cluster carries on without the absent nodes, which it will not fence."""
 
 
 class RequestAnswer(Struct, frozen=True, gc=False, kw_only=True):

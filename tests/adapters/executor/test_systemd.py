@@ -220,6 +220,7 @@ def test_probe_waits_for_a_start_job_that_is_still_queued(tmp_path: Path) -> Non
     unit.job = 99
 
     async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        unit.looks = 0
         asking = asyncio.ensure_future(systemd.run("web", "monitor", timeout_ms=TIMEOUT_MS))
         while not unit.looks:  # noqa: ASYNC110  # the made-up systemd counts them
             await asyncio.sleep(0.005)

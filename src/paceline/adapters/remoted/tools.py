@@ -17,6 +17,8 @@ from paceline.model.status import ClusterStatus, NodeKind
 CHANGES_MAX = 5
 """How often a change is tried while others come between."""
 _CLIENT = "pacemaker-remoted"
+_ERRORS = {"not-permitted": errno.EACCES, "not-on-enough-disks": errno.ETIME}
+"""What Pacemaker's tools are told for the daemon's codes."""
 
 
 class _Answer(msgspec.Struct, frozen=True, kw_only=True):
@@ -138,7 +140,7 @@ class Tools:
         except CibCallError as problem:
             number = problem.number
         except _RefusedError as problem:
-            number = errno.EACCES if problem.code == "not-permitted" else errno.EIO
+            number = _ERRORS.get(problem.code, errno.EIO)
         reply.set("cib_rc", str(-number))
         return reply
 

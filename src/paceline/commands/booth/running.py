@@ -127,6 +127,9 @@ def _mark(values: Mapping[str, Json]) -> Callable[[Request, Ports], Outcome]:
         if answer.get("ok") is not True:
             reason = answer.get("message") or answer.get("detail") or "no reason was given"
             raise refusal("ticket-failed", f"unable to change ticket '{ticket}': {reason}")
+        if answer.get("outcome") == "not-yet-safe":
+            text = f"The change is not yet safe; it waits for {answer.get('waits_for')}"
+            request.findings.warn("not-yet-safe", text)
         return Outcome()
 
     return handler

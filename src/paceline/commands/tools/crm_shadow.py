@@ -8,6 +8,7 @@ tool asks here where the copy is.
 from collections.abc import Mapping, Sequence
 
 from paceline.commands.tools.contract import DANGEROUS, Said, ToolPorts
+from paceline.commands.tools.durability import check_durable
 from paceline.commands.tools.exit_statuses import EXIT_ERROR, EXIT_EXISTS, EXIT_NO_SUCH, EXIT_USAGE
 from paceline.commands.tools.options import (
     NO_EFFECT,
@@ -181,7 +182,7 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Said:
         ports.write_err(line)
     if not store.is_live:
         count_up(root, snapshot.document)
-    store.push(with_comments(root, shadow), based_on=snapshot.version)
+    check_durable(store.push(with_comments(root, shadow), based_on=snapshot.version), ports)
     return Said(f"Committed '{name}' to the cluster")
 
 

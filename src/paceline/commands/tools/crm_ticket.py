@@ -5,8 +5,9 @@ from collections.abc import Mapping, Sequence
 from lxml import etree
 
 from paceline.cib.tree import Element, parse_cib
-from paceline.commands.tools.contract import Said, ToolPorts, ask
+from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.documents import read_live, xml_text
+from paceline.commands.tools.durability import check_durable
 from paceline.commands.tools.editing import edit
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_USAGE
 from paceline.commands.tools.options import (
@@ -18,6 +19,7 @@ from paceline.commands.tools.options import (
     parse_options,
 )
 from paceline.display.dates import date_text
+from paceline.ports.cib_store import outcome_of
 
 CRM_TICKET = Usage(
     "tickets, which say what this site may run: see, grant and revoke them by hand",
@@ -111,8 +113,12 @@ def _change(values: dict[str, str | None] | None, given: Given, ports: ToolPorts
     if not ports.cib.is_live:
         edit(ports, lambda root: _change_in_file(root, ticket, values, ports.now_ms()))
         return Said()
-    ask(ports, {"do": "set-ticket", "ticket": ticket, "values": values or {},
-                "remove": values is None})  # fmt: skip
+    answer = ports.daemon.ask({"do": "set-ticket", "ticket": ticket, "values": values or {},
+                               "remove": values is None, "durable": True})  # fmt: skip
+    outcome = outcome_of(answer)
+    if outcome is None:
+        raise ToolError(str(answer.get("message") or answer.get("code") or "refused"))
+    check_durable(outcome, ports)
     return Said("" if values is not None else f"Cleaned up {ticket}")
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from paceline.commands.tools.contract import ToolPorts
+from paceline.commands.tools.durability import check_durable
 from paceline.commands.tools.exit_statuses import EXIT_CONFIGURATION
 from paceline.commands.tools.options import ToolError
 from paceline.ports.cib_store import VersionMovedError
@@ -24,7 +25,8 @@ def edit(
 ) -> str:
     """Change the configuration, again where it moved meanwhile; return what `change` returned.
 
-    Raises ToolError where the change brings a new error into the configuration.
+    Raises ToolError where the change brings a new error into the configuration, or does not become
+    durable.
     """
     from paceline.cib.old_words import raise_schema
     from paceline.cib.saving import NOTHING_BROUGHT, changes_comments, count_up, with_comments
@@ -36,7 +38,11 @@ def edit(
         root = parse_cib(snapshot.document)
         before = serialize(root)
         text = change(root)
-        if serialize(root) == before and not changes_comments(root, snapshot.document, brought):
+        is_same = serialize(root) == before and not changes_comments(
+            root, snapshot.document, brought
+        )
+        # A repeated call must not succeed merely because the first one is still pending.
+        if is_same and not snapshot.is_pending:
             return text
         upgraded = raise_schema(root)
         _refuse_new_problems(before, root)
@@ -44,11 +50,12 @@ def edit(
             count_up(root, before)
         document = with_comments(root, snapshot.document, brought)
         try:
-            ports.cib.push(document, based_on=snapshot.version)
+            outcome = ports.cib.push(document, based_on=snapshot.version)
         except VersionMovedError:
             continue
         for line in upgraded:
             ports.write_err(line)
+        check_durable(outcome, ports)
         return text
     raise ToolError("the configuration was changed by others all the time; try again")
 

@@ -1,9 +1,10 @@
 """Clients' requests on their way: sent into each view until applied, answered when safe."""
 
-from paceline.model.identifiers import NodeId, RequestId
+from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
 from paceline.replica.identity import Identity
+from paceline.replica.log.durability import Missing
 from paceline.replica.log.entries import Lineage, Vouched
 from paceline.replica.log.happenings import (
     CopiesAwaited,
@@ -13,6 +14,9 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
+from paceline.replica.log.tables import Presence
+from paceline.replica.log.views import View
+from paceline.replica.member.disk import Disk
 from paceline.replica.member.fence_relay import FenceRelay
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.pending_requests import (
@@ -21,32 +25,51 @@ from paceline.replica.member.pending_requests import (
     make_entry,
     refusal_of,
     refused,
+    wants_durable,
 )
 from paceline.replica.member.settings import SettingsReader
-from paceline.replica.requests import ConfirmOff, FenceNode, Outcome, RequestAnswer
+from paceline.replica.requests import SURVIVORS_ONLY, ConfirmOff, FenceNode, Outcome, RequestAnswer
+
+DURABLE_LOOK_MS = 200
+"""How often a change that waits to become durable is checked, for what no entry announces."""
 
 
 class Answering:
     """What this node's clients asked."""
 
     def __init__(
-        self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
+        self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader, disk: Disk
     ) -> None:
         """Begin without requests."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
         self._settings = settings
+        self._disk = disk
+        core = log.state.core.value
+        self._safe_version = "" if core.lineage.forced else core.version
         self._pending = PendingRequests(identity.node)
         self._relay = FenceRelay(log, settings)
         self._vouched: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
         self._deadline = Timer(name="requests", owner=self._give_up_overdue)
         self._disks = Timer(name="disks", owner=self._answer_all)
+        self._durable = Timer(name="durable", owner=self._answer_all)
 
     @property
     def waiting(self) -> tuple[RequestId, ...]:
         """The requests without an answer."""
         return self._pending.waiting()
+
+    @property
+    def is_change_pending(self) -> bool:
+        """Say whether the configuration has a change that is not yet as safe as it can become."""
+        core, view = self._log.state.core.value, self._log.view
+        if core.version == self._safe_version:
+            return False
+        if view is None:
+            return True
+        is_safe = view.is_quorate and self._missing(view, core.lineage).is_safe
+        return not is_safe and not self._is_on_all_survivors(view, core.lineage)
 
     def submitted(self, event: Submitted) -> None:
         """Take a request; asked again, it gets the answer that it had."""
@@ -156,6 +179,10 @@ class Answering:
 
     def durability_moved(self, _: DurabilityMoved) -> None:
         """More disks have what some wait for."""
+        core, view = self._log.state.core.value, self._log.view
+        is_new = core.version != self._safe_version
+        if is_new and view and view.is_quorate and self._missing(view, core.lineage).is_safe:
+            self._safe_version = core.version
         self._answer_all()
 
     def request_applied(self, happening: RequestApplied) -> None:
@@ -190,29 +217,62 @@ class Answering:
         view = self._log.view
         if view is None:
             return None
-        if not view.is_quorate:
-            return _not_yet_safe(answer, "quorum")
+        missing = self._missing(view, lineage)
+        if view.is_quorate and missing.is_safe:
+            return answer
+        waits_for = missing.in_words() if view.is_quorate else "quorum"
+        is_patient = wants_durable(self._pending.find(request_id))
+        if is_patient and self._is_on_all_survivors(view, lineage):
+            return _not_yet_safe(answer, waits_for, code=SURVIVORS_ONLY)
+        # A partition that has stopped for lack of quorum answers at once: booth, which revokes
+        # tickets there, does nothing else while it waits.
+        may_improve = self._carries_on(view) if is_patient else view.is_quorate and missing.writing
+        if may_improve and (
+            wait_ms := self._pending.wait_for_disks(request_id, self._outlet.now_ms)
+        ):
+            if is_patient:
+                self._outlet.set_timer_once(self._durable, min(wait_ms, DURABLE_LOOK_MS))
+            else:
+                self._outlet.set_timer_once(self._disks, wait_ms)
+            return None
+        return _not_yet_safe(answer, waits_for)
+
+    def _missing(self, view: View, lineage: Lineage) -> Missing:
         log = self._log
         durable = [
             node_id
             for node_id, said in sorted(log.durable.items())
             if said.lineage.epoch_id == view.id and said.lineage.number >= lineage.number
         ]
-        missing = log.missing(view, durable if log.is_open else log.promised())
-        if missing.is_safe:
-            return answer
-        if missing.writing:
-            wait_ms = self._pending.wait_for_disks(request_id, self._outlet.now_ms)
-            if wait_ms:
-                self._outlet.set_timer_once(self._disks, wait_ms)
-                return None
-        return _not_yet_safe(answer, missing.in_words())
+        return log.missing(view, durable if log.is_open else log.promised())
+
+    def _carries_on(self, view: View) -> bool:
+        return view.is_quorate or self._settings.read().no_quorum_policy == "ignore"
+
+    def _is_on_all_survivors(self, view: View, lineage: Lineage) -> bool:
+        """Say whether the members have a change on disk, and no absent node will be fenced.
+
+        Without quorum members do not report their disks, so only this node's disk is known.
+        """
+        log = self._log
+        rows = (log.state.nodes.get(NodeName(name)) for name in self._missing(view, lineage).absent)
+        are_down = all(row and row.presence in (Presence.LEFT, Presence.OFF) for row in rows)
+        if not self._carries_on(view) or (self._settings.read().is_fencing_on and not are_down):
+            return False
+        if not view.is_quorate:
+            on_disk = self._disk.journal.on_disk
+            return on_disk is not None and on_disk.lineage >= lineage
+        disks = (log.durable.get(member.node_id) for member in view.proposal.members)
+        has_absent = bool(log.missing(view, log.promised()).absent)
+        return has_absent and all(said is not None and said.lineage >= lineage for said in disks)
 
 
-def _not_yet_safe(answer: RequestAnswer, waits_for: str) -> RequestAnswer:
+def _not_yet_safe(
+    answer: RequestAnswer, waits_for: str, *, code: str = "not-on-enough-disks"
+) -> RequestAnswer:
     return RequestAnswer(
         outcome=Outcome.NOT_YET_SAFE,
-        code="not-on-enough-disks",
+        code=code,
         detail=waits_for,
         version=answer.version,
     )

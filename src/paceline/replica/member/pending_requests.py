@@ -59,6 +59,11 @@ DISKS_WAIT_MS = 4000
 Longer than a disk takes that is merely busy, and than it takes to detect with a token of 1 s that
 a member is lost; a disk that is full takes as long as it takes.
 """
+DURABLE_WAIT_MS = 30_000
+"""How long a change that `wants_durable` waits for disks and for the fencing of absent nodes.
+
+It is how long Pacemaker's cibadmin waits for an answer, and well below `REQUEST_WAIT_MS`.
+"""
 
 
 class Asked(Struct, kw_only=True):
@@ -130,7 +135,9 @@ class PendingRequests:
         """Note that a request was applied; return how long it waits for disks from now on."""
         asked = self._asked[request_id]
         if asked.disks_until_ms is None:
-            asked.disks_until_ms = now_ms + DISKS_WAIT_MS
+            asked.disks_until_ms = now_ms + (
+                DURABLE_WAIT_MS if wants_durable(asked.request) else DISKS_WAIT_MS
+            )
         return max(0, asked.disks_until_ms - now_ms)
 
     def overdue(self, now_ms: int) -> tuple[tuple[RequestId, RequestAnswer], ...]:
@@ -152,6 +159,11 @@ class PendingRequests:
         """Return when the oldest request has waited too long."""
         waiting = (asked.until_ms for asked in self._asked.values() if asked.has_deadline)
         return min(waiting, default=None)
+
+
+def wants_durable(request: Request | None) -> bool:
+    """Say whether the client waits until its change is durable."""
+    return isinstance(request, Configure | SetTicket) and request.wants_durable
 
 
 def refused(code: str, detail: str = "", version: str = "") -> RequestAnswer:

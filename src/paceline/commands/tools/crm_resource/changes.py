@@ -16,6 +16,7 @@ from paceline.commands.tools.crm_resource.questions import (
     get_states,
     resource_name,
 )
+from paceline.commands.tools.durability import NotDurableError
 from paceline.commands.tools.editing import edit
 from paceline.commands.tools.exit_statuses import (
     EXIT_EXISTS,
@@ -436,7 +437,11 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
         update_first_set(root, find_element(wanted, root), "meta_attributes", {TARGET_ROLE: role})
         return ""
 
-    edit(ports, stop)
+    try:
+        edit(ports, stop)
+    except NotDurableError:
+        edit(ports, put_back)  # The stop is in effect all the same.
+        raise
     try:
         has_stopped = _settle(ports, limit_ms) and not _is_running(wanted, ports)
     finally:
