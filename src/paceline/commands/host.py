@@ -28,6 +28,8 @@ from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     NAMES_MAX,
     Done,
+    FilesRead,
+    GetFiles,
     KnownHost,
     NodeFacts,
     NodeRequest,
@@ -37,6 +39,7 @@ from paceline.ports.node_calls import (
 from paceline.ports.peers import PORT, Greeting, PeerProblem, Peers, Place
 
 PORT_MAX = 65_535
+MEMBER_MS_MAX = 10_000
 
 
 def auth_hosts(request: Request, ports: Ports) -> Outcome:
@@ -44,7 +47,7 @@ def auth_hosts(request: Request, ports: Ports) -> Outcome:
     places = parse_places(request.arguments)
     if not places:
         raise UsageError("No host specified")
-    return _authenticate(request, ports.open_peers(), places)
+    return _authenticate(request, ports, places)
 
 
 def auth_cluster(request: Request, ports: Ports) -> Outcome:
@@ -53,7 +56,7 @@ def auth_cluster(request: Request, ports: Ports) -> Outcome:
         places = tuple(_parse_old_place(word) for word in request.arguments)
     else:
         places = _cluster_places(ports)
-    return _authenticate(request, ports.open_peers(), places)
+    return _authenticate(request, ports, places)
 
 
 def deauth_hosts(request: Request, ports: Ports) -> Outcome:
@@ -159,7 +162,8 @@ def _cluster_places(ports: Ports) -> tuple[Place, ...]:
     return tuple(Place(name=name) for name in cluster_names(ports))
 
 
-def _authenticate(request: Request, peers: Peers, places: tuple[Place, ...]) -> Outcome:
+def _authenticate(request: Request, ports: Ports, places: tuple[Place, ...]) -> Outcome:
+    peers = ports.open_peers()
     given = [one for place in places for one in (place.name, place.address) if one]
     check_node_names(request.findings, dict.fromkeys(given))
     request.findings.stop_if_errors()
@@ -192,8 +196,37 @@ def _authenticate(request: Request, peers: Peers, places: tuple[Place, ...]) -> 
         hosts.append(host)
         request.progress(f"{place.name}: Authorized")
     if hosts:
-        introduce(request, peers, hosts)
+        introduce(request, peers, [*hosts, *_members_to_tell(request, ports, hosts)])
     return Outcome()
+
+
+def _members_to_tell(request: Request, ports: Ports, hosts: Sequence[KnownHost]) -> list[KnownHost]:
+    """Return the other members if one of `hosts` is a member with a key that is new here.
+
+    It was reinstalled, so their tokens for it are void and the key that they pinned is gone.
+    """
+    try:
+        members = cluster_names(ports)
+    except InvalidRequestError:
+        return []
+    peers = ports.open_peers()
+    known = {host.name: host for host in peers.known_hosts()}
+    pinned = {host.fingerprint for host in known.values()}
+    new = [h.name for h in hosts if h.fingerprint not in pinned and find_name(h.name, members)]
+    named = [host.name for host in hosts]
+    others = [name for name in known if find_name(name, members) and not find_name(name, named)]
+    asked: list[tuple[str, NodeRequest]] = [(name, GetFiles(names=())) for name in others if new]
+    reached = []
+    for name, answer in peers.ask(asked, FilesRead, wait_ms_max=MEMBER_MS_MAX):
+        if isinstance(answer, PeerProblem):
+            request.findings.warn(
+                "member-not-told",
+                f"{name} could not be told of {', '.join(new)}; when it answers, run: "
+                f"pcs host auth {' '.join(members)}",
+            )
+        else:
+            reached.append(known[name])
+    return reached
 
 
 def _look(

@@ -1,10 +1,13 @@
 """`pcs cluster sync|corosync|authkey|reload`, `pcsd sync-certificates`: the cluster's files."""
 
+import hashlib
 from pathlib import PurePosixPath
 
 from paceline.cib.wording import quoted
+from paceline.commands.cluster.refitting import refit_members
 from paceline.commands.cluster.remote_host import key_for
 from paceline.commands.corosync.spreading import spread
+from paceline.commands.corosync.watchdogs import find_short_watchdog
 from paceline.commands.peers.asking import ask_all, check_all_present
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf_text
@@ -25,6 +28,7 @@ from paceline.ports.node_calls import (
     NodeFacts,
     NodeRequest,
     PutFiles,
+    ReadFacts,
     Service,
 )
 from paceline.ports.peers import PeerProblem
@@ -36,24 +40,39 @@ AUTHKEY_BYTES_MIN, AUTHKEY_BYTES_MAX = 128, 4096
 
 
 def sync_files(request: Request, ports: Ports) -> Outcome:
-    """`cluster sync [corosync]`: send this node's corosync.conf to all nodes."""
+    """`cluster sync [corosync]`: send this node's corosync.conf, and any missing keys."""
     if request.arguments not in ((), ("corosync",)):
         raise UsageError
     conf = read_cluster_conf(ports)
     names = [node.name for node in read_nodes(conf)]
+    refit_members(request, ports, conf)
+    _warn_of_watchdogs(request, ports, conf)
     spread(request, ports, ports.open_peers(), conf, names)
     return Outcome()
 
 
+def _warn_of_watchdogs(request: Request, ports: Ports, conf: Section) -> None:
+    """Warn of a hand-edited file. It is not refused: these commands also repair a cluster."""
+    peers = ports.open_peers()
+    for name, facts in peers.ask([(peers.local_name(), ReadFacts())], NodeFacts):
+        if isinstance(facts, NodeFacts) and (why := find_short_watchdog(conf, {name: facts})):
+            request.findings.warn("watchdogs-too-quick", why)
+
+
 def renew_authkey(request: Request, ports: Ports) -> Outcome:
-    """`cluster authkey corosync [PATH]`: a key for Corosync on all nodes, while it is down."""
+    """`cluster authkey corosync [PATH]`: send Corosync's key to all nodes."""
     if len(request.arguments) > 1:
         raise UsageError
     given = _read_key(request, ports)
     peers, node = ports.open_peers(), ports.open_node()
     names = cluster_names(ports)
     present = check_all_present(request, peers, names)
-    running = [name for name, facts in present.items() if _runs_corosync(facts)]
+    same = (FileName.COROSYNC_AUTHKEY.value, hashlib.sha256(given).hexdigest())
+    running = [
+        name
+        for name, facts in present.items()
+        if facts.is_active(Service.COROSYNC) and same not in facts.engine_files
+    ]
     if running:
         request.findings.error(
             "cluster-running",
@@ -171,11 +190,6 @@ def renew_certificates(request: Request, ports: Ports) -> Outcome:
     return Outcome()
 
 
-def _runs_corosync(facts: NodeFacts) -> bool:
-    states = {found.service: found.active for found in facts.services}
-    return states.get(Service.COROSYNC) == "active"
-
-
 COMMANDS = (
     Command(
         words="cluster sync",
@@ -185,6 +199,8 @@ COMMANDS = (
         arguments="[corosync]",
         options=("request-timeout",),
         help="Send this node's corosync.conf to all nodes of the cluster.",
+        details="A member that lacks the cluster's keys or its certificate, as after a "
+        "reinstallation, gets them too. No key is replaced.",
     ),
     Command(
         words="cluster authkey corosync",
@@ -194,6 +210,7 @@ COMMANDS = (
         arguments="[<path>]",
         options=("request-timeout", "force"),
         help="Send a new key for Corosync, or a file's, to all nodes while the cluster is down.",
+        details="The key that is in use can also be sent while the cluster runs.",
     ),
     Command(
         words="cluster authkey remote",

@@ -105,7 +105,12 @@ def look(request: Request, ports: Ports, peers: Peers, words: NodeWords) -> Newc
     root = read_cluster_conf(ports)
     members = read_nodes(root)
     if find_name(name, (node.name for node in members)) is not None:
-        raise refusal("node-exists", f"Node '{name}' is in the cluster already")
+        raise refusal(
+            "node-exists",
+            f"Node '{name}' is in the cluster already",
+            advice=f"  if it was reinstalled:  pcs host auth {name} --force; pcs cluster sync; "
+            f"pcs cluster start {name}",
+        )
     if len(members) >= NODES_MAX:
         raise refusal("too-many-nodes", f"a cluster has at most {NODES_MAX} nodes")
     present = check_all_present(request, peers, [node.name for node in members])
@@ -190,18 +195,24 @@ def prepare(ports: Ports, peers: Peers, name: str) -> tuple[File, ...]:
             "keys-missing", f"this node does not have: {', '.join(missing)}", advice=advice
         )
     files = [File(name=key, content=content or b"") for key, content in contents.items()]
-    asked: list[tuple[str, NodeRequest]] = [(name, MakeCertificateRequest())]
-    for _, answer in peers.ask(asked, CertificateRequested):
-        if isinstance(answer, PeerProblem):
-            raise InvalidRequestError(report_problem(name, answer))
-        certificate = node.certificates.sign(
-            answer.request.encode(),
-            authority=contents[FileName.CLUSTER_CA] or b"",
-            key=contents[FileName.CLUSTER_CA_KEY] or b"",
-            name=name,
-        )
-        files.append(File(name=FileName.NODE_CERTIFICATE, content=certificate))
-    return tuple(files)
+    authority, key = contents[FileName.CLUSTER_CA], contents[FileName.CLUSTER_CA_KEY]
+    return (
+        *files,
+        sign_certificate(ports, peers, name, authority=authority or b"", key=key or b""),
+    )
+
+
+def sign_certificate(
+    ports: Ports, peers: Peers, name: str, *, authority: bytes, key: bytes
+) -> File:
+    """Return a certificate of the cluster for a node's own key. Raises InvalidRequestError."""
+    ((_, answer),) = peers.ask([(name, MakeCertificateRequest())], CertificateRequested)
+    if isinstance(answer, PeerProblem):
+        raise InvalidRequestError(report_problem(name, answer))
+    certificate = ports.open_node().certificates.sign(
+        answer.request.encode(), authority=authority, key=key, name=name
+    )
+    return File(name=FileName.NODE_CERTIFICATE, content=certificate)
 
 
 def join(

@@ -440,7 +440,7 @@ def _shown(services: Iterable[Service]) -> str:
 def _online(answer: FilesRead | PeerProblem) -> str:
     if not isinstance(answer, PeerProblem):
         return "Online"
-    if answer.trouble in (Trouble.NOT_KNOWN, Trouble.NOT_AUTHORIZED):
+    if answer.trouble in (Trouble.NOT_KNOWN, Trouble.NOT_AUTHORIZED, Trouble.OTHER_KEY):
         return "Unable to authenticate"
     return "Offline"
 

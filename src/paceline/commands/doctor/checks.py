@@ -266,6 +266,7 @@ def _check_membership(name: str, facts: NodeFacts, found: Examined) -> Iterator[
         )
     elif own[0]:
         yield Check(what="cluster", detail=f"'{own[0]}' of {', '.join(own[1])}")
+        yield from _check_remote_key(facts, found)
         for file in _differing_files(found):
             yield Check(
                 what="cluster",
@@ -282,13 +283,35 @@ def _check_membership(name: str, facts: NodeFacts, found: Examined) -> Iterator[
         )
 
 
+def _check_remote_key(facts: NodeFacts, found: Examined) -> Iterator[Check]:
+    """Compare the members' keys for remote nodes. A cluster in which none has one may need none."""
+    keys = {each.remote_key for each in found.facts.values() if each.remote_key}
+    if keys and facts.remote_key == "":
+        yield Check(
+            what="remote key",
+            state=State.BROKEN,
+            detail="missing: this member cannot connect to remote nodes, guest nodes or bundles",
+            fix=("on a member that has it: pcs cluster sync",),
+        )
+    elif facts.remote_key and len(keys) > 1:
+        yield Check(
+            what="remote key",
+            state=State.BROKEN,
+            detail=f"not the same on all members (here: {facts.remote_key[:DIGEST_SHOWN]})",
+            fix=(
+                "where it is wrong: rm /var/lib/paceline/cluster/remote-authkey "
+                "/etc/pacemaker/authkey; then on a member that is right: pcs cluster sync",
+            ),
+        )
+
+
 _MADE_EQUAL = {
     FileName.COROSYNC_CONF.value: (
         "from a node that is right: pcs cluster sync; then restart the cluster on the others",
     ),
     FileName.COROSYNC_AUTHKEY.value: (
-        "copy /etc/corosync/authkey from a node that is right, then restart the cluster there; or "
-        "make a new one while the cluster is stopped: pcs cluster authkey corosync",
+        "stop the cluster where it is wrong; then on a node that is right: "
+        "pcs cluster authkey corosync /etc/corosync/authkey",
     ),
 }
 

@@ -51,6 +51,7 @@ from paceline.display.tool_output import quorum_record, read_members
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.json import Json
+from paceline.model.remote_key_attribute import NO_REMOTE_KEY
 from paceline.model.rights import Right
 from paceline.model.ring_timers import has_quick_timers, has_setups_step, unfenced_warning
 from paceline.model.state import NodeState, ResourceState
@@ -98,6 +99,10 @@ NO_DEVICES = "No stonith devices and stonith-enabled is not false"
 MOVED = (
     "A ban or a forced move still holds {resources}. See it:  pcs constraint location;  lift it:  "
     "pcs resource clear RESOURCE"
+)
+NO_KEY = (
+    "The key for remote nodes is missing on {nodes}, so no connection to a remote node can run "
+    "there. On a member that has it:  pcs cluster sync"
 )
 WATCHDOG_IGNORED = (
     "have-watchdog is set, and this cluster has no watchdog fencing: only a fence device fences"
@@ -154,6 +159,7 @@ def status(request: Request, ports: Ports) -> Outcome:
         found.insert(0, UNSEEN)
     if ports.cib.is_live and not view.is_engine_blocked:
         found += _corosync_warnings(ports, snapshot, is_full=is_full)
+    found += _remote_key_warnings(view, snapshot)
     fenced = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
     found += _fencing_warnings(request, view, fenced)
     if wants_json(request):
@@ -236,6 +242,14 @@ def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: b
     if view.moved and not is_classic:
         found.append(MOVED.format(resources=quoted(view.moved)))
     return found
+
+
+def _remote_key_warnings(view: StatusView, snapshot: CibSnapshot) -> list[str]:
+    nodes = snapshot.status.nodes if snapshot.status is not None else ()
+    keyless = [str(node.name) for node in nodes if NO_REMOTE_KEY in dict(node.attributes)]
+    if not keyless or all(node.kind == "member" for node in view.nodes):
+        return []
+    return [NO_KEY.format(nodes=", ".join(keyless))]
 
 
 def _corosync_warnings(ports: Ports, snapshot: CibSnapshot, *, is_full: bool) -> list[str]:

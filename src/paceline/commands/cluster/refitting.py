@@ -1,0 +1,70 @@
+"""Give members the cluster's keys and settings that they lack, as after a reinstallation.
+
+No key or certificate that a member has is replaced, so this is safe in a running cluster.
+"""
+
+from paceline.cib.wording import quoted
+from paceline.commands.cluster.joining import sign_certificate
+from paceline.commands.peers.asking import ask_all
+from paceline.commands.quorum.device_on_nodes import add_to_node
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.stonith import sbd
+from paceline.model.corosync_conf import Section, read_cluster_name, read_nodes
+from paceline.ports.node_calls import (
+    File,
+    FileName,
+    FilesRead,
+    GetFiles,
+    NodeFacts,
+    NodeRequest,
+    PutFiles,
+    ReadFacts,
+    ReadSbd,
+    SbdRead,
+)
+
+ANSWER_MS_MAX = 10_000
+
+
+def refit_members(request: Request, ports: Ports, conf: Section) -> None:
+    """Send each member that answers what it lacks and this node has. Raises InvalidRequestError."""
+    peers = ports.open_peers()
+    others = [node.name for node in read_nodes(conf) if not peers.is_local(node.name)]
+    asked: list[tuple[str, NodeRequest]] = [(name, ReadFacts()) for name in others]
+    for name, facts in tuple(peers.ask(asked, NodeFacts, wait_ms_max=ANSWER_MS_MAX)):
+        if not isinstance(facts, NodeFacts):
+            continue  # It is reported when corosync.conf is sent.
+        if facts.cluster_name != read_cluster_name(conf):
+            _bring_sbd(request, ports, name)
+            add_to_node(request, ports, conf, name)
+        if files := _missing_files(ports, name, facts):
+            request.progress(f"Sending {quoted(file.name.value for file in files)} to '{name}'")
+            ask_all(request, peers, [(name, PutFiles(files=files))])
+
+
+def _missing_files(ports: Ports, name: str, facts: NodeFacts) -> tuple[File, ...]:
+    peers, own = ports.open_peers(), ports.open_node().files
+    missing = []
+    if FileName.COROSYNC_AUTHKEY.value not in dict(facts.engine_files):
+        missing.append(FileName.COROSYNC_AUTHKEY)
+    if facts.remote_key == "":
+        missing.append(FileName.REMOTE_AUTHKEY)
+    files = [File(name=each, content=content) for each in missing if (content := own.read(each))]
+    authority, key = own.read(FileName.CLUSTER_CA), own.read(FileName.CLUSTER_CA_KEY)
+    ((_, found),) = peers.ask([(name, GetFiles(names=(FileName.CLUSTER_CA,)))], FilesRead)
+    if authority and key and isinstance(found, FilesRead) and not found.files:
+        files += [
+            File(name=FileName.CLUSTER_CA_KEY, content=key),
+            sign_certificate(ports, peers, name, authority=authority, key=key),
+            # Last: a node that has the authority counts as complete.
+            File(name=FileName.CLUSTER_CA, content=authority),
+        ]
+    return tuple(files)
+
+
+def _bring_sbd(request: Request, ports: Ports, name: str) -> None:
+    ((_, found),) = ports.open_peers().ask([(name, ReadSbd())], SbdRead)
+    if isinstance(found, SbdRead) and found.is_enabled:
+        return
+    if settings := sbd.prepare_node(request, ports, name, watchdog="", devices=()):
+        sbd.bring_to_node(request, ports, name, settings)
