@@ -49,6 +49,7 @@ from paceline.daemon.loop import StallMeter, make_loop
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.notify import ServiceNotifier
 from paceline.daemon.remote.first_process import leave_reaper_behind
+from paceline.daemon.remote_key import report_remote_key
 from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.tool_links import link_tools
@@ -429,6 +430,7 @@ class Daemon:
             asyncio.ensure_future(self._feed_watchdog()),
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
+            asyncio.ensure_future(report_remote_key(driver, identity, _read_remote_key)),
         ]
         watch = RingWatch(
             self._clock, runtime=self._settings.runtime_dir, state=self._settings.state_dir
