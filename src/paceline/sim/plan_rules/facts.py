@@ -117,7 +117,9 @@ class Facts:
             return True
         container = self.resources.containers.get(node)
         return container is not None and all(
-            self.has_ended(each, action) for each in self.copies(self.resources.get(container))
+            # A container that is only starting has nothing left in it.
+            each.in_flight == "start" or self.has_ended(each, action)
+            for each in self.copies(self.resources.get(container))
         )
 
     def is_managed(self, copy: Copy) -> bool:

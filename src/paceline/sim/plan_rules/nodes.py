@@ -21,7 +21,9 @@ class Members:
         }
         states |= {each.name: each for each in snapshot.status.nodes}
         self.names = {str(name) for name, each in states.items() if each.kind is NodeKind.MEMBER}
-        self.names.difference_update(guests)
+        rows = (row for each in snapshot.status.nodes for row in each.history)
+        connected = (row.resource for row in rows if row.agent_type == "remote")
+        self.names.difference_update(guests, connected)
         self.down: set[str] = set()
         self.unclean: set[str] = set()
         self.in_maintenance: set[str] = set()

@@ -24,16 +24,20 @@ ENDS = {"start": ("start", "migrate_from")}
 
 
 def check_ordered(facts: Facts) -> Iterator[Violation]:
-    """Check every action that an order puts second."""
+    """Check every action that an order puts second.
+
+    Exemption: like a deleted resource, an instance whose name is no longer configured is in no
+    group and under no constraint.
+    """
     pairs = [
         (pair, then)
         for pair in find_pairs(facts.snapshot, facts.resources)
         for then in facts.operations(pair.then, *BEGINS.get(pair.then_task, (pair.then_task,)))
-        if not facts.is_in_flight(then)
+        if facts.resources.is_configured(then.resource)
     ]
     excused = _contradictory(facts, pairs)
     for pair, then in pairs:
-        if pair.source not in excused:
+        if pair.source not in excused and not facts.is_in_flight(then):
             for problem in _problems(facts, pair, then):
                 yield Violation(Rule.ORDERED, then, f"{problem} ({pair.source})")
 
@@ -42,7 +46,11 @@ def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
     for first in _firsts(facts, pair, then):
         if not facts.graph.is_before(first, then):
             yield f"does not wait for {describe(first)}"
-    copies = [each for each in facts.copies(pair.first) if _is_near(pair, each.node, then)]
+    copies = [
+        each
+        for each in facts.copies(pair.first)
+        if _applies(facts, pair, each.name, each.node, then)
+    ]
     for copy in copies:
         if copy.in_flight == pair.first_task and not _awaits(facts, copy, then):
             yield f"does not wait for {copy}"
@@ -64,13 +72,20 @@ def _firsts(facts: Facts, pair: Pair, then: PlannedAction) -> list[PlannedAction
         # Exemption: where both migrate live, both are up all the time.
         tasks = ("start",)
     return [
-        each for each in facts.operations(pair.first, *tasks) if _is_near(pair, each.node, then)
+        each
+        for each in facts.operations(pair.first, *tasks)
+        if _applies(facts, pair, each.resource, each.node, then)
     ]
 
 
+def _applies(facts: Facts, pair: Pair, name: str, node: str, then: PlannedAction) -> bool:
+    """Say whether the order holds between that instance of its first resource and the action."""
+    return facts.resources.is_configured(name) and _is_near(pair, node, then)
+
+
 def _is_near(pair: Pair, node: str, then: PlannedAction) -> bool:
-    """Say whether the order holds between an instance on that node and the action."""
     if pair.is_per_node and (pair.first.bundle or pair.then.bundle):
+        # Exemption: an interleaved bundle is ordered by its containers, which pairs do not name.
         return False
     return not pair.is_per_node or node == (then.migrate_target or then.node)
 
@@ -91,7 +106,8 @@ def _is_up(facts: Facts, pair: Pair, copies: list[Copy], then: PlannedAction) ->
     if _firsts(facts, pair, then) or (pair.is_per_node and (pair.first.bundle or pair.then.bundle)):
         return True
     if pair.first_task == "start":
-        return any(not facts.operations_on(each, "stop") for each in copies)
+        is_migrating = bool(facts.operations(pair.first, "migrate_from"))
+        return is_migrating or any(not facts.operations_on(each, "stop") for each in copies)
     if pair.first.cloning is None or pair.first.cloning.promoted_max is None:
         # Exemption: an order after the promotion of what is not promotable says nothing.
         return True
@@ -106,11 +122,11 @@ def _is_left_up(facts: Facts, pair: Pair, copy: Copy, then: PlannedAction) -> bo
     if pair.first_task == "demote" and (not copy.is_promoted or copy.has_failed_demotion):
         return False
     # Exemption: the cluster may not stop an unmanaged resource; the user has taken charge of it.
-    return facts.is_managed(copy) and _takes_last_copy(facts, pair, then)
+    return facts.is_managed(copy) and _takes_last_copy(facts, pair, copy, then)
 
 
-def _takes_last_copy(facts: Facts, pair: Pair, then: PlannedAction) -> bool:
-    """Say whether a stop, or a demotion, leaves the dependants without the resource."""
+def _takes_last_copy(facts: Facts, pair: Pair, dependant: Copy, then: PlannedAction) -> bool:
+    """Say whether a stop, or a demotion, leaves the dependant without the resource."""
     copies = [
         each
         for each in facts.copies(pair.then)
@@ -122,11 +138,10 @@ def _takes_last_copy(facts: Facts, pair: Pair, then: PlannedAction) -> bool:
     if facts.operations(pair.then, "migrate_from"):
         return False
     # Exemption: unless it is interleaved, an order is about the clone as a whole. As in Pacemaker,
-    # dependants keep running while the same plan replaces an instance on another node.
+    # a dependant keeps running while the same plan brings an instance up on another node.
     replacements = facts.operations(pair.then, INVERSE[then.task])
-    nodes = {each.node for each in copies}
     is_whole = pair.then.cloning is not None and not pair.is_per_node
-    return not (is_whole and any(each.node not in nodes for each in replacements))
+    return not (is_whole and any(each.node != dependant.node for each in replacements))
 
 
 def _contradictory(facts: Facts, pairs: list[tuple[Pair, PlannedAction]]) -> set[str]:

@@ -66,6 +66,16 @@ class Resources:
         base = name.partition(":")[0]
         return self._by_name.get(base) or Resource(name=base)
 
+    def is_configured(self, name: str) -> bool:
+        """Say whether a name in a plan or history is that of a present resource or instance."""
+        cloning, number = self.get(name).cloning, name.partition(":")[2]
+        if cloning is None:
+            return not number
+        if not cloning.is_unique:
+            return True
+        limit = cloning.instances_max
+        return number.isdecimal() and (limit is None or int(number) < limit)
+
     def _add(
         self, part: Primitive | Group, inherited: tuple[AttributeSet, ...], cloning: Cloning | None
     ) -> tuple[Resource, ...]:
