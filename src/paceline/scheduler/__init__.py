@@ -27,9 +27,10 @@ The phases, in the order in which they run (`reading` calls those that only read
     unfencing      nodes are let in by their devices before anything there needs it
     probe_ordering         what waits for probes, as they may find something
     spread         requirement and impossibility spread along the ties
+    limits         what cannot stop or be demoted counts against clone-max and promoted-max
     migration      moves that can be migrations become so
     notifications  clones tell their instances
-    loops          orders that go in a circle are cut
+    loops          orders that go in a circle are cut, or the circle is left out
     plan           the required and possible actions as values
 
 They share `work`, the data of one run, with `rules` (does a condition hold now?) and `actions`

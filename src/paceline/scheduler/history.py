@@ -211,23 +211,28 @@ class HistoryReader:
     def _pending(
         self, found: Found, rsc: Resource, node: Node, entry: HistoryEntry, is_probe: bool
     ) -> None:
+        """Take an operation under way: until it has ended, the more active role counts.
+
+        Its row replaces that of the operation before, which may be all that said the role.
+        """
         task = entry.task
         match task:
             case "start":
                 found.is_start_pending = True
                 found.role = _active_role(rsc, found.role)
                 found.is_known = True
-            case "promote":
+            case "promote" | "demote":
                 found.role = Role.PROMOTED
-            case "demote":
-                found.role = max(found.role, Role.UNPROMOTED)
+            case "stop" if found.role > Role.STOPPED or not found.is_dangling:
+                # A stop comes after the demotion, whatever the last monitor said.
+                found.role = _active_role(rsc, Role.STARTED)
             case "migrate_to":
                 # Until its end is known it runs here.
                 found.role = max(found.role, Role.STARTED)
                 self._migrations.take_lost_departure(rsc, node, entry)
-            case "stop" | "migrate_from":
-                pass
         found.pending_task = task
+        if task in CHANGES:
+            found.in_flight = task
         if is_probe:
             found.pending_task = "monitor"
             rsc.pending_node = node
@@ -245,6 +250,8 @@ class HistoryReader:
     ) -> None:
         clears = False
         found.pending_task = ""
+        if entry.task in CHANGES or rc == NOT_RUNNING:
+            found.has_demotion_failed = False
         match entry.task:
             case _ if rc == NOT_RUNNING:
                 found.role, clears = Role.STOPPED, True
@@ -348,6 +355,7 @@ class HistoryReader:
                 found.role = Role.PROMOTED
                 found.has_promotion_failed = True
             case "demote":
+                found.has_demotion_failed = rc != NOT_RUNNING
                 if on_fail is OnFail.BLOCK:
                     found.role = Role.PROMOTED
                 elif rc == NOT_RUNNING:

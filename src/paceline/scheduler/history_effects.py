@@ -23,9 +23,11 @@ class Found(Struct):
     is_failure_ignored: bool = False
     has_stop_failed: bool = False
     has_promotion_failed: bool = False
+    has_demotion_failed: bool = False
     next_role: Role = Role.UNKNOWN
     is_start_pending: bool = False
     pending_task: str = ""
+    in_flight: str = ""
     is_known: bool = False
     last_failure: HistoryEntry | None = None
     is_dangling: bool = False
@@ -98,6 +100,10 @@ def _active(work: Work, found: Found, rsc: Resource, node: Node) -> None:
         add_running(rsc, found.partial_target, Role.STARTED)
     rsc.failed_nodes[node.name] = found.on_fail
     rsc.promotion_failed = rsc.promotion_failed or found.has_promotion_failed
+    if found.has_demotion_failed:
+        rsc.failed_demotions.add(node.name)
+    if found.in_flight:
+        rsc.in_flight[node.name] = found.in_flight
     if found.has_stop_failed:
         rsc.stop_failed = True
     if found.is_failed and found.on_fail is not OnFail.IGNORE:

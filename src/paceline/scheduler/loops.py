@@ -1,44 +1,99 @@
 """Orders that go in a circle are cut, so that the plan can be carried out, and reported.
 
-A circle is cut between two resources. The ties within one, and those of a fencing, are what keeps a
-service from running twice.
+A circle is cut only between two different resources. The ties within one resource or clone, of a
+fencing, and of a remote node's connection are what keeps a service from running twice. A circle
+that has no other tie is left out of the plan, with all that waits for it.
 """
 
 from itertools import pairwise
 
+from paceline.scheduler.actions import DONE_TASK
+from paceline.scheduler.ordering import ANY_OF_SET
 from paceline.scheduler.spread import describe
-from paceline.scheduler.work import Action, Tie, Work
+from paceline.scheduler.utilization import LOAD_STOPPED
+from paceline.scheduler.work import Action, Kind, Tie, Work
 
 Edges = dict[int, list[int]]
 """For the number of each action, those that it waits for."""
 
 
 def cut_loops(work: Work, chosen: list[Action], edges: Edges) -> None:
-    """Take ties out of `edges` until no circle is left: a configuration may ask for one."""
+    """Take ties, or else actions, out of `edges` until no circle is left."""
     _drop_ties_of_loops(chosen, edges)
     actions = {action.number: action for action in chosen}
     clear: set[int] = set()
-    for root in edges:
-        while circle := _find_circle(root, edges, clear):
+    for root in actions:
+        while root in edges and (circle := _find_circle(root, edges, clear)):
             ties = [(actions[first], actions[then]) for first, then in circle]
-            first, then = min(ties, key=lambda each: _harm_of_cutting(*each))
-            edges[then.number].remove(first.number)
-            work.note(
-                "warning",
-                "order-loop",
-                f"The orders go in a circle: {describe(then)} would have to wait for"
-                f" {describe(first)}, which waits for it, and does not wait",
-            )
+            if weak := [each for each in ties if _may_be_cut(work, *each)]:
+                _cut(work, edges, *min(weak, key=lambda each: _harm_of_cutting(*each)))
+            else:
+                _leave_out(work, edges, actions, [first for first, _ in ties])
+
+
+def _cut(work: Work, edges: Edges, first: Action, then: Action) -> None:
+    edges[then.number].remove(first.number)
+    work.note(
+        "warning",
+        "order-loop",
+        f"The orders go in a circle: {describe(then)} would have to wait for"
+        f" {describe(first)}, which waits for it, and does not wait",
+    )
+
+
+def _leave_out(work: Work, edges: Edges, actions: dict[int, Action], circle: list[Action]) -> None:
+    followers: Edges = {}
+    for then, firsts in edges.items():
+        for first in firsts:
+            followers.setdefault(first, []).append(then)
+    queue = [circle[0].number]
+    while queue:
+        number = queue.pop()
+        if edges.pop(number, None) is not None:
+            actions[number].in_graph = False
+            actions[number].block("order-loop")
+            queue.extend(followers.get(number, ()))
+    names = ", ".join(dict.fromkeys(describe(each) for each in circle))
+    work.note(
+        "error",
+        "order-loop",
+        f"These actions wait for each other, so none of them is carried out: {names}."
+        " Check the order constraints of these resources with 'pcs constraint order config'",
+    )
+
+
+def _may_be_cut(work: Work, first: Action, then: Action) -> bool:
+    one, other = first.resource, then.resource
+    if one is None or other is None:
+        return bool({first.task, then.task} & {ANY_OF_SET, LOAD_STOPPED})
+    if one.id.partition(":")[0] == other.id.partition(":")[0]:
+        return False
+    if any(each.is_remote_connection or each.fillers for each in (one, other)):
+        is_guest = any(each.is_remote_connection and each.container for each in (one, other))
+        return not is_guest and _is_constrained(work, first, then)
+    if one.top is not other.top:
+        return True
+    is_of_members = one.kind is other.kind is Kind.PRIMITIVE and one.bundle is None
+    return is_of_members or _is_constrained(work, first, then)
+
+
+def _is_constrained(work: Work, first: Action, then: Action) -> bool:
+    """Say whether the configuration asks for this tie."""
+    return any(
+        (one, other, then_task) == (first.resource, then.resource, then.task)
+        and first.task in (task, DONE_TASK.get(task))
+        for one, task, other, then_task in work.orders
+    )
 
 
 def _harm_of_cutting(first: Action, then: Action) -> int:
-    """Rank a tie: between strangers, between members of a group or clone, all others."""
+    """Rank a tie: an optional one, a mandatory one, one between the members of a group."""
     one, other = first.resource, then.resource
-    if one is None or other is None or one is other:
+    if one is None or other is None:
+        return 0 if LOAD_STOPPED in (first.task, then.task) else 1
+    if one.top is other.top:
         return 2
-    if one.top is not other.top:
-        return 0
-    return 2 if first.is_summary or then.is_summary else 1
+    return int(any(each is first and kind & Tie.MANDATORY for each, kind in then.after))
 
 
 def _find_circle(root: int, edges: Edges, clear: set[int]) -> list[tuple[int, int]]:

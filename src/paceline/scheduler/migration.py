@@ -2,14 +2,14 @@
 
 Instead: migrate_to on the source, migrate_from on the target, a stop on the source, and the start
 becomes a helper step that others can wait for. It is possible only if the resource is healthy at
-both ends, and nothing it must start after moves too without being able to migrate itself.
+both ends, and nothing that must come before it moves too without being able to migrate itself.
 """
 
 from msgspec import Struct
 
 from paceline.model.errors import InvariantError
-from paceline.scheduler.actions import get_action, tie
-from paceline.scheduler.spread import leaves, spread
+from paceline.scheduler.actions import DONE_TASK, get_action, tie
+from paceline.scheduler.spread import is_required, leaves, spread
 from paceline.scheduler.utilization import LOAD_STOPPED
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
@@ -37,6 +37,7 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and rsc.is_managed
         and not rsc.failed
         and not rsc.start_pending
+        and rsc.in_flight.get(source.name) in (None, "migrate_to")
         and not rsc.wants_stop
         and not rsc.dangling_on
         and not source.is_unclean
@@ -79,7 +80,8 @@ def _exclude(starts: list[Action]) -> bool:
     excluded = [
         start
         for start in starts
-        if start.is_migratable and (not _is_possible(start) or _waits_for_start(start))
+        if start.is_migratable
+        and (not _is_possible(start) or _waits_for_start(start) or _waits_for_own_stop(start))
     ]
     for start in excluded:
         start.is_migratable = False
@@ -116,6 +118,43 @@ def _waits_for_start(start: Action) -> bool:
     return False
 
 
+def _prerequisites(start: Action) -> list[Action]:
+    """Return what mandatory orders put before the start, also those of its group or clone.
+
+    Another migration's start is not among them: that resource is up all the time.
+    """
+    steps = [start]
+    for step in steps:  # It grows while it is looked through.
+        steps.extend(each for each in step.parents if each.task == "start")
+    return [
+        leaf
+        for step in steps
+        for first, kind in step.after
+        if kind & Tie.MANDATORY
+        for leaf in leaves(first)
+        if leaf.task in DONE_TASK and not leaf.is_optional and leaf.is_runnable
+        if leaf.resource is not start.resource and not (leaf.task == "start" and leaf.is_migratable)
+    ]
+
+
+def _waits_for_own_stop(start: Action) -> bool:
+    """Say whether something that must precede the migration has to wait for the stop after it."""
+    wanted = set(_prerequisites(start))
+    queue = start.resource.actions_of("stop") if wanted and start.resource else []
+    seen = {start, *queue}
+    while queue:
+        action = queue.pop()
+        followers = [then for then, kind in action.before if not kind & _DROPPED_IN_A_LOOP]
+        if action.task == "start" and action.is_migratable and action.resource is not None:
+            # What holds another migration back also holds back its stop, which comes last.
+            followers += action.resource.actions_of("stop")
+        for then in followers:
+            if then not in seen and then.task != LOAD_STOPPED and is_required(then):
+                seen.add(then)
+                queue.append(then)
+    return not wanted.isdisjoint(seen)
+
+
 def _takes_away(first: Action, start: Action) -> bool:
     """Say whether a start hinders who needs it: outside a group not if it was not up before."""
     one, other = first.resource, start.resource
@@ -131,6 +170,7 @@ class _Move(Struct):
     stop: Action
     arrive: Action
     leave: Action | None
+    prerequisites: list[Action]
 
 
 def _begin(work: Work, start: Action) -> _Move | None:
@@ -153,7 +193,7 @@ def _begin(work: Work, start: Action) -> _Move | None:
         here = rsc.find_action("stop", target)
         if here is not None:
             here.is_optional = True
-    return _Move(start, stop, arrive, leave)
+    return _Move(start, stop, arrive, leave, _prerequisites(start))
 
 
 def _tie_move(move: _Move) -> None:
@@ -187,6 +227,8 @@ def _tie_move(move: _Move) -> None:
         if first.is_summary and _holds(first, stop):
             continue
         tie(first, begin, kind & _CARRIED | Tie.ORDER)
+    for first in move.prerequisites:
+        tie(first, begin, Tie.ORDER)
     _untie(stop, start)
     if leave is not None:
         tie(leave, arrive, Tie.ORDER)
@@ -205,6 +247,7 @@ def _holds(outer: Action, inner: Action) -> bool:
     return False
 
 
+_DROPPED_IN_A_LOOP = Tie.IF_NO_LOOP | Tie.IF_FIRST_UNMIGRATABLE
 _CARRIED = Tie.ORDER | Tie.BLOCKS | Tie.PROBE
 
 

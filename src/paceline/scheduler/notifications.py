@@ -62,14 +62,25 @@ def _notify_clone(work: Work, clone: Resource) -> None:
         for earlier in confirmed:
             tie(earlier, pre, Tie.ORDER)
         confirmed.append(post_done)
+        is_announced = all(_is_under_way(each) for each in happening[task])
         # Where nobody can do it in the end the steps are passed through, and nobody is told.
         for rsc in clone.primitives() if happening[task] else ():
             if not rsc.is_managed:
                 # What is left alone is not told either.
                 continue
-            _pre(work, rsc, task, pre, pre_done, environment)
+            if not is_announced:
+                _pre(work, rsc, task, pre, pre_done, environment)
             _post(work, rsc, task, post, post_done, environment, happening)
             _before_monitors(rsc, task, post_done)
+
+
+def _is_under_way(action: Action) -> bool:
+    """Say whether an earlier plan began the action, and so has sent the notifications before it."""
+    rsc, node = action.resource, action.node
+    if rsc is None or node is None or action.is_pseudo:
+        return False
+    is_begun_again = action.task in ("start", "promote") and not action.is_repeated
+    return rsc.in_flight.get(node.name) == action.task and not is_begun_again
 
 
 def _tell_after_fencing(work: Work, stops: list[Action], post: Action) -> None:

@@ -242,6 +242,8 @@ def order_pair(
         if kind == "mandatory" and first_task in ("start", "promote"):
             # Nobody has to stop only because something that should have stopped before it starts.
             flags = Tie.ORDER | Tie.THEN_REQUIRES_FIRST
+        elif kind == "mandatory":
+            flags = Tie.ORDER | Tie.STUCK_BLOCKS
         work.orders.append((then, INVERSE[then_task], first, INVERSE[first_task]))
         _order(work, then, INVERSE[then_task], first, INVERSE[first_task], flags, requires_all)
 
@@ -279,8 +281,8 @@ def first_actions(work: Work, rsc: Resource, task: str) -> list[Action]:
 def _is_notified_bundle(rsc: Resource) -> bool:
     """Say whether it is a bundle whose instances are told of each other.
 
-    Who is ordered after such a bundle waits for it to begin, not to be done: a weaker promise than
-    of any other resource, but what Pacemaker makes of it.
+    In Pacemaker, who is ordered after such a bundle only waits for it to begin. A mandatory order
+    here also waits for the resource inside (`_order`).
     """
     return rsc.kind is Kind.BUNDLE and any(child.is_notified for child in rsc.children)
 
@@ -312,6 +314,11 @@ def _order(
     for one in first_actions(work, first, first_task):
         for other in then_actions(then, then_task):
             tie(one, other, flags)
+    if flags & Tie.MANDATORY and _is_notified_bundle(first):
+        inside = next(child for child in first.children if child.is_notified)
+        for one in first_actions(work, inside, first_task):
+            for other in then_actions(then, then_task):
+                tie(one, other, Tie.ORDER)
 
 
 def _interleaves(first: Resource, first_task: str, then: Resource) -> bool:
@@ -346,10 +353,17 @@ def _order_interleaved(
                         continue
                     for other in then_actions(child, then_task):
                         tie(one, other, flags)
-            if not partners and flags & Tie.BLOCKS and then_task in ("start", "promote"):
-                for other in then_actions(child, then_task):
-                    for part in _leaves(other):
-                        part.block("no partner on its node")
+            if not partners and then_task in ("start", "promote"):
+                _block_without_partner(child, then_task, flags, is_needed=not is_current)
+
+
+def _block_without_partner(child: Resource, task: str, flags: int, *, is_needed: bool) -> None:
+    """Keep an instance from rising; under an asymmetric order, what is up already stays up."""
+    is_asymmetric = is_needed and flags & Tie.ASYMMETRIC
+    for action in then_actions(child, task):
+        for part in _leaves(action):
+            if flags & Tie.BLOCKS or (is_asymmetric and not part.is_optional):
+                part.block("no partner on its node")
 
 
 def _instances(rsc: Resource, task: str) -> list[Resource]:

@@ -1,7 +1,8 @@
 """Phase: the plan as values: the required and possible actions with what they wait for.
 
-What is only optional, or impossible, is left out, and so are the waits for it. Orders that go in a
-circle are cut, and reported (`loops`). Each action gets all that who carries it out
+What is only optional, or impossible, is left out, and so are the waits for it: `spread` and
+`limits` have blocked whatever may not go ahead without it. Orders that go in a circle are cut, and
+reported (`loops`). Each action gets all that who carries it out
 must know: parameters, time limit, expected result. Where everything will be then is told too.
 """
 
@@ -19,7 +20,7 @@ from paceline.scheduler.parameters import (
     timeout_ms_of,
 )
 from paceline.scheduler.remote import is_line_broken
-from paceline.scheduler.spread import is_possible, is_required
+from paceline.scheduler.spread import is_possible, is_required, leaves
 from paceline.scheduler.work import (
     ROLE_NAMES,
     Action,
@@ -55,6 +56,7 @@ def make_plan(work: Work) -> Plan:
         action.in_graph = True
     edges = {action.number: _inputs(action) for action in chosen}
     cut_loops(work, chosen, edges)
+    chosen = [action for action in chosen if action.in_graph]
     actions = tuple(_planned(work, action, edges[action.number]) for action in chosen)
     return Plan(
         actions=actions,
@@ -97,15 +99,17 @@ def _is_in_graph(action: Action) -> bool:
 
 
 def _inputs(action: Action) -> list[int]:
-    numbers: list[int] = []
-    seen: set[int] = set()
+    numbers: set[int] = set()
     for first, kind in action.after:
-        if not first.in_graph or first.number in seen:
+        if not first.in_graph and not first.is_summary:
             continue
         if kind & _CONDITIONAL and not _applies(first, action, kind):
             continue
-        seen.add(first.number)
-        numbers.append(first.number)
+        if first.in_graph:
+            numbers.add(first.number)
+        elif first.task in ("stopped", "demoted"):
+            # A collective that cannot stop as a whole is still waited for, as far as it does.
+            numbers.update(leaf.number for leaf in leaves(first) if leaf.in_graph)
     return sorted(numbers)
 
 

@@ -4,7 +4,7 @@ Staying resources get an optional stop and start too: if something they depend o
 become required (`spread`), and that is the restart.
 """
 
-from paceline.scheduler.actions import cluster_action, get_action, tie
+from paceline.scheduler.actions import INVERSE, cluster_action, get_action, tie
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -18,9 +18,28 @@ def make_primitive_actions(work: Work, rsc: Resource) -> None:
     needs_stop, reason = _needs_stop(work, rsc)
     stops, demotes = _down(work, rsc, needs_stop, reason)
     start, promote = _up(work, rsc, needs_stop, reason)
+    _continue_in_flight(rsc)
     _tie_own(stops, demotes, start, promote)
     if rsc.is_removed:
         _delete_removed(work, rsc)
+
+
+def _continue_in_flight(rsc: Resource) -> None:
+    """Require the operations that are under way, so that others wait for them.
+
+    The log carries them over to the new plan and does not begin them again. So this also holds
+    for a resource that has become unmanaged since.
+    """
+    for action in rsc.actions if rsc.in_flight else ():
+        task = rsc.in_flight.get(action.node.name) if action.node is not None else None
+        if task == "promote" and rsc.is_notified:
+            # The earlier plan notifies of it, and the log holds all starts until it has ended.
+            continue
+        if action.task == task and action.require(f"{task} pending"):
+            action.is_repeated = task in ("start", "promote")
+        elif not rsc.is_managed and task in ("stop", "demote") and action.task == INVERSE[task]:
+            # Nothing will bring it back, so others must not count on it.
+            action.block(f"{rsc.id} is not managed")
 
 
 def _continues_migration(rsc: Resource) -> bool:
@@ -63,6 +82,8 @@ def _needs_stop(work: Work, rsc: Resource) -> tuple[bool, str]:
         return True, "what fills it failed"
     if rsc.blocked:
         return True, "blocked"
+    if chosen is not None and rsc.in_flight.get(chosen.name) == "stop":
+        return True, "stop pending"
     if rsc.role is Role.PROMOTED and rsc.next_role is Role.STARTED:
         return True, "promoted, which it never should be"
     return False, ""
@@ -161,7 +182,7 @@ def _tie_own(
         for stop in stops:
             tie(demote, stop, Tie.ORDER | Tie.THEN_REQUIRES_FIRST_IF_PROMOTED)
         if promote is not None:
-            tie(demote, promote, Tie.ORDER | Tie.FIRST_REQUIRES_THEN)
+            tie(demote, promote, Tie.ORDER | Tie.FIRST_REQUIRES_THEN | Tie.RESTART)
         if start is not None:
             tie(demote, start, Tie.ORDER)
     for stop in stops:

@@ -11,6 +11,7 @@ from paceline.scheduler.constraints import (
 )
 from paceline.scheduler.fencing import make_fence_actions
 from paceline.scheduler.history import HistoryReader
+from paceline.scheduler.limits import block_surplus, find_families, order_former_names
 from paceline.scheduler.migration import (
     mark_migratable,
     settle_migrations,
@@ -93,9 +94,13 @@ def decide(work: Work, reader: HistoryReader) -> None:
     make_fence_actions(work)
     make_unfence_actions(work)
     order_probes_of_firsts(work)
+    families = find_families(work)
+    order_former_names(families)
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)
+    while block_surplus(families):
+        spread_with_migrations(work)
     order_instances(work)
     settle_migrations(work)
     make_notifications(work)

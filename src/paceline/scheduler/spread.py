@@ -8,6 +8,7 @@ and hand on to the parts what is asked of them.
 from collections import deque
 
 from paceline.model.scores import INFINITY
+from paceline.scheduler.actions import INVERSE
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
@@ -198,6 +199,8 @@ class Spreader:
             self.require(first, f"before {describe(then)}")
             if _is_stuck(first):
                 self.block(then, f"after {describe(first)}")
+        if kind & Tie.STUCK_BLOCKS and asks(then) and _is_stuck(first):
+            self.block(then, f"after {describe(first)}")
         if kind & Tie.RESTART:
             self._restart(first, then)
         if kind & Tie.BLOCKS and not is_possible(first) and not _is_harmless(first):
@@ -208,7 +211,8 @@ class Spreader:
     def _restart(self, stop: Action, start: Action) -> None:
         rsc = start.resource
         is_repeated = start.is_repeated and start.node is stop.node
-        if not start.is_optional and not is_repeated:
+        is_interrupted = stop.task == "stop" or _loses_dependency(stop)
+        if not start.is_optional and not is_repeated and is_interrupted:
             self.require(stop, start.reason or "restart")
         if not start.is_runnable and rsc is not None and rsc.is_managed:
             self.require(stop, start.reason or "cannot stay")
@@ -220,9 +224,16 @@ class Spreader:
         rsc = then.resource
         if rsc is None or is_possible(first):
             return
-        if then.task in ("start", "running") and rsc.is_active() and not is_required(then):
+        if then.task in ("start", "promote") and rsc.is_active() and not is_required(then):
             return
         self.block(then, f"after {describe(first)}")
+
+
+def _loses_dependency(demote: Action) -> bool:
+    """Say whether something that the promoted role depends on is stopped or demoted."""
+    return any(
+        kind & Tie.THEN_REQUIRES_FIRST and asks(then) for then, kind in demote.before
+    ) or any(_loses_dependency(each) for each in demote.parents)
 
 
 def _kept_by_migration(first: Action, then: Action) -> int:
@@ -254,7 +265,8 @@ def _is_harmless(first: Action) -> bool:
         rsc = first.resource
         if rsc is None or rsc.is_managed or rsc.blocked:
             return False
-        return first.node in rsc.running_on
+        is_going_down = INVERSE[first.task] in rsc.in_flight.values()
+        return first.node in rsc.running_on and not is_going_down
     return first.task in ("stop", "demote") and not is_required(first)
 
 

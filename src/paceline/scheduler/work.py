@@ -312,8 +312,9 @@ class ResourceAsItIs(ResourceAsConfigured):
     """And what is so now: where it runs, in which role, what failed; `history` fills it."""
 
     __slots__ = (
-        "dangling_on", "failed", "failed_nodes", "failed_promotions", "failure_ignored",
-        "failures", "history", "is_removed", "is_removed_filler", "known_on", "lock_ms",
+        "dangling_on", "failed", "failed_demotions", "failed_nodes", "failed_promotions",
+        "failure_ignored", "failures", "history", "in_flight",
+        "is_removed", "is_removed_filler", "known_on", "lock_ms",
         "lock_node", "must_restart", "on_fail", "partial_source", "partial_target", "pending_node",
         "pending_task", "promotion_failed", "role", "role_on", "running_on", "start_pending",
         "stop_failed", "wants_stop",
@@ -341,6 +342,10 @@ class ResourceAsItIs(ResourceAsConfigured):
         """Its promotion failed: until it was restarted another instance is to be promoted."""
         self.failed_promotions: set[str] = set()
         """The nodes where a promotion failed, until that is cleared or expires."""
+        self.failed_demotions: set[str] = set()
+        """The nodes where its demotion failed: it may be promoted there until it is stopped."""
+        self.in_flight: dict[str, str] = {}
+        """By node: the task of the operation that is under way where it is active."""
         self.start_pending = False
         self.pending_task = ""
         self.pending_node: Node | None = None
@@ -483,7 +488,7 @@ class Tie:
     BLOCKS: Final = 16
     """`then` cannot happen if `first` cannot."""
     RESTART: Final = 32
-    """`first` is the stop within a restart and `then` the start."""
+    """`first` is the stop within a restart and `then` the start; likewise demote and promote."""
     SAME_NODE: Final = 64
     SAME_NODE_IF_REQUIRED: Final = 128
     """Only where `first` is required, and on the same node."""
@@ -491,12 +496,18 @@ class Tie:
     """Only where `first` does not wait for `then` (two migrations that want each other's room)."""
     IF_FIRST_UNMIGRATABLE: Final = 512
     SERIALIZE: Final = 2048
+    STUCK_BLOCKS: Final = 1024
+    """A required `then` cannot happen if `first` is a required stop or demote that cannot."""
     ASYMMETRIC: Final = 4096
     """`then` may only be done if `first` is done in this same plan or was already."""
     MIN_RUNNABLE: Final = 8192
     """Enough of several `first` must be possible."""
     PROBE: Final = 65536
     """A probe that only matters if what it waits for is not active yet."""
+    MANDATORY: Final = (
+        FIRST_REQUIRES_THEN | THEN_REQUIRES_FIRST | BLOCKS | STUCK_BLOCKS | ASYMMETRIC
+    )
+    """A mask: the tie of a mandatory order has at least one of these."""
 
 
 class Action:
