@@ -108,7 +108,7 @@ class LiveCib:
         for _ in range(SUBMITS_MAX - 1):
             self._pause(RETRY_SECONDS)
             try:
-                return self._daemon.ask(request, timeout_ms=PUSH_TIMEOUT_MS)
+                return self._daemon.ask({**request, "repeated": True}, timeout_ms=PUSH_TIMEOUT_MS)
             except UnreachableError as error:
                 lost = error
         raise UnreachableError(f"{UNKNOWN} ({lost})") from lost

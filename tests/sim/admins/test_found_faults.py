@@ -1,0 +1,24 @@
+"""Faults that real commands found in the simulator, each reduced to a few commands."""
+
+from calm_cluster import calm_cluster
+
+from paceline.model.identifiers import NodeId
+from paceline.sim.admins.drawing import Line
+
+
+def test_change_is_not_reported_as_refused_when_it_is_sent_again_without_quorum() -> None:
+    with calm_cluster() as cluster:
+        world, first, second = cluster.world, cluster.machine("node1"), cluster.machine("node2")
+        assert second.daemon is not None
+        replica, before = second.daemon.replica, second.daemon.replica.version
+        first.disk.is_failing = True
+        job = world.operators.type(Line(argv=("pcs", "resource", "disable", "d")), first)
+        while replica.version == before:
+            cluster.wait(0.0001)
+        world.engine.cut([frozenset({NodeId(1)})])
+        world.devices.trouble = "fail"
+        first.kill_daemon()
+        cluster.wait(60)
+        assert "Stopped (disabled)" in cluster.do("pcs status resources", on="node2")
+        assert job.end is not None
+        assert "nobody can say whether it took effect" in job.end.err
