@@ -168,7 +168,8 @@ class Operators:
         if not lines or self._is_over:
             return
         line, able = lines.pop(0), self._able()
-        machine = home if home in able or not able else chance.pick(able)
+        needs_files = any(word.startswith(FOLDER) for word in line.argv)
+        machine = home if home in able or needs_files or not able else chance.pick(able)
         if line.on in self.network.hosts:
             machine = self.network.hosts[line.on].machine
 

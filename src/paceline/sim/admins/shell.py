@@ -67,7 +67,9 @@ class Shell:
         def pause(seconds: float) -> None:
             self._process.pause(int(seconds * 1000))
 
-        return LiveCib(self._daemon, user=USER, client=program, pause=pause)
+        return LiveCib(
+            self._daemon, user=USER, client=program, wants_durable=program in TOOLS, pause=pause
+        )
 
     def _ports(self, places: Places) -> Ports:
         host, process, path = self._host, self._process, places.cib_file
