@@ -25,6 +25,9 @@ SPOKEN = ("paceline.model", "paceline.replica")
 """The packages whose values go in and out, but for what a configuration is read into."""
 UNSPOKEN = "paceline.model.configuration"
 
+FORMER_NAMES = {"Activation": "Started"}
+"""What earlier releases called a class of today."""
+
 
 class OldReplica:
     """A `DrivenReplica` of the old release."""
@@ -107,7 +110,7 @@ class Classes:
         kind = type(value)
         if self._found.get(kind.__name__) is kind:
             return value
-        target = self._found[kind.__name__]
+        target = self._found.get(kind.__name__) or self._found[FORMER_NAMES[kind.__name__]]
         # A field that only one of them has is passed over, as where it is read from bytes.
         common = [name for name in kind.__struct_fields__ if name in target.__struct_fields__]
         return target(**{name: self.take(getattr(value, name)) for name in common})

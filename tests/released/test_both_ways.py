@@ -24,7 +24,10 @@ def is_within(found: object, written: object) -> bool:
 
 
 def without_new_questions(written: str) -> str:
-    """Leave out calls and requests that the old release has not: it refuses them, and goes on."""
+    """Leave out calls and requests that the old release has not: it refuses them, and goes on.
+
+    Also the entry that is only sent when no old release is a member.
+    """
     old = (HERE / "a33746a" / "samples.jsonl").read_text().splitlines()
     known = {(sample["kind"], sample["class"]) for sample in map(json.loads, old)}
     questions = ("request", "node request", "node answer")
@@ -32,6 +35,7 @@ def without_new_questions(written: str) -> str:
         json.dumps(sample)
         for sample in map(json.loads, written.splitlines())
         if sample["kind"] not in questions or (sample["kind"], sample["class"]) in known
+        if sample["class"] != "ActivationReleased"
     )
 
 

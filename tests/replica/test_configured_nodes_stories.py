@@ -2,7 +2,7 @@
 
 import re
 
-from replica_bus import Bus
+from replica_bus import Bus, Node
 from replica_stories import ORIGIN, started
 
 from paceline.replica.member.cib_root import EMPTY_CIB
@@ -55,3 +55,15 @@ def test_a_node_that_is_away_stays_removed() -> None:
     bus.settle()
     bus.tick(1000)
     assert _nodes(bus) == [("1", "worker1"), ("2", "worker2")]
+
+
+def test_an_old_name_is_no_member_when_another_has_its_id() -> None:
+    bus = started(Bus("worker1", "worker2", "old"), "worker1", "worker2", "old")
+    bus.crash("old")
+    del bus.nodes["old"]
+    bus.nodes["new"] = Node("new", 3)
+    bus.settle()
+    bus.start("new")
+    bus.settle()
+    nodes = {node.name: node for node in bus.replica("worker1").status().nodes}
+    assert (nodes["old"].is_member, nodes["new"].is_member) == (False, True)

@@ -9,7 +9,14 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import EXIT_STAYS_DOWN
 from paceline.replica.events import Departure, InboxEmpty, LoopStalled
-from paceline.replica.requests import ConfirmOff, FenceNode, ForgetFencing, ForgetNode, Outcome
+from paceline.replica.requests import (
+    ConfirmOff,
+    FenceNode,
+    ForgetFencing,
+    ForgetNode,
+    Outcome,
+    ReleaseActivation,
+)
 
 
 def two_nodes(**more: object) -> Bus:
@@ -194,6 +201,10 @@ def test_lost_node_is_forgotten_only_when_it_is_off_or_a_person_vouches_for_that
     answer = bus["worker2"].replies[asked]
     assert (answer.outcome, answer.code) == (Outcome.REFUSED, "node-unclean")
     assert len(bus["worker2"].executed) == before
+    asked = bus.ask("worker2", ForgetNode(node=NodeName("worker1"), is_off=True))
+    bus.settle()
+    assert bus["worker2"].replies[asked].code == "node-active"
+    bus.ask("worker2", ReleaseActivation(resource="IP", node=NodeName("worker1"), user="root"))
     asked = bus.ask("worker2", ForgetNode(node=NodeName("worker1"), is_off=True))
     bus.settle()
     assert bus["worker2"].replies[asked].outcome is Outcome.ACKNOWLEDGED

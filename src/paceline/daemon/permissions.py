@@ -36,7 +36,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
 from paceline.model.status import ClusterStatus
-from paceline.replica.log.apply_remotes import is_stopped
+from paceline.replica.log.history_rows import is_stopped
 
 RIGHTS: Mapping[type[Ask], Right] = {
     AskState: Right.READ,

@@ -72,6 +72,10 @@ class PlannedAction(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=T
     after: tuple[ActionId, ...] = ()
     fencers: tuple[NodeName, ...] = ()
     """Of a fencing: the members that can carry it out, best first. Nobody: whoever is there."""
+    resource_parameters: tuple[tuple[str, str], ...] | None = None
+    """The resource's own parameters, where the operation adds some to them in `parameters`."""
+    lock_ms: int = 0
+    """Of a stop under `shutdown-lock`: since when the resource is kept for this node."""
 
 
 class Finding(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):

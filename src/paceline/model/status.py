@@ -12,6 +12,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.activation import Activation, Refusal
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
@@ -148,6 +149,10 @@ class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
     history: tuple[HistoryEntry, ...] = ()
     reach: Reach | None = None
     """Of a remote or guest node of a running cluster; a file does not say it."""
+    activations: tuple[Activation, ...] = ()
+    """What may be active here, whatever the history says. Only a running cluster knows them."""
+    is_unheard: bool = False
+    """Its Corosync runs, and its daemon has not yet reported what is active there."""
 
     @property
     def is_silent(self) -> bool:
@@ -240,3 +245,5 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     behind: tuple[NodeName, ...] = ()
     is_engine_blocked: bool = False
     """Corosync lives on this node and takes no messages: the cluster can decide nothing."""
+    refusals: tuple[Refusal, ...] = ()
+    """What the interlock has refused, until a cleanup of the resource."""

@@ -23,8 +23,8 @@ The parts, from the border inwards:
 
     member/             what this member does
     membership          Hello, Suspect, signs of life, the bar after a stall (local_word, liveness)
-    coordinator         the coordinator: Halt, scheduler, plan                       (coordination)
-    execution           this node's operations and their results      (results, batches, leftovers)
+    coordinator         the coordinator: Halt, scheduler, plan          (coordination, copy_limits)
+    execution           this node's operations and their results (results, batches, own_activations)
     remote_links        the connections to the remote nodes that it holds          (remote_results)
     fence_orders        the fencings that this member executes            (fence_devices, fence_run)
     answering           clients' requests until they are answered      (pending_requests, cib_root)
@@ -37,6 +37,8 @@ The parts, from the border inwards:
     log                 entries in, the same state out
     views               what all said, and the view that follows                       (durability)
     apply_nodes, apply_requests, apply_plans, apply_fencing, apply_results    what entries do
+    apply_activations   the records of what may be active where (rules: activations)
+    interlock           no start or promotion beyond the allowed copies, whatever a plan says
     apply_remotes       who holds a remote node, and what its history is worth
     plan_run            a plan under way, as a function of the log
     tables              the state, with one way back for an entry that fails

@@ -2,8 +2,11 @@
 
 from msgspec import Struct
 
-from paceline.model.identifiers import NodeId, NodeName, ResourceId
-from paceline.model.plan import Agent
+from paceline.model.activation import Activation
+from paceline.model.identifiers import NodeId, NodeName
+
+Started = Activation
+"""An activation record as its node stores it, for the next daemon of the same boot."""
 
 
 class Identity(Struct, frozen=True, gc=False, kw_only=True):
@@ -23,13 +26,6 @@ class Identity(Struct, frozen=True, gc=False, kw_only=True):
     def is_life(self, node: NodeName, boot_id: str, incarnation: int) -> bool:
         """Say whether this very life of this node is meant."""
         return (node, boot_id, incarnation) == (self.node, self.boot_id, self.incarnation)
-
-
-class Started(Struct, frozen=True, gc=False, kw_only=True):
-    """A resource that an earlier daemon of this boot started, and none has stopped since."""
-
-    resource: ResourceId
-    agent: Agent
 
 
 class CibCopy(Struct, frozen=True, gc=False, kw_only=True):

@@ -82,8 +82,10 @@ class Replica:
         self._settings = settings = SettingsReader(self._state, lambda: outlet.wall_ms)
         self._notes = Notes(identity, log, outlet)
         self._disk = disk = Disk(log, outlet, settings, stored, recovered)
-        self._membership = Membership(identity, log, outlet, self._liveness, disk)
         self._execution = Execution(identity, log, outlet, settings, stored.started)
+        self._membership = Membership(
+            identity, log, outlet, self._liveness, disk, self._execution.activations.all
+        )
         self._fencing = FenceOrders(identity, log, outlet, settings)
         self._answering = Answering(identity, log, outlet, settings, disk)
         self._coordinator = Coordinator(identity, log, outlet, settings, self.status)
@@ -326,13 +328,12 @@ class Replica:
             membership.view_established,
             watchdog.view_established,
             waits.view_established,
-            execution.tell_leftovers,
             answering.view_established,
             leaving.view_established,
         )
         tell(happened.ViewOpened, leaving.view_opened)
         # The disk
-        tell(happened.StateTaken, disk.state_taken, execution.tell_leftovers)
+        tell(happened.StateTaken, disk.state_taken)
         tell(happened.EpochRaised, disk.epoch_raised)
         tell(happened.DurabilityMoved, answering.durability_moved)
         # Plans and what they do
@@ -353,7 +354,8 @@ class Replica:
         tell(happened.FlightsHalted, execution.flights_halted)
         tell(happened.BatchApplied, execution.batch_applied)
         tell(happened.ResourceReported, notes.resource_reported)
-        tell(happened.HistoryForgotten, execution.tell_leftovers)
+        tell(happened.InterlockRefused, notes.interlock_refused)
+        tell(happened.RecordReleased, notes.record_released, execution.record_released)
         tell(happened.FencingTooEarly, waits.fencing_too_early)
         tell(happened.FencingEnded, notes.fencing_ended)
         # Nodes and requests

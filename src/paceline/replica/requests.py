@@ -99,10 +99,19 @@ class ForgetNode(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     """Drop everything known of a node that was removed from the cluster.
 
     With fencing on, one that was lost is kept until it is off, or `is_off` vouches for that.
+    One with activation records is kept until they have ended.
     """
 
     node: NodeName
     is_off: bool = False
+
+
+class ReleaseActivation(Struct, frozen=True, gc=False, kw_only=True, tag="ReleaseActivation"):
+    """An administrator confirms that a resource is not active on a node (`paceline release`)."""
+
+    resource: str
+    node: NodeName
+    user: str
 
 
 class Shutdown(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -119,6 +128,7 @@ Request = (
     | ConfirmOff
     | ForgetFencing
     | ForgetNode
+    | ReleaseActivation
     | Shutdown
 )
 

@@ -8,6 +8,7 @@ The phases, in the order in which they run (`reading` calls those that only read
                    (configured_resources makes all; bundle_shape: how many replicas)
     history        the current state and the failures, from each node's operation history
                    (history_names, history_migrations, history_effects)
+    activations    what may be active by a record, though no history says so; starts wait for it
     narrowing      among many remote nodes, what few can run has no score on the others
     remote         remote and guest nodes are as their connection is
     failures       fail counts ban nodes

@@ -44,6 +44,11 @@ class HistoryNames:
             # What was started before replicas were told apart is stopped under its old name.
             if inside is not None and not (clone.is_unique and name == base):
                 return inside
+            if not clone.is_unique and name != base and _is_recorded(node, name):
+                # It was started while the clone was unique, and only that name stops it.
+                numbered = self._surplus(clone, base)
+                numbered.agent_id = ResourceId(name)
+                return numbered
             if not clone.is_unique:
                 return self._instance_on(clone, base, node, name)
         return self._removed(name, entries[0])
@@ -117,6 +122,10 @@ class HistoryNames:
                 filler.container = container
                 container.fillers.append(filler)
         return rsc
+
+
+def _is_recorded(node: Node, name: str) -> bool:
+    return node.status is not None and any(one.resource == name for one in node.status.activations)
 
 
 def _replica_on(clone: Resource, node: Node) -> Resource | None:

@@ -58,6 +58,11 @@ def make_nodes(work: Work) -> None:
             and not configuration.nodes
         ):
             _add(work, Node(state.name, str(state.node_id or state.name), "member"))
+        elif state.name not in work.node_by_name and _may_run_something(state):
+            # Deleting a node's entry stops nothing there: it stays until it is known to be empty.
+            removed = Node(state.name, str(state.node_id or state.name), state.kind.value)
+            removed.is_removed = True
+            _add(work, removed)
     work.nodes.sort(key=lambda node: natural_key(node.name))
     for index, node in enumerate(work.nodes):
         node.index = index
@@ -82,6 +87,11 @@ def make_nodes(work: Work) -> None:
         site = node.attributes.get("site-name")
         if site is not None:
             node.attributes.setdefault("#site-name", site)
+
+
+def _may_run_something(state: NodeStatus) -> bool:
+    """Say whether the node has records, or is a member that was in the cluster and never left."""
+    return bool(state.activations) or (state.kind is NodeKind.MEMBER and state.is_expected)
 
 
 def _removed_remote_names(status: ClusterStatus) -> list[tuple[str, str]]:

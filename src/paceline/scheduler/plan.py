@@ -204,6 +204,12 @@ def _operation(
         target_rc=action.target_rc or 0,
         agent=rsc.agent,
         parameters=tuple(sorted(plain.items())),
+        resource_parameters=(
+            tuple(sorted(resource_parameters(work, rsc, node).items()))
+            if operation is not None and operation.parameters
+            else None
+        ),
+        lock_ms=rsc.lock_ms if task == "stop" and rsc.lock_node is node else 0,
         meta=tuple(sorted(agent_meta(work, action, rsc, node, meta, timeout_ms).items())),
         notify=action.notify,
         cancels=action.cancels,

@@ -1,6 +1,7 @@
 """One run: the phases in their order. `Work` carries what they make from one to the next."""
 
 from paceline.model.snapshot import Snapshot
+from paceline.scheduler.activations import find_unheard, order_after_activations
 from paceline.scheduler.anti_colocation import order_anti_colocations
 from paceline.scheduler.cleanup import make_cleanup_actions
 from paceline.scheduler.constraints import (
@@ -69,6 +70,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
     apply_exclusive_discovery(work)
     keep_narrow(work)
     doubts = find_doubts(work)
+    unheard = find_unheard(work)
     read_colocations(work)
     sort_resources(work)
     sort_by_wishes(work)
@@ -87,6 +89,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
         check_history(work, rsc, reader.counts)
     apply_orders(work)
     make_probes(work)
+    order_after_activations(work, unheard)
     order_anti_colocations(work)
     make_cleanup_actions(work, reader)
     order_remote_actions(work)

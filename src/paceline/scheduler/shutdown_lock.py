@@ -1,5 +1,5 @@
 """Phase: shutdown locks. With `shutdown-lock`, what ran on a node that was shut down cleanly stays
-stopped until that node is back, or until `shutdown-lock-limit` has passed.
+stopped until it starts there again, or until `shutdown-lock-limit` has passed.
 """
 
 from paceline.cib.read_attributes import number_or
@@ -53,7 +53,7 @@ def _end_lock(work: Work, rsc: Resource) -> None:
     node = rsc.lock_node
     if node is None:
         return
-    if node.is_online and not node.is_shutting_down:
+    if node in rsc.running_on and not node.is_shutting_down:
         rsc.lock_node = None
         return
     if rsc.running_on and node not in rsc.running_on:

@@ -64,6 +64,7 @@ from paceline.model.operation import FenceOperation, Operation
 from paceline.model.plan import Agent
 from paceline.model.status import OperationOutcome
 from paceline.ports.clock import Clock
+from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.identity import Started
 
 MONITOR_TRIES = 2
@@ -135,6 +136,7 @@ class AgentRunner:
 
     def run(self, operation: Operation, on_answer: AnswerHandler) -> None:
         """Run the agent of an operation once; a resource is stopped as it was started."""
+        operation = self._started.as_started(operation)
         agent = operation.action.agent
         if agent is None:
             self._later(on_answer, not_run("the operation names no agent"))
@@ -143,7 +145,7 @@ class AgentRunner:
             self._run_device(operation, agent.agent_type, on_answer)
             return
         try:
-            self._started.begins(operation.action)
+            is_first = self._started.begins(operation.action)
         except OSError as error:
             self._later(on_answer, self._no_room(error))
             return
@@ -154,10 +156,13 @@ class AgentRunner:
 
         def answered(answer: Answer) -> None:
             with contextlib.suppress(OSError):  # then it is stopped as it was noted before
-                self._started.ended(operation.action, answer.outcome, answer.rc)
+                self._started.ended(operation.action, answer.outcome, answer.rc, is_first=is_first)
             self._reloads.record(operation.action, path, answer, on_answer)
 
-        self._run_agent(self._started.as_started(operation), agent, answered)
+        if operation.action.task == RELEASE_TASK:
+            self._later(answered, Answer(outcome=OperationOutcome.DONE, rc=0))
+        else:
+            self._run_agent(operation, agent, answered)
 
     def started(self) -> tuple[Started, ...]:
         """Return what this boot has started and not stopped since."""

@@ -5,6 +5,12 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
 from paceline.model.status import FencingRecord, OperationOutcome
+from paceline.replica.log.apply_activations import (
+    end_activations,
+    end_locks,
+    forget_inactive,
+    has_activations,
+)
 from paceline.replica.log.apply_remotes import forget_arrivals, lose_holders
 from paceline.replica.log.entries import GraceOver, Guarded, Left
 from paceline.replica.log.happenings import Happening, NodeChanged, NodeLeft
@@ -80,7 +86,10 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
 
 
 def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: bool) -> None:
-    """A node's life is over for certain: nothing runs there, its volatile state goes.
+    """A daemon's life is over for certain: its volatile state goes.
+
+    Fencing ends the node's activation records. A clean leave does not: in maintenance, or
+    unmanaged, resources keep running there.
 
     It can acknowledge nothing without the others any more, so that they need not hear from it.
     """
@@ -93,7 +102,10 @@ def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: 
     forget_arrivals(state, node)
     lose_holders(state, [other.name for other in state.nodes.values() if other.name != node])
     state.drop_flights(node)
-    state.history_of(node).clear()
+    if is_fenced:
+        end_activations(state, node)
+        end_locks(state, node)
+    forget_inactive(state, node)
     for place, via in state.reporters.items():
         if via == node:
             state.reporters.drop(place)
@@ -124,7 +136,7 @@ def apply_departure(
         return ""
     if sender != view.coordinator or row.presence is not Presence.MISSING:
         return "moot"
-    if not view.is_quorate:
+    if not view.is_quorate and not (entry.is_allowed_without_quorum and has_activations(state)):
         return "no-quorum"
     state.nodes.put(
         entry.node,

@@ -5,9 +5,12 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from paceline.model.activation import Activation, Refusal, configured_name
+from paceline.model.errors import InvariantError
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import Reach
+from paceline.replica.log import apply_activations as activations
 from paceline.replica.log import apply_remotes as remotes
 from paceline.replica.log.apply_fencing import (
     OFF_TASKS,
@@ -34,11 +37,13 @@ from paceline.replica.log.happenings import (
     FlightBegan,
     FlightsHalted,
     Happening,
+    InterlockRefused,
     PlanBegan,
     PlanEnded,
     RequestApplied,
     ShutdownReached,
 )
+from paceline.replica.log.interlock import find_refusal
 from paceline.replica.log.plan_run import (
     SHUTDOWN_TASK,
     Eligible,
@@ -47,11 +52,13 @@ from paceline.replica.log.plan_run import (
 )
 from paceline.replica.log.tables import Answered, Cell, NodeRow, Presence, State, Table
 from paceline.replica.log.views import View
-from paceline.replica.packed_plans import open_piece
+from paceline.replica.packed_plans import PackedPlan, open_piece
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.replica.steps import Steps, in_portions
 
 PlanEntry = Halted | Results | FenceReported | SeenDeadline
+REFUSALS_MAX = 20
+"""How many refusals are kept, and reported of one plan: a few show the bug."""
 
 
 class PlanApplier:
@@ -65,6 +72,7 @@ class PlanApplier:
         """Begin without a plan."""
         self._state = state
         self._run: Cell[PlanRun | None] = Cell(state.undo, None)
+        self._planned: Cell[Planned | None] = Cell(state.undo, None)
         self._closing: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
         self._over: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
         self.view: View | None = None
@@ -164,6 +172,7 @@ class PlanApplier:
             remotes.note_connection(state, connection)
         # Replaced ones are kept while others are to be told of what they have in flight.
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
+        self._planned.value = replace(entry, plan=PackedPlan())
         self.based.value = entry.based_position
         late = [
             action
@@ -267,10 +276,55 @@ class PlanApplier:
                     # A lost daemon's node, or a remote one without a holder: its return plans anew.
                     run.hold(each.ref)
                     return ()
-                self._put_in_flight(each.ref, action, row)
+                wanted = activations.find_wanted(self._state, action)
+                refusal = self._ask_interlock(run, action, wanted) if wanted is not None else None
+                if refusal is not None:
+                    self._refuse(run, each, refusal)
+                    return ()
+                is_new = wanted is not None and activations.begin_activation(self._state, wanted)
+                activations.begin_lock(self._state, action)
+                self._put_in_flight(each.ref, action, row, has_recorded=is_new)
                 return ()
 
-    def _put_in_flight(self, ref: str, action: PlannedAction, executor: NodeRow) -> None:
+    def _ask_interlock(
+        self, run: PlanRun, action: PlannedAction, wanted: Activation
+    ) -> Refusal | None:
+        """Check an action against the records. With fencing off, a lost node counts as empty."""
+        state, planned = self._state, self._planned.value
+        if planned is None:
+            raise InvariantError("only a plan that was delivered has actions")
+        records = state.activations.get(configured_name(wanted.resource)) or ()
+        if not planned.is_fencing_on:
+            records = tuple(each for each in records if not activations.is_lost(state, each.node))
+        return find_refusal(
+            action.task,
+            wanted,
+            records,
+            planned.limits.allowance_of(wanted.resource),
+            unfenced=[
+                each.node
+                for each in records
+                if each.node in run.fence_targets or not activations.is_reachable(state, each.node)
+            ],
+        )
+
+    def _refuse(self, run: PlanRun, each: Eligible, refusal: Refusal) -> None:
+        """Hold the action. That is a bug in the scheduler, unless the plan is already outdated."""
+        run.hold(each.ref)
+        if not self.is_wanted and run.refused.value < REFUSALS_MAX:
+            run.refused.value += 1
+            earlier = [known for known in self._state.refusals.value if known != refusal]
+            self._state.refusals.value = (*earlier, refusal)[-REFUSALS_MAX:]
+            self._happened.append(InterlockRefused(refusal=refusal))
+
+    def _retry_refused(self) -> None:
+        """Records have changed: what the interlock refused may be allowed now."""
+        if self.run is not None and self.run.refused.value:
+            self._state.want_plan("records changed after the interlock refused an action")
+
+    def _put_in_flight(
+        self, ref: str, action: PlannedAction, executor: NodeRow, *, has_recorded: bool = False
+    ) -> None:
         target = self._state.remotes.get(action.node) if action.kind is ActionKind.FENCE else None
         flight = Flight(
             ref=ref,
@@ -280,6 +334,7 @@ class PlanApplier:
             incarnation=executor.incarnation,
             position=self._state.core.value.position,
             hold=target.hold if target is not None else None,
+            has_recorded=has_recorded,
         )
         self._state.flights.put(ref, flight)
         self._happened.append(FlightBegan(flight=flight))
@@ -295,7 +350,7 @@ class PlanApplier:
             return ""
         if entry.target not in state.nodes and entry.target not in state.remotes:
             return "unknown-node"
-        if not view.is_quorate:
+        if not self._may_fence(entry):
             return "no-quorum"
         action = PlannedAction(
             id=0,  # type: ignore[arg-type]  # not an action of a plan: no number of one
@@ -317,6 +372,13 @@ class PlanApplier:
         state.remember_answer(entry.request_id, Answered(answer=answer, fence_ref=ref))
         state.want_plan(f"{entry.target} is being fenced")
         return ""
+
+    def _may_fence(self, entry: FenceWanted | Planned | None) -> bool:
+        """Say whether there is quorum, or `no-quorum-policy=ignore` does without it."""
+        is_allowed = entry is not None and entry.is_allowed_without_quorum
+        return self.view is not None and (
+            self.view.is_quorate or (is_allowed and activations.has_activations(self._state))
+        )
 
     def _order_fencing(self, view: View, action: PlannedAction, executor: NodeRow) -> str:
         """Put a fencing in flight, or take over the same one that is; return its name."""
@@ -346,7 +408,7 @@ class PlanApplier:
             run.hold(each.ref)
             return ()
         executor = find_executor(self._state, self.view, action)
-        if executor is None or self.view is None or not self.view.is_quorate:
+        if executor is None or not self._may_fence(self._planned.value):
             return run.settle(each.ref, is_done=False)
         self._put_in_flight(each.ref, action, executor)
         record_pending(self._state, self.view, action, executor.name)
@@ -367,7 +429,9 @@ class PlanApplier:
             is_done = remote.hold == flight.hold
             self._happened.extend(remotes.put_down(state, action.node) if is_done else ())
         self._settle(entry.ref, is_done=is_done)
-        if not is_done:
+        if is_done:
+            self._retry_refused()
+        else:
             state.want_plan(f"fencing {entry.target} failed")
         return ""
 
@@ -400,6 +464,11 @@ class PlanApplier:
                 return
             state.flights.drop(reported.ref)
             self._note_finished(flight.action)
+            if flight.has_recorded and not reported.was_begun:
+                activations.take_back(state, flight.action)
+        for proof in reported.proofs:
+            activations.put_activation(state, proof)
+            self._retry_refused()
         remotes.forget_broken(state, reported)
         self._happened.extend(put_result(state, sender, reported))
         is_as_planned, change = reported.is_expected, reported.change

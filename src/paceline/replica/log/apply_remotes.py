@@ -8,17 +8,18 @@ The history of a remote node is shared state, and only its holder's results chan
 is lost may have done anything there: "stopped" counts no more until the node itself was asked.
 """
 
-from collections.abc import Container, Iterable
+from collections.abc import Container
 
 from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome, Reach
+from paceline.replica.log.apply_activations import activations_on, end_activations, record_history
 from paceline.replica.log.apply_results import put_result
 from paceline.replica.log.entries import HoldChange, HoldStep, Reported
 from paceline.replica.log.happenings import RemoteChanged
-from paceline.replica.log.history_rows import MONITORS, pending_row
+from paceline.replica.log.history_rows import is_stopped, pending_row, rows_by_resource
 from paceline.replica.log.plan_run import START_LIKE, executor_of
 from paceline.replica.log.tables import RemoteRow, State
 from paceline.replica.log.unheard_migrations import find_arrivals, is_awaited
@@ -30,8 +31,6 @@ TAKING_TASKS = ("start", "migrate_from")
 GUEST_FENCED = "guest-fenced"
 """The point of a plan at which a guest's machine has been stopped."""
 LEAVING_ATTRIBUTE = "shutdown"
-NOT_THERE = (2, 5, 7)
-"""A probe's word for what does not run: bad arguments, not installed, not running."""
 
 
 def is_taking(action: PlannedAction) -> bool:
@@ -104,6 +103,8 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
             state.attributes.drop(node)
         state.remotes.put(node, replace(row, hold=change.hold, boot_id=change.boot_id))
         _take_deeds(state, change)
+        end_activations(state, node, except_of_boot=change.boot_id)
+        record_history(state, node)
         return _move(state, node, Reach.HELD)
     if row.reach is not Reach.HELD or row.hold != change.hold:
         return ()
@@ -118,7 +119,9 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
     if change.step is HoldStep.CLOSED:
         if is_awaited(state, node):
             return _lose(state, node)
-        if all(map(is_stopped, _rows_by_resource(state, node).values())):
+        if activations_on(state, node):
+            state.want_plan(f"resources were left running on {node}")
+        elif all(map(is_stopped, _rows_by_resource(state, node).values())):
             return put_down(state, node)
     return _move(state, node, Reach.IDLE)
 
@@ -171,14 +174,15 @@ def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
     forget_arrivals(state, node)
     state.history_of(node).clear()
     state.attributes.drop(node)
+    end_activations(state, node)
     state.want_plan(f"{node} is down")
     return _move(state, node, Reach.DOWN)
 
 
 def forget_remote(state: State, node: NodeName) -> None:
-    """Drop a remote node that was removed; not while a member holds it."""
+    """Drop a remote node that was removed; not while a member holds it, or it has records."""
     row = state.remotes.get(node)
-    if row is not None and row.reach is not Reach.HELD:
+    if row is not None and row.reach is not Reach.HELD and not activations_on(state, node):
         state.remotes.drop(node)
         state.history_of(node).clear()
         state.attributes.drop(node)
@@ -243,15 +247,4 @@ def _move(state: State, node: NodeName, reach: Reach) -> tuple[RemoteChanged, ..
 
 
 def _rows_by_resource(state: State, node: NodeName) -> dict[str, list[HistoryEntry]]:
-    found: dict[str, list[HistoryEntry]] = {}
-    for row in state.history_of(node).values():
-        found.setdefault(row.resource, []).append(row)
-    return found
-
-
-def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
-    """Say whether the last that is known of a resource is that it does not run."""
-    last = max(rows, key=lambda row: (row.outcome is OperationOutcome.PENDING, row.call_id))
-    if last.task in MONITORS:
-        return last.rc in NOT_THERE and (not last.interval_ms or last.rc == last.target_rc)
-    return (last.task, last.outcome, last.rc) == ("stop", OperationOutcome.DONE, 0)
+    return rows_by_resource(state.history_of(node).values())

@@ -2,12 +2,21 @@
 
 from msgspec.structs import replace
 
+from paceline.model.activation import ActiveRole, configured_name
 from paceline.model.failures import Failures
 from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
+from paceline.replica.log.apply_activations import (
+    activations_on,
+    end_activations,
+    end_locks,
+    is_lost,
+    put_activation,
+)
 from paceline.replica.log.apply_nodes import forget_life
 from paceline.replica.log.apply_remotes import is_let_go, put_down
 from paceline.replica.log.durability import say_version
 from paceline.replica.log.entries import (
+    ActivationReleased,
     AttributesSet,
     Changed,
     ConfirmedOff,
@@ -21,8 +30,8 @@ from paceline.replica.log.happenings import (
     AttributeChanged,
     AttributesSettle,
     Happening,
-    HistoryForgotten,
     NodeChanged,
+    RecordReleased,
     RequestApplied,
 )
 from paceline.replica.log.history_rows import counted, operation_key
@@ -47,6 +56,7 @@ ClientEntry = (
     | TicketSet
     | FencingForgotten
     | NodeForgotten
+    | ActivationReleased
     | ConfirmedOff
 )
 
@@ -67,7 +77,7 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
         case AttributesSet():
             code, lineage_moves = _set_attributes(state, entry, happened), False
         case HistoryCleared():
-            code, lineage_moves = _clear_history(state, entry, happened), False
+            code, lineage_moves = _clear_history(state, entry), False
         case FailureDeclared():
             code, lineage_moves = _declare_failed(state, entry), False
         case FencingForgotten():
@@ -75,6 +85,8 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
             code, lineage_moves = "", False
         case NodeForgotten():
             code, lineage_moves = _forget_node(state, view, entry), False
+        case ActivationReleased():
+            code, lineage_moves = _release(state, view, entry, happened), False
         case ConfirmedOff():
             code, lineage_moves = _confirm_off(state, view, entry, happened), False
     if not code:
@@ -179,7 +191,7 @@ def _set_attributes(state: State, entry: AttributesSet, happened: list[Happening
     return ""
 
 
-def _clear_history(state: State, entry: HistoryCleared, happened: list[Happening]) -> str:
+def _clear_history(state: State, entry: HistoryCleared) -> str:
     meant = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
     nodes = entry.nodes or tuple(sorted({*state.history, *state.nodes.keys()}))
     for node in nodes:
@@ -200,8 +212,12 @@ def _clear_history(state: State, entry: HistoryCleared, happened: list[Happening
             if not meant.include_attribute(name)
         }
         state.set_attributes(node, kept)
+        if not entry.only_failed:
+            end_locks(state, node, lambda resource: meant.include(resource, "stop", 0))
+    state.refusals.value = tuple(
+        each for each in state.refusals.value if not meant.include(each.resource, each.task, 0)
+    )
     state.want_plan("history was cleared")
-    happened.append(HistoryForgotten())
     return ""
 
 
@@ -247,11 +263,41 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
         return "node-present"
     if remote is not None and remote.reach in (Reach.LOST, Reach.IDLE) and not entry.is_off:
         return "node-unclean"
+    is_written_off = not entry.is_fencing_on and is_lost(state, entry.node)
+    if activations_on(state, entry.node) and not is_written_off:
+        return "node-active"
+    end_activations(state, entry.node)
+    end_locks(state, entry.node)
     state.remotes.drop(entry.node)
     state.nodes.drop(entry.node)
     state.attributes.drop(entry.node)
     state.history_of(entry.node).clear()
     state.want_plan(f"node {entry.node} was forgotten")
+    return ""
+
+
+def _release(state: State, view: View, entry: ActivationReleased, happened: list[Happening]) -> str:
+    """End the records of a resource on a node; a name without a number means all its instances."""
+    if not view.is_quorate and not entry.is_allowed_without_quorum:
+        return "no-quorum"
+    records = [
+        record
+        for record in activations_on(state, entry.node)
+        if entry.resource in (record.resource, configured_name(record.resource))
+    ]
+    if not records:
+        return "no-record"
+    if any(
+        configured_name(flight.action.resource) == configured_name(entry.resource)
+        and entry.node in (flight.action.node, flight.action.migrate_target)
+        for flight in state.flights.values()
+    ):
+        return "operation-running"
+    for record in records:
+        put_activation(state, replace(record, role=ActiveRole.STOPPED))
+        state.forget_resource(entry.node, record.resource)
+        happened.append(RecordReleased(record=record, user=entry.user))
+    state.want_plan(f"{entry.user} released {entry.resource} on {entry.node}")
     return ""
 
 

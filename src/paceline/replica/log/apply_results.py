@@ -4,6 +4,7 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import PlannedAction
+from paceline.replica.log.apply_activations import end_locks
 from paceline.replica.log.entries import Reported
 from paceline.replica.log.happenings import ResourceReported
 from paceline.replica.log.history_rows import counted
@@ -43,6 +44,7 @@ def apply_at_once(state: State, action: PlannedAction) -> None:
     match action.task:
         case "lrm_delete" | "delete":
             state.forget_resource(action.node, action.resource)
+            end_locks(state, action.node, lambda resource: resource == action.resource)
         case "clear_failcount":
             _clear_failcount(state, action.node, action.resource)
         case _:

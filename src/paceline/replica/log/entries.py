@@ -11,21 +11,26 @@ from enum import StrEnum
 import msgspec
 from msgspec import Struct
 
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.plan import PlannedAction
 from paceline.model.status import ChangeOrigin, HistoryEntry
 from paceline.replica.events import MemberAddress, RingId
+from paceline.replica.log.interlock import Limits
 from paceline.replica.packed_plans import PackedPlan
 from paceline.replica.remote.messages import Hold
 
 MAGIC = b"PCLN"
 FORMAT = 1
 """The newest format that is written; it grows when an old reader could not read an entry."""
-FEATURE_LEVEL = 3
+FEATURE_LEVEL = 4
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
 3: tickets may change without quorum; members hold remote nodes.
+4: activation records, the interlock and shutdown locks; fencing with `no-quorum-policy=ignore`;
+   a partition without quorum can leave a silent daemon out; a notification that follows a
+   carried-over operation is not held.
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048
@@ -63,6 +68,8 @@ class Flight(Struct, frozen=True, gc=False, kw_only=True):
     position: int
     hold: Hold | None = None
     """Of a remote node's fencing: its last hold then. It says nothing of a later one."""
+    has_recorded: bool = False
+    """It began an activation record, or promoted one: that is undone if its agent never runs."""
 
 
 class Owned(Struct, frozen=True, gc=False, kw_only=True):
@@ -119,6 +126,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     time_ms: int = 0
     format: int = 1
     """The newest format that the sender reads."""
+    activations: tuple[Activation, ...] = ()
+    """The sender's own records, unless all others have them from its last view."""
 
 
 class Suspect(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -218,6 +227,18 @@ class NodeForgotten(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     request_id: RequestId
     node: NodeName
     is_off: bool = False
+    is_fencing_on: bool = True
+
+
+class ActivationReleased(Struct, frozen=True, gc=False, kw_only=True, tag="ActivationReleased"):
+    """An administrator confirms that a resource is not active on a node: its records there end."""
+
+    view: str
+    request_id: RequestId
+    resource: str
+    node: NodeName
+    user: str
+    is_allowed_without_quorum: bool = False
 
 
 class FenceWanted(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -232,6 +253,7 @@ class FenceWanted(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     delay_ms: int = 0
     fencers: tuple[NodeName, ...] = ()
     """As in `PlannedAction`; empty while a member is below feature level 2."""
+    is_allowed_without_quorum: bool = False
 
 
 class ConfirmedOff(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -255,13 +277,20 @@ class Durable(Struct, frozen=True, gc=False, kw_only=True, tag=True):
 
 
 class Planned(Struct, frozen=True, gc=False, kw_only=True, tag=True):
-    """The coordinator's plan, computed from the state at `based_position`."""
+    """The coordinator's plan, computed from the state at `based_position`.
+
+    The log reads no configuration. The coordinator does, apart from the scheduler, and adds the
+    limits and options by which the plan is carried out.
+    """
 
     view: str
     number: int
     based_position: int
     plan: PackedPlan
     time_ms: int
+    limits: Limits = Limits()
+    is_fencing_on: bool = True
+    is_allowed_without_quorum: bool = False
 
 
 class Halted(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -312,6 +341,7 @@ class Reported(Struct, frozen=True, gc=False, kw_only=True):
     `ref` is empty where a recurring operation changed its result by itself. `rows` are put into
     the history, `forgets` are entry ids taken out of it. `is_expected` is the sender's judgement by
     the plan's words. `is_late` results settle nothing and are not put into the history.
+    `proofs` are the activation records as the result leaves them.
     """
 
     node: NodeName
@@ -322,6 +352,7 @@ class Reported(Struct, frozen=True, gc=False, kw_only=True):
     is_expected: bool = True
     was_begun: bool = True
     change: HoldChange | None = None
+    proofs: tuple[Activation, ...] = ()
 
 
 class Results(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -354,7 +385,7 @@ class FenceReported(Struct, frozen=True, gc=False, kw_only=True, tag=True):
 
 
 class Left(Struct, frozen=True, gc=False, kw_only=True, tag=True):
-    """Nothing runs on the sender's node any more, its operations ended, and it goes."""
+    """The sender's operations have ended, and it goes. Its records say what it leaves running."""
 
     view: str
     node: NodeName
@@ -369,6 +400,7 @@ class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     node: NodeName
     boot_id: str
     incarnation: int
+    is_allowed_without_quorum: bool = False
 
 
 class SeenDeadline(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -424,6 +456,7 @@ RequestEntry = (
     | TicketSet
     | FencingForgotten
     | NodeForgotten
+    | ActivationReleased
     | FenceWanted
     | ConfirmedOff
 )

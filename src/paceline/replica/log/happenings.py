@@ -5,6 +5,7 @@ Happenings are read by `Replica` after the entry was committed; they never chang
 
 from msgspec import Struct
 
+from paceline.model.activation import Activation, Refusal
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.events import MemberAddress
@@ -56,8 +57,17 @@ class StateTaken(Struct, frozen=True, gc=False, kw_only=True):
     """The durable part of the state changed: it must go to the journal."""
 
 
-class HistoryForgotten(Struct, frozen=True, gc=False, kw_only=True):
-    """Results were forgotten; a node may be the only one to know of something that it runs."""
+class RecordReleased(Struct, frozen=True, gc=False, kw_only=True):
+    """An administrator ended an activation record: its node has to forget it too."""
+
+    record: Activation
+    user: str
+
+
+class InterlockRefused(Struct, frozen=True, gc=False, kw_only=True):
+    """The interlock kept a start or promotion of a current plan from being released."""
+
+    refusal: Refusal
 
 
 class EpochRaised(Struct, frozen=True, gc=False, kw_only=True):
@@ -238,7 +248,8 @@ Happening = (
     | ViewOpened
     | CopiesAwaited
     | StateTaken
-    | HistoryForgotten
+    | RecordReleased
+    | InterlockRefused
     | EpochRaised
     | FlightBegan
     | FlightsHalted

@@ -4,6 +4,8 @@
 `R_last_failure_0` a failure; migrations have rows of their own.
 """
 
+from collections.abc import Iterable
+
 from paceline.model.plan import PlannedAction
 from paceline.model.scores import INFINITY, format_score, parse_score
 from paceline.model.status import HistoryEntry, OperationOutcome
@@ -11,6 +13,9 @@ from paceline.replica.log.entries import Flight
 from paceline.replica.log.plan_run import MIGRATIONS
 
 MONITORS = ("monitor", "status")
+NOT_THERE = (2, 5, 7)
+"""A probe's word for what does not run: bad arguments, not installed, not running."""
+RUNNING_PROMOTED = (8, 9, 191)
 
 
 def operation_key(resource: str, task: str, interval_ms: int) -> str:
@@ -51,6 +56,32 @@ def pending_row(flight: Flight) -> HistoryEntry | None:
         transition_key=transition_key(flight),
         position=flight.position,
     )
+
+
+def rows_by_resource(rows: Iterable[HistoryEntry]) -> dict[str, list[HistoryEntry]]:
+    """Return the rows of a history, grouped by resource."""
+    found: dict[str, list[HistoryEntry]] = {}
+    for row in rows:
+        found.setdefault(row.resource, []).append(row)
+    return found
+
+
+def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
+    """Say whether the last that is known of a resource is that it does not run."""
+    last = _last(rows)
+    if last.task in MONITORS:
+        return last.rc in NOT_THERE and (not last.interval_ms or last.rc == last.target_rc)
+    return (last.task, last.outcome, last.rc) == ("stop", OperationOutcome.DONE, 0)
+
+
+def is_promoted(rows: Iterable[HistoryEntry]) -> bool:
+    """Say whether the last that is known of a resource is that it is, or is being, promoted."""
+    last = _last(rows)
+    return last.task == "promote" or (last.task in MONITORS and last.rc in RUNNING_PROMOTED)
+
+
+def _last(rows: Iterable[HistoryEntry]) -> HistoryEntry:
+    return max(rows, key=lambda row: (row.outcome is OperationOutcome.PENDING, row.call_id))
 
 
 def transition_key(flight: Flight) -> str:

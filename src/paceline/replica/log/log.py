@@ -15,12 +15,14 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
+from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, merge_activations
 from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
 from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.durability import Missing, forked_members, missing_for_safety, pick_base
 from paceline.replica.log.entries import (
+    ActivationReleased,
     AttributesSet,
     Changed,
     ConfirmedOff,
@@ -215,6 +217,7 @@ class Log:
                 | TicketSet()
                 | FencingForgotten()
                 | NodeForgotten()
+                | ActivationReleased()
                 | ConfirmedOff()
             ):
                 code = apply_request(self.state, view, entry, self._happened)
@@ -432,6 +435,9 @@ class Log:
         in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
         self._happened.extend(lose_holders(state, in_step))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
+        if not is_continuing:
+            had_activations = core.level >= WITH_ACTIVATIONS
+            merge_activations(state, proposal.hellos, had_activations=had_activations)
         self.view = View(
             proposal=proposal,
             coordinator=coordinator.node,

@@ -33,6 +33,8 @@ POST_NOTIFY = "post-"
 """What a notification announces when it comes after the work."""
 WITH_CARRIED_NOTICES = 2
 """From this feature level on a notification that a plan carries over holds nothing of it."""
+WITH_NOTICES_AFTER_CARRIED = 4
+"""From this level on, work that a plan carries over does not hold the notification that follows."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
 """Tasks after which a resource stands elsewhere than before."""
@@ -100,6 +102,9 @@ class PlanRun:
         self.position = position
         self.is_halted: Cell[bool] = Cell(undo, False)
         self.has_failed: Cell[bool] = Cell(undo, False)
+        self.refused: Cell[int] = Cell(undo, 0)
+        """How many of its actions the interlock has refused."""
+        self.fence_targets: set[NodeName] = set()
         self.actions: dict[ActionId, PlannedAction] = {}
         self._states: Table[ActionId, ActionState] = Table(undo)
         self._open: Table[ActionId, int] = Table(undo)
@@ -123,6 +128,8 @@ class PlanRun:
                 self.actions[action.id] = action
                 if action.agent == CONNECTION_AGENT:
                     self.connections.append(NodeName(action.resource))
+                elif action.kind is ActionKind.FENCE and action.task != "on":
+                    self.fence_targets.add(action.node)
             yield
         for portion in in_portions(self.actions.values()):
             for action in portion:
@@ -139,7 +146,7 @@ class PlanRun:
         """Return what must be done first, each once.
 
         A node is let go only when all else that the plan does there is done: a probe may find
-        what nobody knew of, and `Left` promises that nothing runs.
+        what nobody knew of, which must be stopped or recorded before the node leaves.
         """
         before = dict.fromkeys(other for other in action.after if other in self.actions)
         if action.task == SHUTDOWN_TASK:
@@ -161,6 +168,7 @@ class PlanRun:
         flights = _Flights(self._state.flights.values())
         if self._state.core.value.level >= WITH_CARRIED_NOTICES:
             flights.note_carried(self._told_before)
+        unhindered = self._told_after_carried(flights)
         moved = {_place(action) for action in late}
         changed = {_place(action) for action in late if action.task in CHANGES}
         on_the_way = flights.changing() | changed
@@ -180,7 +188,7 @@ class PlanRun:
                     self._count.value += 1
                 elif (
                     _place(action) in moved
-                    or flights.is_busy(action)
+                    or (flights.is_busy(action) and action.id not in unhindered)
                     or self._leaves_early(action, flights)
                     or (is_mistaken and action.task in START_LIKE)
                 ):
@@ -202,6 +210,21 @@ class PlanRun:
             eligible += some
             yield
         return tuple(eligible)
+
+    def _told_after_carried(self, flights: "_Flights") -> frozenset[ActionId]:
+        """Return the notifications that tell an instance of its own operation in flight.
+
+        They wait for that operation. Held, they would be lost: no later plan has the operation.
+        """
+        if self._state.core.value.level < WITH_NOTICES_AFTER_CARRIED or not self._told_after:
+            return frozenset()
+        carried = {
+            (_place(action), POST_NOTIFY + action.task)
+            for action in self.actions.values()
+            if flights.find_same(action) is not None
+        }
+        notices = (self.actions[each] for each in self._told_after)
+        return frozenset(each.id for each in notices if (_place(each), each.notify) in carried)
 
     def knows(self, late: Iterable[PlannedAction]) -> bool:
         """Say whether the plan does something wherever something ended late: else it missed it."""

@@ -14,7 +14,8 @@ from typing import Generic, TypeVar
 import msgspec
 from msgspec import Struct
 
-from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.activation import Activation, Refusal
+from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned
 from paceline.replica.remote.messages import Hold
@@ -237,6 +238,13 @@ class Watchdog(Struct, frozen=True, gc=False, kw_only=True):
     reset_ms: int
 
 
+class ShutdownLock(Struct, frozen=True, gc=False, kw_only=True):
+    """A resource is kept for the node whose shutdown stopped it (`shutdown-lock`)."""
+
+    node: NodeName
+    since_ms: int
+
+
 class Core(Struct, frozen=True, gc=False, kw_only=True):
     """The single values of the state.
 
@@ -290,6 +298,9 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     owned: tuple[tuple[NodeName, Owned], ...]
     watchdogs: tuple[tuple[NodeName, Watchdog], ...] = ()
     remotes: tuple[tuple[NodeName, RemoteRow], ...] = ()
+    activations: tuple[tuple[str, tuple[Activation, ...]], ...] = ()
+    locks: tuple[tuple[ResourceId, ShutdownLock], ...] = ()
+    refusals: tuple[Refusal, ...] = ()
 
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -316,6 +327,10 @@ class State:
         self.reporters: Table[NodeName, NodeName] = Table(undo)
         self.watchdogs: Table[NodeName, Watchdog] = Table(undo)
         self.remotes: Table[NodeName, RemoteRow] = Table(undo)
+        self.activations: Table[str, tuple[Activation, ...]] = Table(undo)
+        """The records of all nodes, by the configured name of their resource."""
+        self.locks: Table[ResourceId, ShutdownLock] = Table(undo)
+        self.refusals: Cell[tuple[Refusal, ...]] = Cell(undo, ())
 
     # Looking
 
@@ -433,6 +448,9 @@ class State:
             owned=tuple((member, self.owned_by(member)) for member in members),
             watchdogs=self.watchdogs.items(),
             remotes=self.remotes.items(),
+            activations=self.activations.items(),
+            locks=self.locks.items(),
+            refusals=self.refusals.value,
         )
 
     def _owners(self) -> list[NodeName]:
@@ -450,6 +468,8 @@ class State:
         self.reporters.clear()
         self.watchdogs.clear()
         self.remotes.clear()
+        self.activations.clear()
+        self.locks.clear()
         for history in self.history.values():
             history.clear()
         for row in photograph.nodes:
@@ -468,6 +488,9 @@ class State:
             self.watchdogs.put(member, watchdog)
         for node, remote in photograph.remotes:
             self.remotes.put(node, remote)
+        self.activations.load(dict(photograph.activations))
+        self.locks.load(dict(photograph.locks))
+        self.refusals.value = photograph.refusals
 
     def digest(self) -> str:
         """Return what two members compare: everything but what each owns, as a short digest."""

@@ -18,6 +18,8 @@ from paceline.replica.log.durability import pick_base
 from paceline.replica.log.entries import Hello, Suspect, Vouched
 
 VIEW_ID_LENGTH = 16
+WITH_MINORITY_VIEWS = 4
+"""The feature level from which a partition without quorum can leave a silent daemon out."""
 
 
 class Proposal(Struct, frozen=True, gc=False, kw_only=True):
@@ -61,6 +63,7 @@ class Hellos:
         self._said: dict[MemberAddress, Hello] = {}
         self._suspicions: dict[MemberAddress, tuple[MemberAddress, ...]] = {}
         self._left_out: tuple[MemberAddress, ...] = ()
+        self._is_left_out_by_minority = False
         self._vouched: tuple[NodeId, ...] = ()
 
     def begin(self, members: tuple[MemberAddress, ...]) -> None:
@@ -68,7 +71,7 @@ class Hellos:
         self.members = tuple(sorted(members))
         self._said.clear()
         self._suspicions.clear()
-        self._left_out = ()
+        self._left_out, self._is_left_out_by_minority = (), False
         self._vouched = ()
 
     def take(self, sender: MemberAddress, hello: Hello) -> bool:
@@ -83,6 +86,10 @@ class Hellos:
             return self._said.pop(sender, None) is not None
         self._said[sender] = hello
         self._suspicions.pop(sender, None)
+        if hello.is_quorate and self._is_left_out_by_minority:
+            # A view with quorum may leave a daemon out only by the stricter rule in `suspect`.
+            self._left_out, self._is_left_out_by_minority = (), False
+            self._suspicions.clear()
         return True
 
     def is_left_out(self, member: MemberAddress) -> bool:
@@ -99,6 +106,8 @@ class Hellos:
         That takes the votes for quorum among the suspecting daemons. Where quorum is less than a
         majority (two nodes, a quorum device), one of them must come from a quorate view: a daemon
         that has just started may not go on with an old copy while the other is only slow.
+
+        Without quorum it takes all daemons that said Hello: they need a view to stop resources.
         """
         target = suspicion.target
         if suspicion.members != self.members or sender not in self.members:
@@ -108,14 +117,21 @@ class Hellos:
         senders = tuple(sorted({*self._suspicions.get(target, ()), sender}))
         self._suspicions[target] = senders
         hellos = [self._said[member] for member in senders if member in self._said]
-        if not hellos or not holds_votes(hellos, senders):
-            return False
-        ids = [member.node_id for member in senders]
-        if not holds_majority(hellos, ids) and not any(h.was_quorate for h in hellos):
+        if self._is_whole_minority(senders, target):
+            self._is_left_out_by_minority = True
+        elif not _may_leave_out(hellos, senders):
             return False
         self._left_out = tuple(sorted((*self._left_out, target)))
         self._said.pop(target, None)
         return True
+
+    def _is_whole_minority(self, senders: Sequence[MemberAddress], target: MemberAddress) -> bool:
+        """Say whether these are all others that said Hello, and none of them has quorum."""
+        said = {member: hello for member, hello in self._said.items() if member != target}
+        return bool(said) and all(
+            member in senders and not hello.is_quorate and hello.level >= WITH_MINORITY_VIEWS
+            for member, hello in said.items()
+        )
 
     def vouch(self, sender: MemberAddress, vouched: Vouched) -> bool:
         """Note that a person vouches for a node being off; True where that is news."""
@@ -201,6 +217,14 @@ class Hellos:
         if configured:  # Without a node list nobody knows who was removed.
             electorate = tuple(node_id for node_id in electorate if node_id in configured)
         return tuple(n for n in electorate if n not in present and n not in self._vouched)
+
+
+def _may_leave_out(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> bool:
+    """Say whether these daemons may form a view with quorum without one that they suspect."""
+    if not hellos or not holds_votes(hellos, senders):
+        return False
+    ids = [member.node_id for member in senders]
+    return holds_majority(hellos, ids) or any(hello.was_quorate for hello in hellos)
 
 
 def _is_copy_whole(hello: Hello, base: Hello) -> bool:

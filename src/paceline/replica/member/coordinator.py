@@ -15,6 +15,7 @@ from paceline.replica.log.happenings import (
     ViewClosed,
     ViewEstablished,
 )
+from paceline.replica.log.interlock import Limits
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import View, configured_nodes
 from paceline.replica.member.cib_root import (
@@ -26,6 +27,7 @@ from paceline.replica.member.cib_root import (
     stamp,
 )
 from paceline.replica.member.coordination import CLOSING_MS_MAX, Coordination
+from paceline.replica.member.copy_limits import read_limits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 
@@ -55,6 +57,8 @@ class Coordinator:
         """When time alone may change the plan, by the wall clock; 0 for never."""
         self._completing: tuple[str, str] = ("", "")
         self._complete_for: tuple[bytes, tuple[tuple[NodeId, NodeName], ...]] = (b"", ())
+        self._limits: tuple[bytes, Limits] = (b"", Limits())
+        """The interlock's limits, and the configuration that they were read from."""
         self._recheck = Timer(name="recheck", owner=self._recheck_is_due)
         self._settled = Timer(name="attributes", owner=self._recheck_is_due)
         self._closing = Timer(name="closing", owner=self._closing_is_over)
@@ -146,6 +150,7 @@ class Coordinator:
         if event.plan is None and is_awaited:
             self._failed(event.error or "the scheduler gave no plan")
         elif event.plan is not None and based is not None and view is not None:
+            settings = self._settings.read()
             self._outlet.send(
                 Planned(
                     view=view.id,
@@ -153,8 +158,17 @@ class Coordinator:
                     based_position=based,
                     plan=event.plan,
                     time_ms=self._outlet.wall_ms,
+                    limits=self._read_limits(),
+                    is_fencing_on=settings.is_fencing_on,
+                    is_allowed_without_quorum=settings.no_quorum_policy == "ignore",
                 )
             )
+
+    def _read_limits(self) -> Limits:
+        document = self._log.state.configuration.value
+        if self._limits[0] is not document:
+            self._limits = (document, read_limits(document))
+        return self._limits[1]
 
     def _failed(self, why: str) -> None:
         wait_ms = self._coordination.failed(why, self._outlet.now_ms)

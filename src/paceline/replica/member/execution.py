@@ -12,19 +12,22 @@ from collections.abc import Iterable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.model.identifiers import NodeName, OperationId, ResourceId
+from paceline.model.identifiers import ActionId, NodeName, OperationId, ResourceId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.effects import CancelRecurring, Execute
 from paceline.replica.events import OperationFinished
 from paceline.replica.identity import Identity, Started
+from paceline.replica.log.apply_remotes import find_doer
 from paceline.replica.log.entries import Flight, HoldChange, Recalled, Reported, Results
 from paceline.replica.log.happenings import (
     BatchApplied,
     FlightBegan,
     FlightsHalted,
     Happening,
+    RecordReleased,
     Refused,
     RemoteChanged,
     ViewEstablished,
@@ -33,13 +36,12 @@ from paceline.replica.log.history_rows import MONITORS, is_probe
 from paceline.replica.log.log import Log
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.member.batches import Batches
-from paceline.replica.member.leftovers import find_leftovers, find_unseen, report_leftover
 from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.remote_links import RemoteLinks
 from paceline.replica.member.remote_results import is_possible, report_deed
 from paceline.replica.member.results import (
     RC_NOT_RUNNING,
-    RC_OK,
     report_cancelled,
     report_dropped,
     report_result,
@@ -54,17 +56,20 @@ WAIT_MS_PER_PROBE, WAIT_MS_MAX = 20, 1000
 A batch is an entry, which every node applies: while 200 resources started on 16 nodes there were
 half as many of them as with 200 ms for all (`position` in `paceline status --internals`).
 """
-BEGINNINGS = ("start", "migrate_from")
-"""Tasks after which something may run here, however they end."""
 Watch = tuple[NodeName, ResourceId, str, int]
 """A recurring operation: where, of what, its task and its interval."""
 
 
 class Begun(Struct, frozen=True, gc=False, kw_only=True):
-    """An operation that was handed to the executor."""
+    """An operation that was handed to the executor.
+
+    Its action is the flight's, or the same for the recorded copy where the definition has changed.
+    `is_first` says that the node had no record of the resource before.
+    """
 
     flight: Flight
     operation: Operation
+    is_first: bool
     is_reported: bool = False
 
 
@@ -87,14 +92,13 @@ class Execution:
         self._log = log
         self._outlet = outlet
         self._settings = settings
-        self._started = started
+        self.activations = OwnActivations(identity.node, log.state, started)
         self._numbers = 0
         self._waiting: dict[str, Flight] = {}
         self._begun: dict[OperationId, Begun] = {}
         self._recurring: dict[Watch, OperationId] = {}
         self._batches = Batches()
         self._probes = 0
-        self._active: dict[ResourceId, Started] = {}
         self._probe_batch = Timer(name="probe-batch", owner=self._tell_probes)
         self.links = RemoteLinks(
             log.state,
@@ -142,17 +146,20 @@ class Execution:
         for ref in list(self._waiting):
             self._report(report_dropped(self._waiting.pop(ref)), is_urgent=True)
 
-    def _begin(self, flight: Flight) -> None:
-        action = flight.action
+    def _number(self, action: PlannedAction) -> Operation:
         self._numbers += 1
         me = self._identity
-        operation = Operation(
+        return Operation(
             operation_id=OperationId(f"{me.node}/{me.boot_id}/{me.incarnation}/{self._numbers}"),
             action=action,
             call_id=self._numbers,
             node=action.node,
             first_after_ms=action.start_delay_ms,
         )
+
+    def _begin(self, flight: Flight) -> None:
+        action, is_first = self.activations.begin(flight)
+        operation = self._number(action)
         if action.interval_ms == 0 and action.task not in MONITORS and action.task != "notify":
             self._end_recurring(action.node, action.resource)
         if action.interval_ms > 0:
@@ -163,14 +170,20 @@ class Execution:
                 self._end_watch(key, old)
             self._recurring[key] = operation.operation_id
         self._probes += is_probe(action)
-        self._begun[operation.operation_id] = Begun(flight=flight, operation=operation)
-        at_once = self._settings.read().node_action_limit
-        if action.node != me.node:
-            self.links.run(Run(operation=operation, at_once=at_once))
-        elif action.agent == CONNECTION_AGENT:
+        self._begun[operation.operation_id] = Begun(
+            flight=flight, operation=operation, is_first=is_first
+        )
+        if action.node == self._identity.node and action.agent == CONNECTION_AGENT:
             self.links.connect(flight, operation)
         else:
+            self._run(operation)
+
+    def _run(self, operation: Operation) -> None:
+        at_once = self._settings.read().node_action_limit
+        if operation.node == self._identity.node:
             self._outlet.emit(Execute(operation=operation, at_once=at_once))
+        else:
+            self.links.run(Run(operation=operation, at_once=at_once))
 
     def _end_watch(self, key: Watch, name: OperationId | None) -> None:
         node, resource, task, interval_ms = key
@@ -229,12 +242,10 @@ class Execution:
             text = f"{result.operation_id} is not awaited any more"
             self._outlet.note("info", "result-late", text)
             return
-        action = begun.flight.action
-        self._note_active(action, result)
+        action = begun.operation.action
+        proofs = self.activations.end(action, result.entry, is_first=begun.is_first)
         if action.interval_ms > 0 and result.entry.outcome is not OperationOutcome.CANCELLED:
-            self._begun[result.operation_id] = Begun(
-                flight=begun.flight, operation=begun.operation, is_reported=True
-            )
+            self._begun[result.operation_id] = replace(begun, is_reported=True)
         else:
             del self._begun[result.operation_id]
             self._probes -= is_probe(action)
@@ -246,15 +257,19 @@ class Execution:
             return
         history = self._log.state.history_of(action.node)
         report = report_result(
-            begun.flight,
+            replace(begun.flight, action=action),
             result,
             is_settling=not begun.is_reported,
             is_start_failure_fatal=self._settings.read().start_failure_is_fatal,
             recurring=_recurring_rows(action, history.values()) if action.task == "stop" else (),
             standing=history.get((action.resource, f"{action.resource}_last_0")),
         )
-        if change is not None:
-            report = replace(report, change=change)
+        is_old_copy = action is not begun.flight.action
+        if is_old_copy and is_probe(action) and result.entry.rc == RC_NOT_RUNNING:
+            # That says nothing of a copy with the new definition: the next plan probes for one.
+            forgets = tuple(key for key, _ in history.items() if key[0] == action.resource)
+            report = replace(report, rows=(), forgets=forgets, failure=None, is_expected=False)
+        report = replace(report, change=change, proofs=proofs)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
 
     def _read_deeds(self, node: NodeName, taken: Taken) -> tuple[Recalled, ...]:
@@ -274,38 +289,21 @@ class Execution:
         """A remote node may be this member's no more."""
         self.links.follow_log(happening.node)
 
-    def _note_active(self, action: PlannedAction, result: OperationResult) -> None:
-        """Keep what was started or found running here, until it is seen to have stopped."""
-        rc, is_done = result.entry.rc, result.entry.outcome is OperationOutcome.DONE
-        if action.agent is None or action.agent.agent_class == "stonith":
-            return
-        if action.node != self._identity.node or action.agent == CONNECTION_AGENT:
-            return  # A remote node outlives this one, and a connection ends with this daemon.
-        if is_done and (rc == RC_NOT_RUNNING or (action.task == "stop" and rc == RC_OK)):
-            self._active.pop(action.resource, None)
-        elif action.task in BEGINNINGS or (is_done and action.task in MONITORS):
-            started = Started(resource=action.resource, agent=action.agent)
-            self._active[action.resource] = started
-
-    def tell_leftovers(self, _: Happening) -> None:
-        """Tell what runs here, is configured no more, and that nobody knows of.
-
-        An earlier daemon of this boot started it, or its history was just cleared: while it was
-        configured it was going to be probed.
-        """
-        rows = self._log.state.history_of(self._identity.node).values()
-        seen = {row.resource for row in rows}
-        self._started = find_unseen(self._started, seen)
-        unseen = (*self._started, *find_unseen(self._active.values(), seen))
-        configuration = self._settings.whole() if unseen else None
-        if configuration is None:
-            return
-        found = find_leftovers(unseen, configuration)
-        self._started = tuple(each for each in self._started if each not in found)
-        for each in found:
-            self._numbers += 1
-            report = report_leftover(each, self._identity.node, self._numbers, self._outlet.wall_ms)
-            self._report(report, is_urgent=True)
+    def record_released(self, happening: RecordReleased) -> None:
+        """Have the node forget a released record, if this member runs its operations."""
+        record = happening.record
+        action = PlannedAction(
+            id=ActionId(0),
+            kind=ActionKind.RESOURCE,
+            task=RELEASE_TASK,
+            resource=record.resource,
+            node=record.node,
+            agent=record.agent,
+        )
+        if find_doer(self._log.state, action) == self._identity.node:
+            self.activations.forget(action)
+            self._end_recurring(record.node, record.resource)
+            self._run(self._number(action))
 
     # Telling everybody
 

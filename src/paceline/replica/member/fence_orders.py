@@ -214,7 +214,11 @@ class FenceOrders:
             self._heard.clear()
             return
         view = self._log.view
-        may_go = view is not None and view.is_quorate and is_quorate
+        # A node without Corosync sees all others as lost, and must never fence them.
+        is_ignored = (
+            self._outlet.is_engine_up and self._settings.read().no_quorum_policy == "ignore"
+        )
+        may_go = view is not None and (is_ignored or (view.is_quorate and is_quorate))
         heard, self._heard = self._heard, []
         self._outlet.emit(*self._look_at_devices())
         for event in heard:

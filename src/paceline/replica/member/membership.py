@@ -4,6 +4,9 @@ quiet --Corosync's word changed--> Hello;  left out --> Hello again
 stalled --Ping--> barred --another member's Pong in this view--> free
 """
 
+from collections.abc import Callable
+
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import (
     Departure,
@@ -17,6 +20,7 @@ from paceline.replica.events import (
     RingId,
 )
 from paceline.replica.identity import Identity
+from paceline.replica.log.apply_activations import has_activations
 from paceline.replica.log.entries import FORMAT, Digest, Hello, Owned, Ping, Pong, Suspect, Transfer
 from paceline.replica.log.happenings import (
     DigestDue,
@@ -55,6 +59,7 @@ class Membership:
         outlet: Outlet,
         liveness: Liveness,
         disk: Disk,
+        own_activations: Callable[[], tuple[Activation, ...]],
     ) -> None:
         """Begin with nothing heard and nothing said."""
         self._identity = identity
@@ -62,6 +67,7 @@ class Membership:
         self._outlet = outlet
         self._liveness = liveness
         self._disk = disk
+        self._own_activations = own_activations
         self._said: Word | None = None
         self._hellos = 0
         self._group_changes = 0
@@ -194,6 +200,7 @@ class Membership:
                 owned=self._owned() if is_new else None,
                 time_ms=self._outlet.wall_ms,
                 format=FORMAT,
+                activations=self._own_activations() if is_new or not has_activations(state) else (),
             )
         )
 

@@ -68,7 +68,13 @@ class NodeWaits:
         self._outlet.set_timer(self._grace(node), self._settings.read().daemon_grace_ms)
         if view is not None and row is not None:
             self._outlet.send(
-                GraceOver(view=view.id, node=node, boot_id=row.boot_id, incarnation=row.incarnation)
+                GraceOver(
+                    view=view.id,
+                    node=node,
+                    boot_id=row.boot_id,
+                    incarnation=row.incarnation,
+                    is_allowed_without_quorum=self._settings.read().no_quorum_policy == "ignore",
+                )
             )
 
     def _coordinated_view(self) -> View | None:

@@ -1,6 +1,6 @@
 """What is told of applied entries: lines for the log, and alerts."""
 
-from paceline.model.status import Reach
+from paceline.model.status import OperationOutcome, Reach
 from paceline.replica.identity import Identity
 from paceline.replica.log.happenings import (
     AttributeChanged,
@@ -8,9 +8,11 @@ from paceline.replica.log.happenings import (
     CopyDamaged,
     FencingEnded,
     Garbled,
+    InterlockRefused,
     NodeChanged,
     PlanBegan,
     PlanEnded,
+    RecordReleased,
     Refused,
     RemoteChanged,
     ResourceReported,
@@ -104,6 +106,31 @@ class Notes:
         """Say that nothing more of a plan can happen."""
         word = "done" if happening.is_done else "incomplete"
         self._outlet.note("info", "plan-ended", f"plan {happening.number} is {word}")
+
+    def interlock_refused(self, happening: InterlockRefused) -> None:
+        """Report a bug in the scheduler; alert agents get it as a failed action of the resource."""
+        refusal = happening.refusal
+        text = f"{refusal.describe()}. This is a bug in Paceline: report it with crm_report"
+        self._outlet.note("error", "interlock-refused", text)
+        view = self._log.view
+        if view is not None and view.coordinator == self._identity.node:
+            facts = (
+                ("resource", refusal.resource),
+                ("task", refusal.task),
+                ("interval_ms", "0"),
+                ("rc", "1"),
+                ("target_rc", "0"),
+                ("outcome", OperationOutcome.ERROR.value),
+                ("exit_reason", text),
+                ("exec_ms", "0"),
+            )
+            self._outlet.alert("resource", refusal.node, facts)
+
+    def record_released(self, happening: RecordReleased) -> None:
+        """Log who confirmed that a resource is not active."""
+        record = happening.record
+        text = f"{happening.user} confirmed that {record.resource} is not active on {record.node}"
+        self._outlet.note("notice", "activation-released", text)
 
     def refused(self, happening: Refused) -> None:
         """Say which entry was not applied, and why."""

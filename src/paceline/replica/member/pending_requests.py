@@ -10,6 +10,7 @@ from msgspec import Struct
 from paceline.model.errors import check
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.log.entries import (
+    ActivationReleased,
     AttributesSet,
     Changed,
     ConfirmedOff,
@@ -31,6 +32,7 @@ from paceline.replica.requests import (
     ForgetFencing,
     ForgetNode,
     Outcome,
+    ReleaseActivation,
     Request,
     RequestAnswer,
     SetAttributes,
@@ -46,6 +48,11 @@ REFUSALS = {
     "node-present": "the node is in the cluster",
     "node-unclean": "the node was lost and may run something until it is fenced, or confirmed "
     "off (pcs stonith confirm NODE)",
+    "node-active": "resources may still be active there; once the node is off, confirm that "
+    "(pcs stonith confirm NODE), or release each of them (paceline release RESOURCE NODE)",
+    "no-record": "the cluster has no record that the resource is active on that node",
+    "operation-running": "an operation of the resource is running on that node; wait for its end",
+    "too-old": "a member runs a release that keeps no activation records; upgrade all members",
     "not-active": "nothing is known of that resource on that node",
     "no-executor": "no member can carry it out",
     "internal": "an internal error; the log has it",
@@ -200,6 +207,7 @@ def make_entry(
     is_fencing_on: bool,
     wall_ms: int,
     fencers: tuple[NodeName, ...] = (),
+    has_activations: bool = True,
 ) -> RequestEntry | RequestAnswer:
     """Return the entry that a request becomes in this view, or why it cannot become one."""
     match request:
@@ -268,6 +276,7 @@ def make_entry(
                 origin=node,
                 delay_ms=request.delay_ms,
                 fencers=fencers,
+                is_allowed_without_quorum=is_quorum_ignored,
             )
         case ConfirmOff():
             return ConfirmedOff(
@@ -287,6 +296,18 @@ def make_entry(
                 request_id=request_id,
                 node=request.node,
                 is_off=request.is_off or not is_fencing_on,
+                is_fencing_on=is_fencing_on,
+            )
+        case ReleaseActivation():
+            if not has_activations:
+                return refused("too-old", REFUSALS["too-old"], version)
+            return ActivationReleased(
+                view=view,
+                request_id=request_id,
+                resource=request.resource,
+                node=request.node,
+                user=request.user,
+                is_allowed_without_quorum=is_quorum_ignored,
             )
         case Shutdown():
             check(False, "a shutdown is no entry: it is answered where it is asked")

@@ -6,6 +6,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plain_text import as_plain_text, is_plain_text
 from paceline.model.status import OperationOutcome
+from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.log.entries import Flight, Recalled
 from paceline.replica.member.results import report_result
 from paceline.replica.remote.messages import CONNECTION_AGENT, Deed, plain_result
@@ -38,6 +39,8 @@ def is_possible(deed: Deed) -> bool:
     action, agent = deed.action, deed.action.agent
     if agent is None or agent == CONNECTION_AGENT or agent.agent_class == "stonith":
         return False
+    if action.task == RELEASE_TASK:
+        return False  # It only made the node forget, and is no part of the history.
     return not action.interval_ms and is_plain_text(action.resource + action.task)
 
 

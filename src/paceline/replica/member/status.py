@@ -3,9 +3,13 @@
 from collections.abc import Callable
 from functools import partial
 
-from paceline.model.identifiers import NodeName
+from msgspec.structs import replace
+
+from paceline.model.activation import Activation
+from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import ActionKind
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeKind, NodeStatus, Reach
+from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.plan_run import PlanRun
@@ -32,8 +36,14 @@ def read_status(
     now_ms: int,
     rows_of: RowsOf | None = None,
 ) -> ClusterStatus:
-    """Return the whole status at this position; `rows_of` gives other histories than the state."""
+    """Return the whole status at this position.
+
+    `rows_of` gives other histories than the state, for an outline that is taken after every entry.
+    That has the activation records only of nodes that are out of reach: the others' histories show
+    the same.
+    """
     core = state.core.value
+    is_outline = rows_of is not None
     rows_of = rows_of or partial(_rows, state, pending=_pending_rows(state))
     barred = [
         flight.action.node
@@ -65,6 +75,13 @@ def read_status(
         )
         for name in others
     ]
+    nodes = sorted((*members, *remotes), key=lambda node: node.name)
+    with_records = {
+        node.name
+        for node in nodes
+        if (settings.is_fencing_on or not is_lost(state, node.name))
+        and not (is_outline and is_reachable(state, node.name))
+    }
     coordinator = view.coordinator if view is not None else NodeName("")
     row = state.nodes.get(coordinator)
     return ClusterStatus(
@@ -72,7 +89,7 @@ def read_status(
         is_quorate=is_quorate,
         coordinator=coordinator,
         local_node=local_node,
-        nodes=tuple(sorted((*members, *remotes), key=lambda node: node.name)),
+        nodes=_with_records(state, nodes, with_records),
         tickets=tuple(state.tickets.values()),
         fencing=state.fencing.value,
         last_change=core.last_change,
@@ -82,6 +99,32 @@ def read_status(
         feature_set=FEATURE_SET,
         awaited=awaited,
         behind=behind,
+        refusals=state.refusals.value,
+    )
+
+
+def _with_records(
+    state: State, nodes: list[NodeStatus], shown: set[NodeName]
+) -> tuple[NodeStatus, ...]:
+    """Add the activation records of the nodes in `shown`, and all shutdown locks."""
+    records: dict[NodeName, list[Activation]] = {}
+    for of_resource in state.activations.values() if shown else ():
+        for record in of_resource:
+            if record.node in shown:
+                records.setdefault(record.node, []).append(replace(record, parameters=None))
+    locks: dict[NodeName, list[tuple[ResourceId, int]]] = {}
+    for resource, lock in state.locks.items():
+        if not is_lost(state, lock.node):
+            locks.setdefault(lock.node, []).append((resource, lock.since_ms))
+    return tuple(
+        replace(
+            node,
+            activations=tuple(records.get(node.name, ())),
+            shutdown_locks=tuple(locks.get(node.name, ())),
+        )
+        if node.name in records or node.name in locks
+        else node
+        for node in nodes
     )
 
 
@@ -98,8 +141,9 @@ def _member(
     A missing daemon's node is shown online and in maintenance: what runs there is left as it is.
     With fencing on it is unclean after the grace time; without, it stays so and blocked. A node not
     seen since the cold start, or since it was lost, may run anything, also where its Corosync
-    lives: it is unclean with fencing on; without, it is kept like a missing one while its Corosync
-    lives: nothing starts before it was probed there.
+    lives. With fencing on a lost one is unclean, and one that was never seen is pending while its
+    Corosync lives. With fencing off both are kept like a missing one while their Corosync lives.
+    Either way nothing starts before the daemon has reported.
     """
     presence = row.presence
     is_fencing_on = settings.is_fencing_on
@@ -107,18 +151,20 @@ def _member(
     is_kept = presence is Presence.MISSING or (
         (is_unheard or presence is Presence.FAILED) and not is_fencing_on
     )
-    is_lost = not is_kept and presence in (Presence.LOST, Presence.FAILED)
-    is_unseen = presence is Presence.UNSEEN and settings.has_startup_fencing
+    is_gone = not is_kept and presence in (Presence.LOST, Presence.FAILED)
+    is_late = presence is Presence.UNSEEN and row.is_ring_member
+    is_unseen = presence is Presence.UNSEEN and not is_late and settings.has_startup_fencing
     is_online = presence is Presence.PRESENT or is_kept
     return NodeStatus(
         name=row.name,
         node_id=row.node_id,
         is_member=row.is_ring_member,
         is_online=is_online,
-        is_expected=is_online or (is_lost and is_fencing_on),
-        is_unclean=is_barred or ((is_lost or is_unseen) and is_fencing_on),
-        is_seen=is_kept or presence is not Presence.UNSEEN,
-        is_lost=is_lost,
+        is_expected=is_online or (is_gone and is_fencing_on),
+        is_unclean=is_barred or ((is_gone or is_unseen) and is_fencing_on),
+        is_seen=is_kept or is_late or presence is not Presence.UNSEEN,
+        is_lost=is_gone,
+        is_unheard=is_late or (is_kept and is_unheard),
         is_fenced=row.is_fenced,
         in_maintenance=is_kept,
         member_since_ms=row.ring_since_ms,

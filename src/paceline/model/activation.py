@@ -1,0 +1,64 @@
+"""Activation records: the cluster's memory of each resource that may be active on a node.
+
+A record is written before an agent starts or promotes a resource, and stays until something proves
+that the activation is over (docs/design.md, "Why a resource never runs twice").
+"""
+
+from enum import StrEnum
+
+from msgspec import Struct
+
+from paceline.model.identifiers import NodeName, ResourceId
+from paceline.model.plan import Agent
+
+
+class ActiveRole(StrEnum):
+    """The highest role that a resource may have on a node."""
+
+    STARTED = "Started"
+    PROMOTED = "Promoted"
+    STOPPED = "Stopped"
+    """Only in a report of a result: the record ends."""
+
+
+class Activation(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
+    """One resource that may be active on one node, in one boot of that node.
+
+    `resource` is the name that the agent got: `R`, or `R:1` for an instance of a unique clone.
+    `parameters` are those of the start. They are None where they are not known, and in every
+    status, because they can hold passwords. `migrates_from` is set until a live migration to this
+    node has succeeded.
+    """
+
+    resource: ResourceId
+    agent: Agent
+    node: NodeName = NodeName("")
+    boot_id: str = ""
+    role: ActiveRole = ActiveRole.STARTED
+    parameters: tuple[tuple[str, str], ...] | None = None
+    migrates_from: NodeName = NodeName("")
+
+
+class Refusal(Struct, frozen=True, gc=False, kw_only=True):
+    """A start or promotion that the interlock refused. Each one is a bug in the scheduler.
+
+    `active_on` are the nodes whose records already use up the `allowed` number of copies.
+    """
+
+    task: str
+    resource: ResourceId
+    node: NodeName
+    allowed: int
+    active_on: tuple[NodeName, ...]
+
+    def describe(self) -> str:
+        """Return one sentence for the log, the status and alerts."""
+        state = "promoted" if self.task == "promote" else "active"
+        where = f"it may still be {state} on {', '.join(self.active_on)}"
+        why = f"{where} (allowed: {self.allowed})" if self.active_on else "no copy is allowed"
+        return f"The interlock refused to {self.task} {self.resource} on {self.node}: {why}"
+
+
+def configured_name(resource: str) -> str:
+    """Return a resource's name without its instance number."""
+    return resource.partition(":")[0]

@@ -1,0 +1,181 @@
+"""Rules for activation records: which operation begins one, and which result changes or ends it.
+
+The replicated table, a member's own records and the node's files in /run all follow these rules.
+"""
+
+from msgspec.structs import replace
+
+from paceline.model.activation import Activation, ActiveRole
+from paceline.model.plan import Agent, PlannedAction
+from paceline.model.status import OperationOutcome
+from paceline.replica.remote.messages import CONNECTION_AGENT
+from paceline.scheduler.digests import digest_of
+
+RELEASE_TASK = "delete"
+"""The operation that makes a node forget a record that an administrator released. No agent runs."""
+
+_STARTS = ("start", "migrate_from")
+_RELOADS = ("reload", "reload-agent")
+_ON_RUNNING_COPY = ("stop", "demote", "promote", "migrate_to")
+_OK, _NOT_RUNNING = 0, 7
+_ROLE_BY_EXIT_STATUS = {
+    _OK: ActiveRole.STARTED,
+    190: ActiveRole.STARTED,  # degraded
+    8: ActiveRole.PROMOTED,
+    9: ActiveRole.PROMOTED,  # failed while promoted
+    191: ActiveRole.PROMOTED,  # degraded
+    _NOT_RUNNING: ActiveRole.STOPPED,
+}
+_REJECTED = (2, 5, 6)
+"""Invalid arguments, not installed, not configured: the agent refused before it did anything."""
+_FAILURE_ACCEPTED = ("ignore", "restart-container")
+"""Values of `on-fail` by which the administrator counts a failed stop or demotion as done."""
+
+
+def is_recorded(agent: Agent | None) -> bool:
+    """Say whether its resources get records. Fence devices and connections end with the daemon."""
+    return agent is not None and agent.agent_class != "stonith" and agent != CONNECTION_AGENT
+
+
+def record_of(action: PlannedAction, role: ActiveRole = ActiveRole.STARTED) -> Activation | None:
+    """Return a record of the copy that an action is about, None if its resource gets no records."""
+    if action.agent is None or not is_recorded(action.agent):
+        return None
+    base = action.resource_parameters
+    return Activation(
+        resource=action.resource,
+        agent=action.agent,
+        node=action.node,
+        role=role,
+        parameters=action.parameters if base is None else base,
+    )
+
+
+def is_same_copy(known: Activation, other: Activation) -> bool:
+    """Say whether both have one agent and the same parameters, as far as those are known."""
+    return known.agent == other.agent and known.parameters in (None, other.parameters)
+
+
+def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction:
+    """Return the action with the agent and parameters that find the recorded copy.
+
+    After a change of the definition, only the old address finds an old IPaddr2. Recurring monitors
+    keep the new definition, and prove nothing about the old copy.
+    """
+    is_probe = action.task == "monitor" and not action.interval_ms
+    if known is None or not (is_probe or action.task in _ON_RUNNING_COPY):
+        return action
+    wanted = record_of(action)
+    if wanted is not None and is_same_copy(known, wanted):
+        return action
+    if known.parameters is None:
+        return replace(action, agent=known.agent)
+    base = action.resource_parameters
+    of_operation = () if base is None else (pair for pair in action.parameters if pair not in base)
+    parameters = dict((*known.parameters, *of_operation))
+    return replace(
+        action,
+        agent=known.agent,
+        parameters=tuple(sorted(parameters.items())),
+        resource_parameters=known.parameters,
+        digest=digest_of(parameters),
+    )
+
+
+def begun_by(action: PlannedAction, known: Activation | None) -> Activation | None:
+    """Return the record to write before the action's agent runs, None if there is none to write."""
+    if action.task in _STARTS:
+        record = record_of(action, known.role if known is not None else ActiveRole.STARTED)
+        if record is None or action.task == "start":
+            return record
+        return replace(record, migrates_from=action.migrate_source)
+    if action.task != "promote":
+        return None
+    if known is None:
+        return record_of(action, ActiveRole.PROMOTED)
+    return replace(known, role=ActiveRole.PROMOTED)
+
+
+def proven_by(
+    action: PlannedAction,
+    outcome: OperationOutcome,
+    rc: int,
+    known: Activation | None,
+    *,
+    is_first: bool,
+) -> Activation | None:
+    """Return the record as a result proves it, with the role Stopped where it ends.
+
+    Returns None where the result proves nothing: a failure, a timeout, or a look at another copy.
+    `is_first` says that this very action began the record.
+    """
+    seen = record_of(action)
+    if seen is None:
+        return None
+    status = rc if outcome is OperationOutcome.DONE else None
+    task = action.task
+    if task == RELEASE_TASK:
+        return replace(seen, role=ActiveRole.STOPPED)
+    if task in _STARTS:
+        is_rejected = status in _REJECTED or outcome is OperationOutcome.NOT_INSTALLED
+        if is_rejected and is_first:
+            return replace(seen, role=ActiveRole.STOPPED)
+    if task in (*_STARTS, *_RELOADS) and status == _OK:
+        return replace(seen, role=known.role if known is not None else ActiveRole.STARTED)
+    if known is not None and not is_same_copy(known, seen):
+        return None
+    role = _proven_role(action, status)
+    return None if role is None else replace(seen, role=role)
+
+
+def _proven_role(action: PlannedAction, status: int | None) -> ActiveRole | None:
+    is_done = status == _OK or action.on_fail in _FAILURE_ACCEPTED
+    match action.task:
+        case "monitor" | "status" if status is not None:
+            return _ROLE_BY_EXIT_STATUS.get(status)
+        case "stop" | "demote" if status == _NOT_RUNNING:
+            return ActiveRole.STOPPED
+        case "stop" if is_done:
+            return ActiveRole.STOPPED
+        case "demote" if is_done:
+            return ActiveRole.STARTED
+        case "promote" if status == _OK:
+            return ActiveRole.PROMOTED
+        case _:
+            return None
+
+
+class NodeActivations:
+    """The records that one node keeps of itself, by resource."""
+
+    def __init__(self, records: tuple[Activation, ...] = ()) -> None:
+        """Begin with the records that earlier daemons of this boot left."""
+        self._records = {record.resource: record for record in records}
+
+    def all(self) -> tuple[Activation, ...]:
+        """Return the records, sorted by resource."""
+        return tuple(record for _, record in sorted(self._records.items()))
+
+    def find(self, action: PlannedAction) -> Activation | None:
+        """Return the record of an action's resource."""
+        return self._records.get(action.resource)
+
+    def begin(self, action: PlannedAction) -> bool:
+        """Record a start or promotion before its agent runs. Return whether the record is new."""
+        known = self.find(action)
+        self._put(begun_by(action, known))
+        return known is None
+
+    def end(
+        self, action: PlannedAction, outcome: OperationOutcome, rc: int, *, is_first: bool
+    ) -> None:
+        """Apply what a result proves. `is_first` is what `begin` returned."""
+        self._put(proven_by(action, outcome, rc, self.find(action), is_first=is_first))
+
+    def _put(self, record: Activation | None) -> None:
+        if record is None:
+            return
+        if record.role is ActiveRole.STOPPED:
+            self._records.pop(record.resource, None)
+        else:
+            self._records[record.resource] = record

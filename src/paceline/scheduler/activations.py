@@ -1,0 +1,222 @@
+"""Phase: activation records. What may be active by a record counts until that is disproved.
+
+The history usually shows the same as the records. They differ after a refresh, a restart of a
+daemon, or a clean leave with resources still running. A node that can be asked is then probed,
+whatever `resource-discovery` and `enable-startup-probes` say, and starts and promotions wait for
+the answer. On any other node the resource counts as active. Files have no records.
+"""
+
+from collections.abc import Iterable
+
+from paceline.model.activation import Activation, ActiveRole, configured_name
+from paceline.model.scores import MINUS_INFINITY
+from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.scheduler.actions import tie
+from paceline.scheduler.history_effects import Found, add_running, settle
+from paceline.scheduler.history_names import HistoryNames
+from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Tie, Work
+
+DONE = OperationOutcome.DONE
+NOT_RUNNING = 7
+RUNNING = (0, 8, 190, 191)
+SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
+"""These rely on a service on the target, which a clean leave has stopped."""
+
+
+def wait_for_absent(work: Work, node: Node) -> None:
+    """Leave the resources of an absent node as they are, where fencing it would prove nothing."""
+    if not _records(node) or node.is_online or node.is_unclean or node.is_guest:
+        return
+    relies_on_target = not node.is_remote and (
+        work.snapshot.status.has_watchdog_fencing
+        or any(
+            rsc.agent is not None and rsc.agent.agent_type in SELF_FENCING_AGENTS
+            for rsc in work.primitives()
+        )
+    )
+    if relies_on_target or not work.options.fencing_enabled:
+        node.in_maintenance = True
+
+
+def assume_active(work: Work, nodes: Iterable[Node]) -> None:
+    """Count a recorded resource as active where the history does not, and no probe can tell."""
+    names = HistoryNames(work)
+    for node in nodes:
+        for record, running in _unconfirmed(node):
+            is_promoted = record.role is ActiveRole.PROMOTED
+            if running is not None:
+                if not _can_be_asked(node):
+                    add_running(running, node, Role.PROMOTED)
+                continue
+            row = _row_of(record)
+            rsc = names.find(node, record.resource, [row])
+            if rsc is None or node in rsc.dangling_on:
+                continue
+            probe = _last_probe(node, record)
+            if _can_be_asked(node) and probe is None and rsc.configured is not None:
+                continue
+            role = Role.UNPROMOTED if rsc.is_promotable else Role.STARTED
+            found = Found(role=Role.PROMOTED if is_promoted else role, is_known=True)
+            if probe is not None and not (probe.outcome is DONE and probe.rc in RUNNING):
+                # An agent that is missing or fails says nothing of the service: only a stop does.
+                found.is_failed, found.on_fail = True, OnFail.RESTART
+            rsc.history.setdefault(node.name, [row])
+            rsc.known_on[node.name] = node
+            settle(work, found, rsc, node)
+
+
+def find_unheard(work: Work) -> list[Resource]:
+    """Return what may run on a member whose daemon has not reported yet: all that is not banned.
+
+    Call this before placement, which bans more.
+    """
+    unheard = [node.name for node in work.nodes if node.status and node.status.is_unheard]
+    return [
+        rsc
+        for rsc in (work.primitives() if unheard else ())
+        if not (rsc.is_fence_device or rsc.is_remote_connection)
+        and any(rsc.scores.get(name, MINUS_INFINITY) > MINUS_INFINITY for name in unheard)
+    ]
+
+
+def order_after_activations(work: Work, unheard: list[Resource]) -> None:
+    """Make starts and promotions wait until each record that is in their way has ended."""
+    from paceline.scheduler.probes import probe_action
+
+    for rsc in unheard:
+        _wait_for_daemon(rsc)
+    names, copies = HistoryNames(work), _Copies(work)
+    for node in filter(_can_be_asked, work.nodes):
+        for record, running in _unconfirmed(node):
+            if running is not None:
+                # It may still be promoted: its demotion failed, or never began.
+                stop = running.find_action("stop", node)
+                gate = stop if stop is not None and not stop.is_optional else None
+                if gate is None and _last_probe(node, record) is None:
+                    gate = probe_action(work, running, node)
+                _wait(gate, copies.actions(record, "promote"))
+            elif stop := copies.find_dangling_stop(record, node):
+                _wait(stop, copies.actions(record, "start") + copies.actions(record, "promote"))
+            elif not copies.is_migrating(record):
+                probe = copies.find_probe(record, node)
+                if probe is None and (
+                    owner := names.find(node, record.resource, [_row_of(record)])
+                ):
+                    probe = probe_action(work, owner, node)
+                _wait(probe, copies.actions(record, "start") + copies.actions(record, "promote"))
+    for node in work.nodes:
+        for rsc in node.running if _records(node) else ():
+            if rsc.is_removed:
+                _order_after_old_name(rsc, node, copies)
+
+
+def _wait_for_daemon(rsc: Resource) -> None:
+    """Probes hold most starts back by themselves, but not with discovery off, and no promotion."""
+    clone = rsc.clone
+    is_single = clone is None or clone.is_unique
+    held = rsc.actions_of("start") if is_single and not rsc.running_on else []
+    promotions = rsc.actions_of("promote")
+    if promotions and all(each.role < Role.PROMOTED for each in (clone or rsc).primitives()):
+        held = [*held, *promotions]
+    for action in held:
+        action.block("node-pending")
+
+
+def _order_after_old_name(old: Resource, node: Node, copies: "_Copies") -> None:
+    """A resource that became a unique clone, or stopped being one, first stops by its old name."""
+    stop = old.find_action("stop", node)
+    is_numbered = old.agent_id != configured_name(old.agent_id)
+    for rsc in copies.of(old.agent_id):
+        if is_numbered != (rsc.agent_id != configured_name(rsc.agent_id)):
+            actions = [*rsc.actions_of("start"), *rsc.actions_of("promote")]
+            _wait(stop if stop is not None and not stop.is_optional else None, actions)
+
+
+def _wait(gate: Action | None, actions: Iterable[Action]) -> None:
+    """Order actions after a gate; without one they cannot run. What runs already is not stopped."""
+    for action in actions:
+        if gate is not None:
+            tie(gate, action, Tie.ORDER | (0 if action.is_optional else Tie.BLOCKS))
+        elif not action.is_optional:
+            action.block("blocked")
+
+
+class _Copies:
+    """The primitives of a run by their configured name, indexed when first needed."""
+
+    def __init__(self, work: Work) -> None:
+        self._work = work
+        self._by_name: dict[str, list[Resource]] = {}
+
+    def of(self, resource: str) -> list[Resource]:
+        if not self._by_name:
+            for rsc in self._work.primitives():
+                self._by_name.setdefault(configured_name(rsc.agent_id), []).append(rsc)
+        return self._by_name.get(configured_name(resource), [])
+
+    def actions(self, record: Activation, task: str) -> list[Action]:
+        return [action for rsc in self.of(record.resource) for action in rsc.actions_of(task)]
+
+    def find_probe(self, record: Activation, node: Node) -> Action | None:
+        same = (rsc for rsc in self.of(record.resource) if rsc.agent_id == record.resource)
+        return next(filter(None, (rsc.find_action("monitor", node) for rsc in same)), None)
+
+    def find_dangling_stop(self, record: Activation, node: Node) -> Action | None:
+        """Return the stop that cleans up after a migration, where nothing seems to run."""
+        dangling = (rsc for rsc in self.of(record.resource) if node in rsc.dangling_on)
+        return next(filter(None, (rsc.find_action("stop", node) for rsc in dangling)), None)
+
+    def is_migrating(self, record: Activation) -> bool:
+        """Say whether the record is that of a migration to its node that is still in flight."""
+        return any(
+            row.outcome is OperationOutcome.PENDING and row.migrate_target == record.node
+            for rsc in self.of(record.resource)
+            for rows in rsc.history.values()
+            for row in rows
+        )
+
+
+def _records(node: Node) -> tuple[Activation, ...]:
+    return node.status.activations if node.status is not None else ()
+
+
+def _unconfirmed(node: Node) -> list[tuple[Activation, Resource | None]]:
+    """Return the records that the history does not confirm.
+
+    Each comes with its resource if that is active there and only its promotion is unconfirmed.
+    """
+    running = {rsc.agent_id: rsc for rsc in node.running} if _records(node) else {}
+    found: list[tuple[Activation, Resource | None]] = []
+    for record in _records(node):
+        rsc = running.get(record.resource)
+        if rsc is None:
+            found.append((record, None))
+        elif record.role is ActiveRole.PROMOTED and rsc.role_on[node.name] is not Role.PROMOTED:
+            found.append((record, rsc))
+    return found
+
+
+def _can_be_asked(node: Node) -> bool:
+    is_silent = node.status is not None and node.status.is_silent
+    return node.is_online and not (node.is_unclean or node.is_pending or is_silent)
+
+
+def _last_probe(node: Node, record: Activation) -> HistoryEntry | None:
+    """Return the probe that has already left the record standing: another would do the same."""
+    wanted = f"{record.resource}_last_0"
+    rows = node.status.history if node.status is not None else ()
+    row = next((each for each in rows if each.entry_id == wanted), None)
+    if row is None or row.task != "monitor":
+        return None
+    return None if (row.outcome, row.rc) == (DONE, NOT_RUNNING) else row
+
+
+def _row_of(record: Activation) -> HistoryEntry:
+    return HistoryEntry(
+        entry_id=f"{record.resource}_last_0",
+        resource=record.resource,
+        agent_class=record.agent.agent_class,
+        provider=record.agent.provider,
+        agent_type=record.agent.agent_type,
+        task="monitor",
+    )
