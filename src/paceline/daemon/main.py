@@ -35,6 +35,7 @@ from paceline.adapters.past.recorder import Recorder
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
+from paceline.adapters.reset import reset_machine
 from paceline.adapters.ring_watch import RingWatch
 from paceline.adapters.scheduler_process import SchedulerProcess
 from paceline.adapters.stopped_cib import StoppedCib
@@ -66,6 +67,8 @@ EXIT_BUG = 70
 """Our own error (EX_SOFTWARE): the supervisor starts us again."""
 EXIT_NOT_STARTED = 1
 EARLY_EVENTS_MAX = 200_000
+LAST_LOG_LINE_MS = 200
+"""Time for the log's thread to write why the machine is about to be reset."""
 ENGINE_LOOK_MS = 20
 """How often it is looked whether Corosync lets us in."""
 SHUTDOWN_MS_MAX = 30 * 60 * 1000
@@ -439,6 +442,8 @@ class Daemon:
         try:
             leave: Leave = await driver.leaving
             is_clean = leave.is_clean
+            if leave.self_fencing:
+                await self._fence_self(leave.self_fencing)
         finally:
             for keeper in keepers:
                 keeper.cancel()
@@ -455,6 +460,12 @@ class Daemon:
             "notice", "daemon-leaves", leave.why or "left", status=str(leave.exit_status)
         )
         return leave.exit_status
+
+    async def _fence_self(self, task: str) -> None:
+        """Reset or power off this machine; this returns only if that fails."""
+        await asyncio.sleep(LAST_LOG_LINE_MS / 1000)
+        text = f"this node cannot fence itself, and stops its services: {reset_machine(task)}"
+        self._notes.say("error", "self-fencing-failed", text)
 
     async def _feed_watchdog(self) -> None:
         """Tell systemd that the loop turns, twice as often as it wants to hear it."""

@@ -178,11 +178,14 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
 
     `EXIT_STAYS_DOWN` asks the service runner not to start it again.
     `is_clean` says that this node's goodbye was delivered: nothing that we know of runs here.
+    `self_fencing` (`reboot` or `off`) is done to the machine first. If that fails, the next daemon
+    stops the services.
     """
 
     exit_status: int = 0
     is_clean: bool = False
     why: str = ""
+    self_fencing: str = ""
 
 
 Effect = (

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar, assert_never
 
 from paceline.model.status import ClusterStatus
-from paceline.replica.effects import Effect
+from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
     Delivered,
     EngineConnected,
@@ -55,6 +55,7 @@ from paceline.replica.member.notes import Notes
 from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.own_watchdog import OwnWatchdog
 from paceline.replica.member.recovery import recover
+from paceline.replica.member.self_fencing import SelfFencing
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.status import RowsOf, read_internals, read_status
 from paceline.replica.member.witness import Witness
@@ -94,6 +95,7 @@ class Replica:
         )
         self._waits = NodeWaits(identity, log, outlet, settings)
         self._watchdog = OwnWatchdog(identity, log, outlet, settings, disk, self._is_at_rest)
+        self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._tell_of_happenings()
@@ -237,8 +239,11 @@ class Replica:
             case GroupChanged():
                 self._membership.group_changed(event)
                 self._tell_all(self._log.group_changed(self._membership.word.members))
-            case RingChanged() | QuorumChanged():
+            case RingChanged():
                 self._membership.callback_came(event)
+            case QuorumChanged():
+                self._membership.callback_came(event)
+                self._self_fencing.quorum_changed(event)
             case EngineConnected():
                 self._outlet.switch(is_engine_up=True)
                 self._membership.engine_connected(event)
@@ -276,6 +281,10 @@ class Replica:
                 self._membership.stalled(event)
             case _:
                 assert_never(event)
+
+    def _end(self, leave: Leave) -> None:
+        self._leaving.is_over = True
+        self._outlet.emit(leave)
 
     def _release(self) -> Steps[None]:
         """The inbox is empty: begin what waited, unless something says that it may be over."""

@@ -408,6 +408,11 @@ class Machine:
         daemon = self.daemon
         if daemon is None:
             return
+        if effect.self_fencing:
+            self.power_off(effect.why)
+            if effect.self_fencing == "reboot":
+                self.power_on()
+            return
         self.tell(f"daemon leaves: {effect.exit_status} {effect.why}")
         self._end_daemon(daemon, Departure.LEFT)
         self.leave = effect

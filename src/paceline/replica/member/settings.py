@@ -36,6 +36,8 @@ class Settings(Struct, frozen=True, gc=False, kw_only=True):
     """How many actions may run on a node at once; 0: as many as its executor finds good."""
     no_quorum_policy: str = "stop"
     """stop, freeze, ignore, demote or fence; `suicide` reads as `fence`."""
+    fence_action: str = "reboot"
+    is_in_maintenance: bool = False
     has_startup_probes: bool = True
     has_shutdown_lock: bool = False
     shutdown_lock_limit_ms: int = 0
@@ -76,6 +78,8 @@ def _settings_at(sets: tuple[AttributeSet, ...], now_ms: int) -> Settings:
         start_failure_is_fatal=options.start_failure_is_fatal,
         node_action_limit=options.node_action_limit,
         no_quorum_policy=options.no_quorum_policy,
+        fence_action=options.fencing_action,
+        is_in_maintenance=options.maintenance_mode,
         has_startup_probes=options.enable_startup_probes,
         has_shutdown_lock=options.shutdown_lock,
         shutdown_lock_limit_ms=options.shutdown_lock_limit_ms,
