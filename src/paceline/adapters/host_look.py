@@ -95,6 +95,7 @@ class LocalHostLook:
         """Return everything about this machine."""
         cluster_name, cluster_nodes = self._cluster()
         settings = {**read_settings_file(), **self._given}
+        watchdog_ms, is_bound = self._watchdog(settings)
         with ThreadPoolExecutor(max_workers=PROBES_AT_ONCE_MAX) as pool:
             resolved = tuple(zip(names, pool.map(resolve_all, names), strict=True))
             services = self._services.states(CLUSTER_SERVICES)
@@ -120,8 +121,8 @@ class LocalHostLook:
             quorum=self._quorum(),
             platform=settings.get("PACELINE_PLATFORM") or read_platform(),
             remote_key=self._digest(FileName.REMOTE_AUTHKEY),
-            watchdog_ms=self._watchdog_ms(settings),
-            watchdog_fencing_ms=self._watchdog_fencing_ms(),
+            watchdog_ms=watchdog_ms,
+            watchdog_fencing_ms=self._watchdog_fencing_ms() or 2 * watchdog_ms * is_bound,
             firewall=self._firewall(),
             log_folders=tuple(folder for folder in COROSYNC_LOG_FOLDERS if Path(folder).is_dir()),
         )
@@ -173,17 +174,20 @@ class LocalHostLook:
                 return hashlib.sha256(content).hexdigest()
         return ""
 
-    def _watchdog_ms(self, settings: Mapping[str, str]) -> int:
-        """Return the timeout that the running daemon got from its watchdog, else the set one."""
+    def _watchdog(self, settings: Mapping[str, str]) -> tuple[int, bool]:
+        """Return the watchdog's timeout, and whether the daemon feeds it only on proof of quorum.
+
+        The timeout is the one that the running daemon got from the device, else the set one.
+        """
         if not settings.get("PACELINE_WATCHDOG"):
-            return 0
+            return 0, False
         with contextlib.suppress(UnreachableError):
             answer = DaemonClient(self._given).ask({"do": "internals"}, timeout_ms=PROGRAM_MS_MAX)
             figures = answer.get("internals")
             if isinstance(figures, dict) and str(figures.get("watchdog-ms")).isdecimal():
-                return int(str(figures["watchdog-ms"]))
+                return int(str(figures["watchdog-ms"])), bool(figures.get("watchdog-bound"))
         seconds = settings.get("PACELINE_WATCHDOG_TIMEOUT", "").removesuffix("s")
-        return 1000 * int(seconds) if seconds.isdecimal() else 0
+        return 1000 * int(seconds) if seconds.isdecimal() else 0, False
 
     def _watchdog_fencing_ms(self) -> int:
         """Read it from this node's copy of the configuration, which a stopped cluster has too."""

@@ -32,6 +32,7 @@ from paceline.cib.wording import (
     quoted_sorted,
 )
 from paceline.commands.node import set_node_attributes
+from paceline.commands.peers.members import read_conf
 from paceline.commands.request.arguments import parse_pairs, refuse_twice
 from paceline.commands.request.contract import (
     Alias,
@@ -49,7 +50,9 @@ from paceline.display.configuration.commands import property_commands
 from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote, set_lines
+from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
+from paceline.model.watchdog_times import configured_ring_ms, why_too_short
 
 _NO_WATCHDOG = (
     "  it needs a watchdog that tells its time limit and counts on when its feeder dies:\n"
@@ -171,12 +174,25 @@ def _check_watchdog_timeout(request: Request, ports: Ports, name: str, value: st
             f"{name} can only be unset or set to 0 while SBD is disabled",
             advice=_NO_WATCHDOG if ports.cib.is_live else "",
         )
+    elif why := _why_outlasted(ports, timeout_ms, own_ms):
+        request.findings.error("watchdog-timeout-short", why)
     elif timeout_ms < 2 * own_ms:
         request.findings.error(
             "watchdog-timeout-short",
             f"{name} must be at least {2 * own_ms / 1000:g}s: twice the time after "
             "which the watchdog resets this node (PACELINE_WATCHDOG_TIMEOUT)",
         )
+
+
+def _why_outlasted(ports: Ports, timeout_ms: int, own_ms: int) -> str:
+    """Say why Corosync can stall for longer than these times; the daemon checks that again."""
+    if not timeout_ms:
+        return ""
+    try:
+        silence_ms = configured_ring_ms(read_conf(ports))
+    except InvalidRequestError:
+        return ""
+    return why_too_short(silence_ms, fencing_ms=timeout_ms, reset_ms=own_ms)
 
 
 def _report_missing(request: Request, names: list[str], set_id: str) -> None:

@@ -243,7 +243,11 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     watchdog_ms: int = 0
     """The timeout of the watchdog that the daemon feeds, or is configured to; 0 if unknown."""
     watchdog_fencing_ms: int = 0
-    """`stonith-watchdog-timeout` in the node's copy of the configuration."""
+    """`stonith-watchdog-timeout` in the node's copy of the configuration.
+
+    A daemon keeps its promise to be reset until it ends, even if the option is removed. Then this
+    is twice `watchdog_ms`.
+    """
 
     def is_active(self, service: Service) -> bool:
         """Say whether a service runs."""

@@ -185,6 +185,7 @@ class Replica:
             "barred": "after a stall" if self._membership.is_barred else "",
             "awaited-copies": ", ".join(self._log.awaited),
             "watchdog-ms": str(self._watchdog.reset_ms or ""),
+            "watchdog-bound": "yes" if self._watchdog.is_bound else "",
             "watchdogs-that-count": ", ".join(
                 name for name, said in self._state.watchdogs.items() if said.reset_ms
             ),

@@ -1,6 +1,7 @@
 """Timers are safe by default: on virtual machines, in clouds, and without fencing."""
 
 from collections.abc import Callable
+from types import SimpleNamespace
 
 import pytest
 from tests.commands.cluster_line import ClusterLine
@@ -262,6 +263,15 @@ def test_longer_waits_are_refused_when_watchdogs_would_not_outlast_them(line: st
     cluster.pcs.ok(DEVICE_ADD.format(""))
     cluster.pcs.ok("cluster stop --all")
     assert "too short" in cluster.pcs.refused(line)
+
+
+@pytest.mark.parametrize(("reset_ms", "status"), [("5000", 1), ("20000", 0)])
+def test_property_set_knows_the_quorum_device(reset_ms: str, status: int) -> None:
+    cluster = guarded(reset_s=0, fencing_s=0)
+    cluster.pcs.ok(DEVICE_ADD.format(""))
+    daemon = SimpleNamespace(ask=lambda request: {"internals": {"watchdog-ms": reset_ms}})
+    pcs = ClusterLine(cluster.network, "n1", cib=cluster, daemon=daemon)
+    assert pcs("property set stonith-watchdog-timeout=40s")[0] == status
 
 
 def test_existing_cluster_with_short_watchdog_times_is_told() -> None:

@@ -1,6 +1,7 @@
 """`pcs cluster sync|corosync|authkey|reload`, `pcsd sync-certificates`: the cluster's files."""
 
 import hashlib
+from contextlib import suppress
 from pathlib import PurePosixPath
 
 from paceline.cib.wording import quoted
@@ -122,6 +123,8 @@ def reload_conf(request: Request, ports: Ports) -> Outcome:
     if request.arguments not in ((), ("corosync",)):
         raise UsageError
     ports.open_engine_tools().reload()
+    with suppress(InvalidRequestError):
+        _warn_of_watchdogs(request, ports, read_cluster_conf(ports))
     return Outcome(text="Corosync reloaded")
 
 

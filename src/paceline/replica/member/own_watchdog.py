@@ -87,6 +87,11 @@ class OwnWatchdog:
         return self._reset_ms
 
     @property
+    def is_bound(self) -> bool:
+        """Whether the watchdog is fed on proof of quorum only."""
+        return self._is_bound
+
+    @property
     def _tick_ms(self) -> int:
         return min(TICK_MS, self._reset_ms // TICKS) or TICK_MS
 
