@@ -2,8 +2,9 @@
 
 from pathlib import Path
 
+from checked import schedule
+
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 CASE = (Path(__file__).parent / "cases/bundle-promoted-host-standby/cib.xml").read_text()
 AT_HOST = (

@@ -6,10 +6,10 @@ Each was compared with an installed crm_simulate when it was made.
 from pathlib import Path
 
 import pytest
+from checked import schedule
 from plan_lines import render_plan
 
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 CASES = sorted(path for path in (Path(__file__).parent / "cases").iterdir() if path.is_dir())
 NOW_MS = 1_798_761_600_000

@@ -2,12 +2,12 @@
 
 from pathlib import Path
 
+from checked import schedule
 from msgspec.structs import replace
 from plan_lines import render_plan
 
 from paceline.cib.read import snapshot_of_file
 from paceline.model.status import HistoryEntry
-from paceline.scheduler import schedule
 
 CASES = Path(__file__).parent / "cases"
 NOW_MS = 1_798_761_600_000

@@ -1,10 +1,10 @@
 """Migrations told apart by the cluster's order of events, which files do not have."""
 
+from checked import schedule
 from msgspec.structs import replace
 from plan_lines import render_plan
 
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 CIB = """<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config><cluster_property_set id="o">

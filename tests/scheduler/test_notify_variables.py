@@ -3,11 +3,11 @@
 Each value was compared with an installed crm_simulate.
 """
 
+from checked import schedule
 from situations import NOW_MS, document
 
 from paceline.cib.read import snapshot_of_file
 from paceline.model.plan import PlannedAction
-from paceline.scheduler import schedule
 
 NOTIFY = b'name="notify" value="true"/>'
 PROMOTABLE = b'<nvpair id="clm-promotable" name="promotable" value="true"/>'

@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
+from checked import schedule
 from plan_lines import render_plan
 from situations import FOLDER, NOW_MS
 
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 CASE: Path = FOLDER / "on-fail-standby-of-a-stop"
 

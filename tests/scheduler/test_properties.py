@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from checked import schedule
 from executor import carry_out
 from hypothesis import assume, given
 from hypothesis import strategies as st
@@ -24,7 +25,6 @@ from paceline.foresight.input import snapshot_of_input
 from paceline.model.errors import InvalidRequestError
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
-from paceline.scheduler import schedule
 from paceline.scheduler.explain import explain_all, explain_nodes, score_tables
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -128,7 +128,7 @@ import sys
 sys.path.insert(0, "tests/scheduler")
 import msgspec
 from situations import CASES, situation
-from paceline.scheduler import schedule
+from checked import schedule
 for number, case in enumerate(CASES):
     for chance in (number, number + 1000):
         sys.stdout.buffer.write(msgspec.msgpack.encode(schedule(situation(case, chance))))

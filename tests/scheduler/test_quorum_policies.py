@@ -1,11 +1,11 @@
 """Each no-quorum-policy with a promotable clone: a1 is promoted, a2 is not, and quorum is lost."""
 
 import pytest
+from checked import schedule
 from plan_lines import render_plan
 from situations import NOW_MS, document
 
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 BOTH_STAY = ["db:0: Promoted a1", "db:1: Unpromoted a2"]
 

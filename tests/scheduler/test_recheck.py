@@ -1,11 +1,11 @@
 """The scheduler says when time alone, or the end of its plan, would change its decision."""
 
+from checked import schedule
 from executor import carry_out
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
 from paceline.model.plan import Plan
-from paceline.scheduler import schedule
 
 NOW_S = 1_700_000_100
 FAILED_S = NOW_S - 60

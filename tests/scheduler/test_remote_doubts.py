@@ -1,11 +1,11 @@
 """Remote and guest nodes of a running cluster, which knows how far they can be reached."""
 
+from checked import schedule
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
 from paceline.model.plan import Plan
 from paceline.model.status import Reach
-from paceline.scheduler import schedule
 
 DUMMY = 'class="ocf" provider="heartbeat" type="Dummy"'
 CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'

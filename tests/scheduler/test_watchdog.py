@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
+from checked import schedule
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
 from paceline.model.plan import ActionKind
-from paceline.scheduler import schedule
 
 CASE = Path(__file__).parent / "cases" / "watchdog-fencing" / "cib.xml"
 NOW_MS = 1_798_761_600_000

@@ -1,0 +1,72 @@
+"""A plan made while an operation is in flight keeps the mandatory orders against it.
+
+The pending row replaces that of the operation before, and these resources have no monitors, so
+that row is all that is known.
+"""
+
+import random
+
+import pytest
+from checked import schedule
+from lxml import etree
+from plan_lines import render_plan
+
+from paceline.cib.read import snapshot_of_file
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import DUMMY, STATEFUL, Scene
+
+
+def stack(task: str, *, low: dict[str, str], up: dict[str, str]) -> Scene:
+    """Return one node on which the clone `up` has done `task` after the clone `low`."""
+    scene = Scene(random.Random(0), nodes=1)
+    for name, meta in (("low", low), ("up", up)):
+        is_promotable = task == "promote"
+        clone = scene.collective("clone", f"{name}-clone", promotable=str(is_promotable), **meta)
+        scene.primitive(name, STATEFUL if is_promotable else DUMMY, parent=clone)
+        scene.attribute("n1", f"master-{name}", "10")
+        scene.ran(name, "n1", task)
+    scene.constraint("order", first="low-clone", then="up-clone", first_action=task)
+    return scene
+
+
+def plan_with_pending(scene: Scene, name: str, task: str) -> list[str]:
+    scene.ran(name, "n1", task, rc=193, status=-1).set("call-id", "-1")
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    return render_plan(schedule(snapshot)).partition("\n\n")[0].splitlines()
+
+
+@pytest.mark.parametrize("up", [{}, {"is_managed": "false"}], ids=["managed", "unmanaged"])
+@pytest.mark.parametrize(
+    ("task", "inverse", "role"), [("promote", "demote", "Unpromoted"), ("start", "stop", "Stopped")]
+)
+def test_dependency_waits_when_its_dependant_is_going_down(
+    task: str, inverse: str, role: str, up: dict[str, str]
+) -> None:
+    scene = stack(task, low={"target_role": role}, up=up)
+    assert plan_with_pending(scene, "up", inverse) == [
+        f"{inverse} low on n1  <- {inverse} up on n1",
+        f"{inverse} up on n1",
+    ]
+
+
+@pytest.mark.parametrize(("task", "inverse"), [("promote", "demote"), ("start", "stop")])
+def test_resource_comes_back_afterwards_when_it_is_wanted_again(task: str, inverse: str) -> None:
+    assert set(plan_with_pending(stack(task, low={}, up={}), "up", inverse)) == {
+        f"{inverse} up on n1",
+        f"{task} up on n1  <- {inverse} up on n1",
+    }
+
+
+def test_promotion_waits_when_the_one_before_it_is_in_flight() -> None:
+    scene = stack("promote", low={}, up={})
+    scene.ran("up", "n1", "start")
+    assert plan_with_pending(scene, "low", "promote") == [
+        "promote low on n1",
+        "promote up on n1  <- promote low on n1",
+    ]
+
+
+def test_dependant_does_not_start_when_an_unmanaged_dependency_is_stopping() -> None:
+    scene = stack("start", low={"is_managed": "false"}, up={})
+    scene.ran("up", "n1", "stop")
+    assert plan_with_pending(scene, "low", "stop") == ["stop low on n1"]

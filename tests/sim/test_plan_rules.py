@@ -1,0 +1,180 @@
+"""Each rule of the plan checker passes a correct plan, and fails it once one thing is broken."""
+
+import random
+from collections.abc import Callable
+
+import pytest
+from lxml import etree
+from msgspec.structs import replace
+
+from paceline.cib.read import snapshot_of_file
+from paceline.model.identifiers import ActionId, NodeName, ResourceId
+from paceline.model.plan import ActionKind, Finding, Plan, PlannedAction
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import ERROR, STATEFUL, Scene
+from paceline.sim.plan_rules import Rule, check_plan
+
+
+def plan_of(*chains: str) -> Plan:
+    """Return a plan from chains such as `stop a n1 > start a n2`; each waits for the one before."""
+    actions: dict[str, PlannedAction] = {}
+    for chain in chains:
+        before: tuple[ActionId, ...] = ()
+        for name in chain.split(" > "):
+            action = actions.get(name) or action_of(name, ActionId(len(actions) + 1))
+            actions[name] = replace(action, after=(*action.after, *before))
+            before = (action.id,)
+    return Plan(actions=tuple(actions.values()))
+
+
+def action_of(name: str, number: ActionId) -> PlannedAction:
+    task, *resource, node = name.split()
+    is_migration = task.startswith("migrate")
+    return PlannedAction(
+        id=number,
+        kind=ActionKind.RESOURCE if resource else ActionKind.FENCE,
+        task=task,
+        resource=ResourceId("".join(resource)),
+        node=NodeName(node),
+        migrate_source=NodeName("n1" if is_migration else ""),
+        migrate_target=NodeName("n2" if is_migration else ""),
+    )
+
+
+def broken_rules(build: Callable[[Scene], None], plan: Plan, **options: str) -> set[Rule]:
+    scene = Scene(random.Random(0), nodes=3, **options)
+    build(scene)
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    return {each.rule for each in check_plan(snapshot, plan)}
+
+
+def running(scene: Scene) -> None:
+    scene.primitive("a")
+    scene.ran("a", "n1", "start")
+
+
+def failed_stop(scene: Scene) -> None:
+    running(scene)
+    scene.ran("a", "n1", "stop", rc=ERROR)
+
+
+def lost(scene: Scene) -> None:
+    scene.primitive("a")
+    scene.ran("a", "n3", "start")
+    scene.is_now("n3", "lost")
+
+
+def lost_and_empty(scene: Scene) -> None:
+    scene.primitive("a")
+    scene.is_now("n3", "lost")
+
+
+def in_guest(scene: Scene) -> None:
+    scene.primitive("vm", meta={"remote-node": "guest"})
+    scene.primitive("a")
+    scene.ran("vm", "n1", "start")
+    scene.seen("guest")
+    scene.ran("a", "guest", "start")
+
+
+def two_of_two(scene: Scene) -> None:
+    scene.primitive("a", parent=scene.collective("clone", "all", clone_max="2"))
+    scene.ran("a", "n1", "start")
+    scene.ran("a", "n2", "start")
+
+
+def promoted(scene: Scene) -> None:
+    scene.primitive("a", STATEFUL, parent=scene.collective("clone", "all", promotable="true"))
+    scene.ran("a", "n1", "promote")
+    scene.ran("a", "n2", "start")
+
+
+def demoting(scene: Scene) -> None:
+    promoted(scene)
+    scene.ran("a", "n1", "demote", rc=193, status=-1)
+
+
+def ordered(scene: Scene) -> None:
+    scene.primitive("a")
+    scene.primitive("b")
+    scene.constraint("order", first="a", then="b")
+
+
+def ordered_and_running(scene: Scene) -> None:
+    ordered(scene)
+    scene.ran("a", "n1", "start")
+    scene.ran("b", "n1", "start")
+
+
+def stopping(scene: Scene) -> None:
+    ordered_and_running(scene)
+    scene.ran("b", "n1", "stop", rc=193, status=-1)
+
+
+def grouped(scene: Scene) -> None:
+    group = scene.collective("group", "both")
+    scene.primitive("a", parent=group)
+    scene.primitive("b", parent=group)
+
+
+def in_a_set(scene: Scene) -> None:
+    members = etree.SubElement(scene.constraint("order"), "resource_set", id="set")
+    for name in ("a", "b"):
+        scene.primitive(name)
+        etree.SubElement(members, "resource_ref", id=name)
+
+
+MIGRATION = "migrate_to a n1 > migrate_from a n2 > stop a n1"
+EXAMPLES = [
+    (Rule.ONCE, running, "stop a n1 > start a n2", ["stop a n1", "start a n2"]),
+    (Rule.ONCE, running, "stop a n1 > start a n1", ["stop a n1", "start a n1"]),
+    (Rule.ONCE, running, MIGRATION, ["migrate_to a n1", "migrate_from a n2 > stop a n1"]),
+    (Rule.ONCE, ordered, "start a n1", ["start a n1", "start a n2"]),
+    (Rule.ONCE, failed_stop, "reboot n1 > start a n2", ["start a n2"]),
+    (Rule.ONCE, in_guest, "stop vm n1 > start a n2", ["stop vm n1", "start a n2"]),
+    (Rule.ONCE, two_of_two, "stop a n1 > start a n3", ["stop a n1", "start a n3"]),
+    (Rule.PROBED, ordered, "monitor a n2 > start a n1", ["monitor a n2", "start a n1"]),
+    (Rule.PROMOTED, promoted, "demote a n1 > promote a n2", ["demote a n1", "promote a n2"]),
+    (Rule.PROMOTED, demoting, "demote a n1 > promote a n2", ["promote a n2"]),
+    (Rule.FENCED, lost_and_empty, "reboot n3 > start a n1", ["reboot n3", "start a n1"]),
+    (Rule.FENCED, lost_and_empty, "reboot n3 > start a n1", ["start a n1"]),
+    (Rule.ORDERED, ordered, "start a n1 > start b n2", ["start a n1", "start b n2"]),
+    (Rule.ORDERED, ordered, "start a n1 > start b n2", ["start b n2"]),
+    (Rule.ORDERED, grouped, "start a n1 > start b n1", ["start b n1 > start a n1"]),
+    (Rule.ORDERED, in_a_set, "start a n1 > start b n2", ["start a n1", "start b n2"]),
+    (Rule.ORDERED, ordered_and_running, "stop b n1 > stop a n1", ["stop a n1 > stop b n1"]),
+    (Rule.ORDERED, ordered_and_running, "stop b n1 > stop a n1", ["stop a n1"]),
+    (Rule.ORDERED, stopping, "stop b n1 > stop a n1", ["stop a n1"]),
+    (Rule.ACYCLIC, running, "stop a n1 > start a n2", ["stop a n1 > start a n2 > stop a n1"]),
+]
+
+
+@pytest.mark.parametrize(("rule", "build", "correct", "broken"), EXAMPLES)
+def test_rule_fails_only_when_the_plan_is_broken(
+    rule: Rule, build: Callable[[Scene], None], correct: str, broken: list[str]
+) -> None:
+    assert broken_rules(build, plan_of(correct)) == set()
+    assert broken_rules(build, plan_of(*broken)) == {rule}
+
+
+def test_plan_is_stuck_when_it_waits_for_an_action_that_it_lacks() -> None:
+    start = plan_of("stop a n1 > start a n2").actions[1]
+    assert broken_rules(running, Plan(actions=(start,))) == {Rule.ACYCLIC}
+
+
+def test_lost_copy_counts_only_when_fencing_is_on() -> None:
+    plan = plan_of("start a n1")
+    assert broken_rules(lost, plan) == {Rule.ONCE, Rule.FENCED}
+    assert broken_rules(lost, plan, stonith_enabled="false") == set()
+
+
+def test_reported_loop_excuses_only_the_orders_that_contradict_each_other() -> None:
+    def contradictory(scene: Scene) -> None:
+        ordered(scene)
+        scene.constraint("order", first="b", then="a")
+
+    plan = plan_of("start a n1", "start b n1")
+    reported = replace(plan, findings=(Finding(severity="warning", code="order-loop", message=""),))
+    assert broken_rules(contradictory, reported) == set()
+    assert broken_rules(contradictory, plan) == {Rule.ORDERED}
+    assert broken_rules(ordered, reported) == {Rule.ORDERED}
