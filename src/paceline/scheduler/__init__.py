@@ -10,6 +10,7 @@ The phases, in the order in which they run (`reading` calls those that only read
                    (history_names, history_migrations, history_effects)
     activations    what may be active by a record, though no history says so; starts wait for it
     narrowing      among many remote nodes, what few can run has no score on the others
+    remote_keys    connections stay off members that have no key for them
     remote         remote and guest nodes are as their connection is
     failures       fail counts ban nodes
     tickets, shutdown_lock, constraints    wishes: locations become scores, colocations are noted

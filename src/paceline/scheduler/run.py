@@ -38,6 +38,7 @@ from paceline.scheduler.remote import (
     suspect_lost_remotes,
 )
 from paceline.scheduler.remote_doubts import find_doubts, order_after_doubts
+from paceline.scheduler.remote_keys import ban_members_without_key
 from paceline.scheduler.remote_ordering import order_remote_actions
 from paceline.scheduler.resources import (
     sort_resources,
@@ -67,6 +68,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
     apply_stickiness(work)
     _hold_without_device(work)
     apply_health(work)
+    ban_members_without_key(work)
     apply_exclusive_discovery(work)
     keep_narrow(work)
     doubts = find_doubts(work)
