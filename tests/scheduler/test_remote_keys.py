@@ -1,10 +1,10 @@
 """Connections stay off a member that has no key for remote nodes."""
 
 import pytest
+from checked import schedule
 from test_remote_doubts import REMOTE, guest, history
 
 from paceline.cib.read import snapshot_of_file
-from paceline.scheduler import schedule
 
 KEYLESS = """<transient_attributes id="2"><instance_attributes id="a">
     <nvpair id="k" name="#no-remote-key" value="true"/>

@@ -146,8 +146,16 @@ def effective_count(
 
 
 def _blocks_expiry(work: Work, rsc: Resource, node: Node) -> bool:
-    """Say whether a failure that is on record has on-fail=block: that never expires by itself."""
-    for entry in rsc.history.get(node.name, ()):
+    """Say whether a failure that is on record has on-fail=block: that never expires by itself.
+
+    The instances of an anonymous clone share one fail count, but only one has the node's history.
+    """
+    clone = rsc.clone
+    sharing = clone.primitives() if clone is not None and not clone.is_unique else (rsc,)
+    histories = (
+        each.history.get(node.name, ()) for each in sharing if each.agent_id == rsc.agent_id
+    )
+    for entry in (entry for history in histories for entry in history):
         operation = find_operation(rsc, entry.task, entry.interval_ms)
         if operation is None or dict(operation.attributes).get("on-fail") != "block":
             continue
