@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from situations import CASES, NOW_MS, document, situation, spoiled
 from tests.budget import budget
 
+from paceline import scheduler
 from paceline.cib.read import snapshot_of_file
 from paceline.foresight.conformance import conformance_json
 from paceline.foresight.input import snapshot_of_input
@@ -154,7 +155,7 @@ def test_plan_is_byte_equal_when_hash_seed_differs() -> None:
 
 def use_all(snapshot: Snapshot) -> None:
     """Decide, explain and write down, as the commands do."""
-    in_order(schedule(snapshot))
+    in_order(scheduler.schedule(snapshot))
     explain_all(snapshot)
     explain_nodes(snapshot)
     score_tables(snapshot)

@@ -11,6 +11,7 @@ from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.primitives import order_shutdown
 from paceline.scheduler.remote import is_in_use
+from paceline.scheduler.spread import asks
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -63,6 +64,25 @@ def make_fence_actions(work: Work) -> None:
             order_shutdown(work, node)
     _order_fences(work, fences, dc_fence)
     _note_unclean(work)
+
+
+def block_unfenced_starts(work: Work) -> bool:
+    """Without quorum, block what would have to wait for a fencing; say whether there was any.
+
+    `no-quorum-policy=freeze` and `demote` keep resources running, but cannot fence.
+    """
+    if work.has_quorum or all(
+        can_fence(work, node) for node in work.nodes if node.is_unclean and not node.is_guest
+    ):
+        return False
+    blocked = [
+        action.block("no-quorum")
+        for rsc in work.primitives()
+        if rsc.requires in ("fencing", "unfencing")
+        for action in rsc.actions
+        if action.task in ("start", "promote") and asks(action)
+    ]
+    return any(blocked)
 
 
 def _delays_ms(work: Work) -> dict[str, int]:

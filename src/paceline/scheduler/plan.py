@@ -19,6 +19,7 @@ from paceline.scheduler.parameters import (
     resource_parameters,
     timeout_ms_of,
 )
+from paceline.scheduler.recurring import OTHER_AGENT
 from paceline.scheduler.remote import is_line_broken
 from paceline.scheduler.spread import is_possible, is_required, leaves
 from paceline.scheduler.work import (
@@ -67,6 +68,8 @@ def make_plan(work: Work) -> Plan:
         has_more=any(_is_stopped(rsc) for rsc in work.to_forget)
         # A hard error bans until its record is cleared.
         or any(each.task == "clear_failcount" and each.reason == OUTDATED for each in chosen)
+        # A new agent is probed once the history of the old one is gone.
+        or any(each.task == "delete" and each.reason == OTHER_AGENT for each in chosen)
         or any(_lets_others_go(rsc) or _reloads_later(rsc) for rsc in work.primitives()),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
@@ -107,8 +110,8 @@ def _inputs(action: Action) -> list[int]:
             continue
         if first.in_graph:
             numbers.add(first.number)
-        elif first.task in ("stopped", "demoted"):
-            # A collective that cannot stop as a whole is still waited for, as far as it does.
+        elif kind & Tie.MANDATORY or first.task in ("stopped", "demoted"):
+            # A collective that cannot act as a whole is still waited for, as far as it does act.
             numbers.update(leaf.number for leaf in leaves(first) if leaf.in_graph)
     return sorted(numbers)
 

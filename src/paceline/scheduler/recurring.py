@@ -21,6 +21,7 @@ from paceline.scheduler.parameters import operation_parameters
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work, role_of_word
 
 FAKE_RESCHEDULE = "failure expired"
+OTHER_AGENT = "another agent ran there"
 
 
 def make_recurring(work: Work, rsc: Resource, expired: set[tuple[str, str, str]]) -> None:
@@ -259,9 +260,9 @@ def _replace_other_agent(work: Work, rsc: Resource) -> None:
         if not rsc.is_managed:
             continue
         delete = get_action(work, rsc, "delete", node)
-        delete.require("another agent ran there")
+        delete.require(OTHER_AGENT)
         if stop is not None:
-            stop.require("another agent ran there")
+            stop.require(OTHER_AGENT)
             tie(stop, delete, Tie.ORDER | Tie.BLOCKS)
         for each in _interchangeable(rsc):
             for elsewhere in each.actions_of("stop"):

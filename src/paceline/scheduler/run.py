@@ -10,7 +10,7 @@ from paceline.scheduler.constraints import (
     read_colocations,
     read_locations,
 )
-from paceline.scheduler.fencing import make_fence_actions
+from paceline.scheduler.fencing import block_unfenced_starts, make_fence_actions
 from paceline.scheduler.history import HistoryReader
 from paceline.scheduler.limits import block_surplus, find_families, order_former_names
 from paceline.scheduler.migration import (
@@ -104,7 +104,7 @@ def decide(work: Work, reader: HistoryReader) -> None:
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)
-    while block_surplus(families):
+    while block_unfenced_starts(work) or block_surplus(families):
         spread_with_migrations(work)
     order_instances(work)
     settle_migrations(work)

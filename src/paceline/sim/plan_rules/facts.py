@@ -104,19 +104,19 @@ class Facts:
         ends = self.operations_on(copy, "stop", "monitor")
         if any(self.graph.is_before(each, action) for each in ends):
             return True
-        # The connection to a guest node, which has the node's name, ends with the guest.
-        is_connection = copy.name in self.resources.containers
-        return self.is_node_off(copy.node, action) or (
-            is_connection and self.is_node_off(copy.name, action)
-        )
+        container = self.resources.get(copy.name).container
+        return self.is_node_off(copy.node, action) or self._is_emptied(container, action)
 
     def is_node_off(self, node: str, action: PlannedAction) -> bool:
         """Say whether the node is fenced before the action; a guest, by its container's end."""
         fencing = self.fencings.get(node)
         if fencing is not None and self.graph.is_before(fencing, action):
             return True
-        container = self.resources.containers.get(node)
-        return container is not None and all(
+        return self._is_emptied(self.resources.containers.get(node, ""), action)
+
+    def _is_emptied(self, container: str, action: PlannedAction) -> bool:
+        """Say whether a container, if one is named, has been stopped when the action begins."""
+        return bool(container) and all(
             # A container that is only starting has nothing left in it.
             each.in_flight == "start" or self.has_ended(each, action)
             for each in self.copies(self.resources.get(container))

@@ -30,6 +30,8 @@ class Resource:
     cloning: Cloning | None = None
     bundle: str = ""
     """The bundle whose containers it runs in."""
+    container: str = ""
+    """The resource whose stop ends this one: that of a guest's connection, or of `container`."""
     requires_fencing: bool = True
     is_managed: bool = True
     ignores_failures_of: frozenset[str] = frozenset()
@@ -101,6 +103,7 @@ class Resources:
         found = self._by_name[primitive.id] = Resource(
             name=primitive.id,
             cloning=cloning,
+            container=meta.get("container", "") if meta.get("container") != primitive.id else "",
             requires_fencing=not is_infrastructure
             and meta.get("requires", "").lower() not in ("nothing", "quorum"),
             is_managed=parse_flag(meta.get("is-managed"), True)
@@ -121,7 +124,7 @@ class Resources:
 
     def _add_guest(self, node: str, container: str) -> None:
         self.containers[node] = container
-        self._by_name[node] = Resource(name=node, requires_fencing=False)
+        self._by_name[node] = Resource(name=node, container=container, requires_fencing=False)
 
     def _cloning(self, clone: Clone) -> Cloning:
         sets = (*clone.meta, *clone.child.meta, *self._configuration.resource_defaults)

@@ -51,7 +51,4 @@ class Options:
         fencing = values.get("fencing-enabled", values.get("stonith-enabled"))
         self.has_fencing = parse_flag(fencing, True)
         self.has_startup_fencing = parse_flag(values.get("startup-fencing"), True)
-        self.is_frozen = (
-            not snapshot.status.is_quorate and values.get("no-quorum-policy") == "freeze"
-        )
         self.in_maintenance = parse_flag(values.get("maintenance-mode"), False)
