@@ -54,11 +54,11 @@ metadata() {
 </parameter>
 </parameters>
 <actions>
-<action name="start" timeout="20s"/>
-<action name="stop" timeout="20s"/>
-<action name="promote" timeout="20s"/>
-<action name="demote" timeout="20s"/>
-<action name="monitor" timeout="20s" interval="10s" depth="0"/>
+<action name="start" timeout="60s"/>
+<action name="stop" timeout="60s"/>
+<action name="promote" timeout="60s"/>
+<action name="demote" timeout="60s"/>
+<action name="monitor" timeout="60s" interval="10s" depth="0"/>
 <action name="meta-data" timeout="5s"/>
 <action name="validate-all" timeout="5s"/>
 </actions>

@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 
 from paceline.lab.campaign import judge
+from paceline.lab.campaign.copies import find_copies
+from paceline.lab.campaign.eras import SLACK_MS, Eras
 from paceline.lab.campaign.evidence import (
     Look,
     Mark,
@@ -11,7 +13,6 @@ from paceline.lab.campaign.evidence import (
     PowerLoss,
     Window,
     Write,
-    running,
 )
 from paceline.model.identifiers import NodeName
 from paceline.model.status import FencingRecord
@@ -20,13 +21,49 @@ NOW_MS = 100_000
 
 
 def book(*lines: str) -> list[Mark]:
-    """Return marks of lines `MS NODE EVENT`, of one resource; `w1b` is worker1's second boot."""
+    """Return marks of lines `MS NODE EVENT [SERVICE]` of R; `w1b` is worker1's second boot."""
     marks = []
     for line in lines:
-        at, node, event = line.split()
-        name = {"w1": "worker1", "w1b": "worker1", "w2": "worker2"}[node]
-        marks.append(Mark(at_ms=int(at), node=name, boot=node, resource="R", event=event))
+        at, node, event, *service = line.split()
+        name = f"worker{node[1]}"
+        marks.append(
+            Mark(
+                at_ms=int(at),
+                node=name,
+                boot=node,
+                resource="R",
+                event=event,
+                service="".join(service),
+            )
+        )
     return marks
+
+
+def configuration(clone_meta: str | None = None, properties: str = "") -> bytes:
+    """Return a CIB with R; it is cloned if there is `clone_meta`. Both are `NAME=VALUE ...`."""
+
+    def pairs(text: str) -> str:
+        split = (pair.split("=") for pair in text.split())
+        return "".join(
+            f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in split
+        )
+
+    resource = '<primitive id="R" class="ocf" provider="lab" type="Service"/>'
+    if clone_meta is not None:
+        meta = f'<meta_attributes id="meta">{pairs(clone_meta)}</meta_attributes>'
+        resource = f'<clone id="R-clone">{resource}{meta}</clone>'
+    options = f'<cluster_property_set id="options">{pairs(properties)}</cluster_property_set>'
+    return (
+        f"<cib><configuration><crm_config>{options}</crm_config><nodes/>"
+        f"<resources>{resource}</resources><constraints/></configuration></cib>"
+    ).encode()
+
+
+def eras_of(*samples: tuple[int, bytes]) -> Eras:
+    eras = Eras()
+    for at_ms, sample in samples:
+        eras.saw(sample, asked_ms=at_ms, answered_ms=at_ms)
+    return eras
 
 
 def loss(at_ms: int, node: str, *, is_fence: bool) -> PowerLoss:
@@ -42,8 +79,11 @@ def ran_twice(
     *losses: PowerLoss,
     windows: Sequence[Window] = (),
     is_fencing_on: bool = True,
+    eras: Eras | None = None,
 ) -> list[str]:
-    return rules(list(judge.ran_twice(marks, losses, windows, is_fencing_on=is_fencing_on)))
+    known = eras.all if eras else ()
+    found = judge.ran_twice(marks, losses, windows, is_fencing_on=is_fencing_on, eras=known)
+    return rules(list(found))
 
 
 def test_start_beside_a_running_one_is_seen() -> None:
@@ -70,6 +110,51 @@ def test_two_run_without_fencing_only_while_nodes_were_parted() -> None:
     assert ran_twice(marks, windows=[parted], is_fencing_on=True) == ["S1"]
     assert ran_twice(marks, windows=[other], is_fencing_on=False) == ["S1"]
     assert ran_twice(marks, windows=[over], is_fencing_on=False) == ["S1"]
+
+
+def test_stop_with_another_agent_or_key_does_not_end_a_copy() -> None:
+    started = "10 w1 started Service:old"
+    assert ran_twice(book(started, "15 w1 stopped Service:old", "20 w1 starting Other:new")) == []
+    for node in ("w1", "w2"):
+        marks = book(started, "15 w1 stopped Other:new", f"20 {node} starting Other:new")
+        assert ran_twice(marks) == ["S1"]
+
+
+def test_clone_may_have_as_many_copies_and_primaries_as_configured() -> None:
+    eras = eras_of((0, configuration("promotable=true clone-max=2")))
+    two = ("10 w1 started", "11 w2 started", "12 w1 promoting")
+    assert ran_twice(book(*two), eras=eras) == []
+    assert ran_twice(book(*two, "20 w3 starting"), eras=eras) == ["S1"]
+    assert ran_twice(book(*two, "15 w1 demoting", "20 w2 promoting"), eras=eras) == ["S1"]
+    assert ran_twice(book(*two, "15 w1 demoted", "20 w2 promoting"), eras=eras) == []
+
+
+def test_limit_is_that_of_the_configuration_in_force() -> None:
+    plain, cloned = configuration(), configuration("")
+    eras = eras_of((0, plain), (10_000, plain), (11_000, cloned), (20_000, plain))
+    for at_ms, expected in ((9_000, ["S1"]), (10_500, []), (20_001 + SLACK_MS, ["S1"])):
+        assert ran_twice(book("10 w1 started", f"{at_ms} w2 starting"), eras=eras) == expected
+
+
+def test_replaced_configuration_stays_in_force_until_the_fault_ends() -> None:
+    eras = eras_of((0, configuration("")))
+    eras.fault_begins()
+    eras.saw(configuration(), asked_ms=1_000, answered_ms=1_000)
+    eras.fault_ends()
+    eras.saw(configuration(), asked_ms=30_000, answered_ms=30_000)
+    assert ran_twice(book("10 w1 started", "20000 w2 starting"), eras=eras) == []
+    assert ran_twice(book("10 w1 started", "40000 w2 starting"), eras=eras) == ["S1"]
+
+
+def test_turning_fencing_off_excuses_copies_on_other_nodes_in_that_round_only() -> None:
+    off = configuration(properties="stonith-enabled=false")
+    eras = eras_of((12, configuration()), (15, off), (18, configuration()))
+    assert eras.waives_fencing(since_ms=12)
+    assert not eras.waives_fencing(since_ms=13)
+    waived = [Window(title="", begun_ms=12, settled_ms=30, parts_nodes=True, waives_fencing=True)]
+    assert ran_twice(book("10 w1 started", "20 w2 starting"), windows=waived) == []
+    assert ran_twice(book("10 w1 started", "40 w2 starting"), windows=waived) == ["S1"]
+    assert ran_twice(book("10 w1 started A:x", "20 w1 starting A:y"), windows=waived) == ["S1"]
 
 
 def test_two_that_answer_for_the_address_are_seen_when_it_lasts() -> None:
@@ -128,20 +213,26 @@ def test_refused_write_that_is_there_is_seen() -> None:
     assert rules(list(judge.lost_writes(writes, look({"a": 2}), NOW_MS))) == ["S9"]
 
 
-def test_places_follow_the_book_and_the_power() -> None:
+def test_copies_end_with_their_stop_the_power_or_the_boot() -> None:
+    def ends(marks: list[Mark], *losses: PowerLoss) -> list[int | None]:
+        return [copy.ended_ms for copy in find_copies(marks, losses)]
+
     marks = book("10 w1 started", "20 w2 started")
-    assert running(marks, []) == {"R": ("worker1", "worker2")}
-    assert running(marks, [loss(15, "worker1", is_fence=False)]) == {"R": ("worker2",)}
-    assert running(book("10 w1 started", "12 w1 stopped"), []) == {"R": ()}
+    assert ends(marks) == [None, None]
+    assert ends(marks, loss(15, "worker1", is_fence=False)) == [15, None]
+    assert ends(book("10 w1 started", "11 w1 promoted", "12 w1 stopped")) == [12, 12]
+    assert ends(book("10 w1 started A:x", "12 w1b absent A:y")) == [12]
 
 
 def test_what_is_not_well_is_named() -> None:
     one = Look(node="worker1", is_settled=True, online=("worker1",), values={})
     lost = Look(node="worker2", error="no daemon", values={})
-    missing = judge.why_not_well([one, lost], {"R": ()}, [], ["R"])
+    forgotten = find_copies(book("10 w1 started Service:old"), [])
+    missing = judge.why_not_well([one, lost], forgotten, [], {("Service:R", False): 1})
     assert missing == [
         "worker1 misses worker2",
         "worker2: no daemon",
-        "R runs on no node",
+        "Service:R runs on no node",
+        "Service:old runs on worker1",
         "the address is answered for by nobody",
     ]

@@ -1,9 +1,11 @@
 """A campaign's last words."""
 
-from paceline.lab.campaign.evidence import Window
+from dataclasses import replace
+
+from paceline.lab.campaign.evidence import Command, Window
 from paceline.lab.campaign.faults import Round, Strike, find_kinds
 from paceline.lab.campaign.judge import Violation
-from paceline.lab.campaign.report import summary, table
+from paceline.lab.campaign.report import command_table, summary, table
 from paceline.lab.campaign.rounds import RoundResult
 from paceline.lab.outages import Outage
 
@@ -39,3 +41,15 @@ def test_broken_promises_are_counted_and_the_first_is_told() -> None:
     assert "S4 broken 1 times; first: a=3 was acknowledged" in text
     kept = summary([result((strike("cut"),), 0.0)], writes=5, acknowledged=4, moves=1)
     assert "No promise was broken." in kept
+
+
+def test_commands_are_counted_with_those_that_succeeded() -> None:
+    commands = tuple(
+        Command(node="worker1", line="", name=name, asked_ms=0, answered_ms=0, code=code, said="")
+        for name, code in (("crm_ticket", 0), ("crm_ticket", 1), ("cibadmin", None))
+    )
+    results = [replace(result((strike("cut"),), 0.0), commands=commands)]
+    rows = [line.split() for line in command_table(results).splitlines()[1:]]
+    assert rows == [["cibadmin", "1", "0"], ["crm_ticket", "2", "1"], ["all", "3", "1"]]
+    text = summary(results, writes=0, acknowledged=0, moves=0)
+    assert "4 steps: 1 faults and 3 commands, of which 1 succeeded" in text

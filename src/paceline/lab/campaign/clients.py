@@ -6,12 +6,11 @@ request and its answer is kept. What he is told decides what the judge may hold 
 
 import json
 import threading
-import time
 from collections.abc import Sequence
 from pathlib import Path
 from random import Random
 
-from paceline.lab.campaign.evidence import KEY_PREFIX, Outcome, Write
+from paceline.lab.campaign.evidence import KEY_PREFIX, Outcome, Write, now_ms
 from paceline.lab.lab import Completed, Lab, LabError
 
 _ASK_TIMEOUT_S = 30.0
@@ -37,7 +36,7 @@ class Clients:
     def __init__(
         self, lab: Lab, *, seed: int, writers: int, resources: Sequence[str], book: Path
     ) -> None:
-        """Describe them; `book` gets every answer as a line of JSON."""
+        """Describe them; `resources` are moved, and `book` gets every answer as a line of JSON."""
         self._lab = lab
         self._resources = tuple(resources)
         self._book = book
@@ -53,7 +52,9 @@ class Clients:
             threading.Thread(target=self._write_on, args=(key, Random(f"{seed}-{key}")))
             for key in keys
         ]
-        self._threads.append(threading.Thread(target=self._move_on, args=(Random(f"{seed}-move"),)))
+        if resources:
+            chance = Random(f"{seed}-move")
+            self._threads.append(threading.Thread(target=self._move_on, args=(chance,)))
 
     def __enter__(self) -> "Clients":
         for thread in self._threads:
@@ -115,7 +116,7 @@ class Clients:
             self._is_over.wait(chance.uniform(*_PAUSE_S))
 
     def _write(self, key: str, number: int, node: str) -> None:
-        asked_ms = _now_ms()
+        asked_ms = now_ms()
         setting = f"{KEY_PREFIX}{key}={number}"
         target = self._lab.spec.node_names[0]
         outcome, said = self._ask(node, ["pcs", "node", "attribute", target, setting])
@@ -124,7 +125,7 @@ class Clients:
             number=number,
             node=node,
             asked_ms=asked_ms,
-            answered_ms=_now_ms(),
+            answered_ms=now_ms(),
             outcome=outcome,
             said=said,
         )
@@ -139,14 +140,14 @@ class Clients:
         while self._begin():
             resource = chance.choice(self._resources)
             node = chance.choice(self._lab.spec.node_names)
-            asked_ms = _now_ms()
+            asked_ms = now_ms()
             try:
                 outcome, said = self._ask(node, ["pcs", "resource", "move", resource])
             finally:
                 self._end()
             self._moves += 1
             self._note(
-                {"asked_ms": asked_ms, "answered_ms": _now_ms(), "node": node,
+                {"asked_ms": asked_ms, "answered_ms": now_ms(), "node": node,
                  "asked": f"move {resource}", "outcome": str(outcome), "said": said}
             )  # fmt: skip
             self._is_over.wait(chance.uniform(*_MOVE_PAUSE_S))
@@ -161,7 +162,3 @@ class Clients:
     def _note(self, line: dict[str, object]) -> None:
         with self._lock, self._book.open("a", encoding="utf-8") as book:
             book.write(json.dumps(line) + "\n")
-
-
-def _now_ms() -> int:
-    return time.time_ns() // 1_000_000

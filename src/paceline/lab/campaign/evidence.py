@@ -2,14 +2,17 @@
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from pathlib import Path
 
 import msgspec
 
+from paceline.lab.lab import Lab, LabError
 from paceline.lab.layout import PUBLIC, LabSpec, hardware_address
+from paceline.lab.members import member_python
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome
 
 KEY_PREFIX = "campaign-"
@@ -17,17 +20,25 @@ KEY_PREFIX = "campaign-"
 _VALUE = re.compile(rf'name="{KEY_PREFIX}(\w+)" value="(\d+)"')
 # The constraints that a move leaves while it works, by their ids.
 _MOVE = re.compile(r'<rsc_location id="cli-[^>]* rsc="([^"]+)"')
+_NO_STATUS = ClusterStatus(now_ms=0, is_quorate=False)
+_LOOK_TIMEOUT_S = 20.0
+SOURCE = str(Path(__file__).resolve().parents[3])
+"""What PYTHONPATH has to name for the campaign's own programs in the lab."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mark:
-    """A line of a witness agent: `event` is starting, started, stopped, absent, fail-stop, ..."""
+    """A line of a witness agent: `event` is starting, started, stopped, absent, fail-stop, ...
+
+    `service` is `AGENT:KEY` for an agent whose parameters identify the service, else empty.
+    """
 
     at_ms: int
     node: str
     boot: str
     resource: str
     event: str
+    service: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,13 +85,30 @@ class Write:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Command:
+    """A command line that the administrator ran. `code` is None if its node did not answer."""
+
+    node: str
+    line: str
+    name: str
+    asked_ms: int
+    answered_ms: int
+    code: int | None
+    said: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Window:
-    """A round: from its first strike until all was well again. `settled_ms` 0: it never was."""
+    """A round: from its first strike until all was well again. `settled_ms` 0: it never was.
+
+    `waives_fencing`: an administrator turned fencing off in it, for the cluster or for a resource.
+    """
 
     title: str
     begun_ms: int
     settled_ms: int
     parts_nodes: bool
+    waives_fencing: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -101,6 +129,8 @@ class Look:
     late: tuple[str, ...] = ()
     started_ms: Mapping[str, int] = field(default_factory=dict)
     fencing: tuple[FencingRecord, ...] = ()
+    configuration: bytes = b""
+    status: ClusterStatus = _NO_STATUS
 
 
 def read_marks(book: Path, node: str) -> list[Mark]:
@@ -108,12 +138,35 @@ def read_marks(book: Path, node: str) -> list[Mark]:
     marks = []
     for line in _lines(book):
         words = line.split()
-        if len(words) == 4 and words[0].isdigit():
-            at_ms, boot, resource, event = words
+        if len(words) in (4, 5) and words[0].isdigit():
+            at_ms, boot, resource, event, *service = words
             marks.append(
-                Mark(at_ms=int(at_ms), node=node, boot=boot, resource=resource, event=event)
+                Mark(
+                    at_ms=int(at_ms),
+                    node=node,
+                    boot=boot,
+                    resource=resource,
+                    event=event,
+                    service="".join(service),
+                )
             )
     return marks
+
+
+def read_all_marks(lab: Lab) -> list[Mark]:
+    """Return the lines of all nodes, oldest first."""
+    nodes = lab.spec.node_names
+    marks = (mark for node in nodes for mark in read_marks(lab.paths.witness(node), node))
+    return sorted(marks, key=lambda mark: mark.at_ms)
+
+
+def read_fencings(lab: Lab) -> list[PowerLoss]:
+    """Return when the fence device really took a node's power."""
+    return [
+        PowerLoss(node=entry.plug, begun_ms=entry.begun_ms, ended_ms=entry.ended_ms, is_fence=True)
+        for entry in lab.ledger()
+        if entry.is_done and entry.verb in ("off", "reboot")
+    ]
 
 
 def read_owners(book: Path, spec: LabSpec) -> tuple[list[Owners], list[Owners]]:
@@ -130,6 +183,18 @@ def read_owners(book: Path, spec: LabSpec) -> tuple[list[Owners], list[Owners]]:
         nodes = tuple(names.get(mac, mac) for mac in macs)
         into.append(Owners(at_ms=told["at_ms"], nodes=nodes))
     return owners, announced
+
+
+def look_at(lab: Lab, node: str) -> Look:
+    """Ask a node's daemon, after waiting up to a second for it to settle."""
+    command = [*member_python(), "-m", "paceline.lab.campaign.look"]
+    try:
+        done = lab.node(node).run(
+            command, environment={"PYTHONPATH": SOURCE}, timeout_s=_LOOK_TIMEOUT_S
+        )
+    except LabError as error:
+        return Look(node=node, error=str(error), values={})
+    return parse_look(node, done.out)
 
 
 def parse_look(node: str, text: str) -> Look:
@@ -153,6 +218,8 @@ def parse_look(node: str, text: str) -> Look:
         leftovers=tuple(sorted(set(_MOVE.findall(configuration)))),
         late=_late(status),
         fencing=status.fencing,
+        configuration=configuration.encode(),
+        status=status,
     )
 
 
@@ -172,22 +239,9 @@ def _starts(status: ClusterStatus) -> dict[str, int]:
     return found
 
 
-def running(marks: Sequence[Mark], losses: Sequence[PowerLoss]) -> dict[str, tuple[str, ...]]:
-    """Return where each resource runs after all of this: its nodes, sorted."""
-    places: dict[str, dict[str, int]] = {}
-    for mark in marks:
-        at = places.setdefault(mark.resource, {})
-        if mark.event in ("starting", "started"):
-            at[mark.node] = mark.at_ms
-        elif mark.event in ("stopped", "absent"):
-            at.pop(mark.node, None)
-    return {
-        resource: tuple(sorted(
-            node for node, since_ms in at.items()
-            if not any(loss.node == node and loss.ended_ms >= since_ms for loss in losses)
-        ))
-        for resource, at in sorted(places.items())
-    }  # fmt: skip
+def now_ms() -> int:
+    """Return the time of the machine that holds the lab, which all evidence uses."""
+    return time.time_ns() // 1_000_000
 
 
 def _lines(book: Path) -> list[str]:

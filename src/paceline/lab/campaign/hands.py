@@ -2,11 +2,10 @@
 
 import contextlib
 import signal
-import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from paceline.lab.campaign.evidence import PowerLoss
+from paceline.lab.campaign.evidence import PowerLoss, now_ms
 from paceline.lab.campaign.faults import Strike
 from paceline.lab.lab import Lab, LabError
 
@@ -42,6 +41,8 @@ class Hands:
         self._say = say
         self.power_losses: list[PowerLoss] = []
         """When nodes had their power taken, in no order."""
+        self.boots: list[tuple[str, int]] = []
+        """Which nodes were given their power back, and when."""
 
     def cut_power(self, nodes: Sequence[str]) -> None:
         """Take the power of all these at the same moment."""
@@ -50,7 +51,7 @@ class Hands:
                 pass
 
     def _cut_power(self, node: str) -> None:
-        begun_ms = time.time_ns() // 1_000_000
+        begun_ms = now_ms()
         ended_ms = self._lab.crash(node)
         self.power_losses.append(
             PowerLoss(node=node, begun_ms=begun_ms, ended_ms=ended_ms, is_fence=False)
@@ -112,6 +113,7 @@ class Hands:
         if power == "frozen":
             self._lab.thaw(node)
         elif power == "off":
+            self.boots.append((node, now_ms()))
             self._lab.boot(node)
         else:
             self._run(node, f"kill -CONT {_DAEMON} {_COROSYNC}")
@@ -148,4 +150,4 @@ class Hands:
         file = self._lab.paths.misbehaviour(node, resource)
         file.parent.mkdir(exist_ok=True)
         file.write_text(f"{trouble} {task}\n")
-        self._run(node, f"rm -f /run/witness/{resource}")
+        self._run(node, f"OCF_RESOURCE_INSTANCE={resource} /usr/lib/ocf/resource.d/lab/Service die")

@@ -1,19 +1,31 @@
 """The judge: broken promises in what was seen from outside. Pure; knows nothing of the product.
 
-S1  with fencing on, what may run once never runs twice; with fencing off, only while nodes were
-    parted, and for as long as it takes to be well again
+S1  nothing has more copies, or more promoted ones, than the configuration in force allows; with
+    fencing off, only while nodes were parted, and for as long as it takes to be well again
 S3  "fenced" is said only after the device said so
 S4  what was acknowledged is never lost
 S8  nothing of a node that was lost is recovered before it was fenced, or came back
 S9  what was refused is not there
+I   the interlock never has to refuse a start or a promotion
 L1  all is well within a bound once the faults are over
-L2  what can run runs, once
+L2  what can run runs, as often as it is configured, and nothing else does
 """
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from paceline.lab.campaign.evidence import Look, Mark, Outcome, Owners, PowerLoss, Window, Write
+from paceline.lab.campaign.copies import Copy, find_copies, overlaps
+from paceline.lab.campaign.eras import Era
+from paceline.lab.campaign.evidence import (
+    Look,
+    Mark,
+    Outcome,
+    Owners,
+    PowerLoss,
+    Window,
+    Write,
+)
+from paceline.sim.rulebook import Limit
 
 TWO_OWNERS_MS = 60
 """Two must have answered two requests in a row: a node may die between its answer and the next."""
@@ -36,39 +48,39 @@ def ran_twice(
     windows: Sequence[Window],
     *,
     is_fencing_on: bool,
+    eras: Sequence[Era] = (),
 ) -> Iterator[Violation]:
-    """S1 by the agents' book: a start begins while another node runs it and lives.
+    """S1 by the agents' log: a start or promotion begins while all allowed copies exist.
 
-    With fencing off a start beside another is looked at only outside of the parted times.
+    Copies count for their resource whatever agent and parameters they were started with. Where
+    no configuration says more, one is allowed.
     """
-    places: dict[str, dict[str, int]] = {}
-    for mark in sorted(marks, key=lambda mark: mark.at_ms):
-        at = places.setdefault(mark.resource, {})
-        if mark.event == "starting":
-            others = [
-                node
-                for node, since_ms in at.items()
-                if node != mark.node and not _has_died(losses, node, since_ms, mark.at_ms)
-            ]
-            if others and (is_fencing_on or not _is_parted(windows, mark.at_ms)):
-                what = f"{mark.resource} starts on {mark.node} and runs on {', '.join(others)}"
-                yield Violation(rule="S1", at_ms=mark.at_ms, what=what)
-        if mark.event in ("starting", "started"):
-            at[mark.node] = mark.at_ms
-        elif mark.event in ("stopped", "absent"):
-            at.pop(mark.node, None)
+    for copy, others in overlaps(find_copies(marks, losses)):
+        here = [other for other in others if other.node == copy.node]
+        counted = here if _is_excused(windows, copy.begun_ms, is_fencing_on) else others
+        limits = _limits(copy, eras)
+        if not any(len(counted) < each.total and len(here) < each.per_node for each in limits):
+            does = "is promoted" if copy.is_promoted else "starts"
+            what = f"{copy.resource} {does} as {copy} beside {', '.join(map(str, counted))}"
+            yield Violation(rule="S1", at_ms=copy.begun_ms, what=what)
 
 
-def _has_died(losses: Sequence[PowerLoss], node: str, since_ms: int, at_ms: int) -> bool:
-    return any(loss.node == node and since_ms <= loss.ended_ms <= at_ms for loss in losses)
+def _limits(copy: Copy, eras: Sequence[Era]) -> list[Limit]:
+    """Return the limit of each configuration that may have been in force when a copy began."""
+    rules = [era.rulebook.rules_of(copy.resource) for era in _in_force(eras, copy.begun_ms)]
+    return [Limit(), *(each.promoted if copy.is_promoted else each.running for each in rules)]
 
 
-def _is_parted(windows: Sequence[Window], at_ms: int) -> bool:
+def _in_force(eras: Sequence[Era], at_ms: int) -> list[Era]:
+    return [era for era in eras if era.begun_ms <= at_ms <= (era.ended_ms or at_ms)]
+
+
+def _is_excused(windows: Sequence[Window], at_ms: int, is_fencing_on: bool) -> bool:
+    """Say whether nodes may have lost sight of each other, with no fencing to protect them."""
     return any(
-        window.parts_nodes
-        and window.begun_ms <= at_ms
-        and (not window.settled_ms or at_ms <= window.settled_ms)
+        window.waives_fencing or (window.parts_nodes and not is_fencing_on)
         for window in windows
+        if window.begun_ms <= at_ms <= (window.settled_ms or at_ms)
     )
 
 
@@ -80,15 +92,23 @@ def answered_twice(
     for seen, end_ms in zip(owners, ends, strict=True):
         if len(seen.nodes) < 2 or end_ms - seen.at_ms < TWO_OWNERS_MS:
             continue
-        if is_fencing_on or not _is_parted(windows, seen.at_ms):
+        if not _is_excused(windows, seen.at_ms, is_fencing_on):
             what = f"{' and '.join(seen.nodes)} answer for the address"
             yield Violation(rule="S1", at_ms=seen.at_ms, what=what)
 
 
-def recovered_unfenced(marks: Sequence[Mark], losses: Sequence[PowerLoss]) -> Iterator[Violation]:
+def recovered_unfenced(
+    marks: Sequence[Mark],
+    losses: Sequence[PowerLoss],
+    windows: Sequence[Window] = (),
+    *,
+    eras: Sequence[Era] = (),
+    boots: Sequence[tuple[str, int]] = (),
+) -> Iterator[Violation]:
     """S8, with fencing on: what ran on a node that lost its power starts only after its fencing.
 
-    Or after its next boot was looked at: then the agents' book has a line of that boot.
+    Or after its next boot was looked at: then the agents' book has a line of that boot. Where
+    probes may be off there is no such line; then `boots` says when nodes got their power back.
     """
     ordered = sorted(marks, key=lambda mark: mark.at_ms)
     ran: dict[str, Mark] = {}
@@ -96,7 +116,14 @@ def recovered_unfenced(marks: Sequence[Mark], losses: Sequence[PowerLoss]) -> It
         last = ran.get(mark.resource)
         if mark.event == "starting" and last is not None and last.node != mark.node:
             lost = _power_loss_after(losses, last.node, last.at_ms, mark.at_ms)
-            if lost is not None and not _is_cleared(ordered, losses, last, lost, mark.at_ms):
+            if lost is not None and not (
+                _is_cleared(ordered, losses, last, lost, mark.at_ms)
+                or any(node == lost.node and lost.begun_ms < ms <= mark.at_ms for node, ms in boots)
+                or _is_excused(windows, mark.at_ms, is_fencing_on=True)
+                or any(
+                    e.rulebook.rules_of(mark.resource).clone for e in _in_force(eras, mark.at_ms)
+                )
+            ):
                 what = f"{mark.resource} of {last.node} starts on {mark.node} before any fencing"
                 yield Violation(rule="S8", at_ms=mark.at_ms, what=what)
         if mark.event in ("starting", "started"):
@@ -150,6 +177,14 @@ def fenced_without_device(
                 yield Violation(rule="S3", at_ms=completed_ms, what=what)
 
 
+def refused_by_interlock(
+    looks: Sequence[Look], logged: Sequence[str], at_ms: int
+) -> Iterator[Violation]:
+    """I: a refusal, in a log or in a status, is a bug in the scheduler though nothing ran twice."""
+    for refusal in logged:
+        yield Violation(rule="I", at_ms=at_ms, what=f"the interlock refused: {refusal}")
+
+
 def lost_writes(writes: Sequence[Write], look: Look, at_ms: int) -> Iterator[Violation]:
     """S4 and S9: a key has the number acknowledged last, or a later one; never a refused one."""
     keys = sorted({write.key for write in writes})
@@ -165,13 +200,8 @@ def lost_writes(writes: Sequence[Write], look: Look, at_ms: int) -> Iterator[Vio
             yield Violation(rule="S9", at_ms=at_ms, what=what)
 
 
-def why_not_well(
-    looks: Sequence[Look],
-    places: Mapping[str, tuple[str, ...]],
-    owners: Sequence[Owners],
-    resources: Sequence[str],
-) -> list[str]:
-    """Return what is not well yet (L1, L2): nothing when all is."""
+def why_not_together(looks: Sequence[Look]) -> list[str]:
+    """Return why the nodes are not one settled cluster with one configuration (L1)."""
     names = [look.node for look in looks]
     found = []
     for look in looks:
@@ -185,10 +215,28 @@ def why_not_well(
     versions = sorted({look.version for look in looks if not look.error})
     if len(versions) > 1:
         found.append(f"versions differ: {', '.join(versions)}")
-    for resource in resources:
-        at = places.get(resource, ())
-        if len(at) != 1:
-            found.append(f"{resource} runs on {', '.join(at) or 'no node'}")
+    return found
+
+
+def why_not_well(
+    looks: Sequence[Look],
+    copies: Sequence[Copy],
+    owners: Sequence[Owners],
+    wanted: Mapping[tuple[str, bool], int],
+) -> list[str]:
+    """Return what is not well yet (L1, L2): nothing when all is.
+
+    `wanted` is the number of copies of each service, and (True) of its promoted role.
+    """
+    found = why_not_together(looks)
+    places: dict[tuple[str, bool], list[str]] = {role: [] for role in wanted}
+    for copy in copies:
+        if copy.ended_ms is None:
+            places.setdefault((copy.service, copy.is_promoted), []).append(copy.node)
+    for (service, is_promoted), nodes in places.items():
+        if len(nodes) != wanted.get((service, is_promoted), 0):
+            does = "is promoted" if is_promoted else "runs"
+            found.append(f"{service} {does} on {', '.join(sorted(nodes)) or 'no node'}")
     answering = owners[-1].nodes if owners else ()
     if len(answering) != 1:
         found.append(f"the address is answered for by {', '.join(answering) or 'nobody'}")

@@ -1,6 +1,7 @@
-"""`paceline lab campaign`: random real faults on a lab of its own, and a judge."""
+"""`paceline lab campaign`: random real commands and faults on a lab of its own, and a judge."""
 
 import argparse
+import math
 from pathlib import Path
 from random import SystemRandom
 
@@ -11,7 +12,9 @@ from paceline.lab.campaign.faults import KINDS, RESOURCES, draw_rounds, find_kin
 from paceline.lab.campaign.rounds import Campaign, RoundResult
 from paceline.lab.lab import Lab, LabError
 
-FAULTS_DEFAULT = 20
+STEPS_DEFAULT = 100
+STEPS_PER_FAULT = 6
+"""A fault and its recovery take as long as about ten commands."""
 SEED_MAX = 1_000_000
 WRITERS_MAX = 3
 FOLDER_DEFAULT = Path("build/campaigns")
@@ -20,7 +23,12 @@ FOLDER_DEFAULT = Path("build/campaigns")
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the command's options."""
     parser.add_argument("--nodes", type=int, default=2, metavar="N", help="2 to 16")
-    parser.add_argument("--faults", type=int, default=FAULTS_DEFAULT, metavar="N")
+    length = parser.add_mutually_exclusive_group()
+    length.add_argument(
+        "--steps", type=int, default=STEPS_DEFAULT, metavar="N",
+        help="at least N commands and faults, mixed (default: %(default)s)",
+    )  # fmt: skip
+    length.add_argument("--faults", type=int, metavar="N", help="N faults, and no commands")
     parser.add_argument("--seed", type=int, default=0, metavar="S", help="0: by chance")
     parser.add_argument("--fencing", choices=("on", "off"), default="on")
     parser.add_argument(
@@ -42,19 +50,20 @@ def run(words: argparse.Namespace) -> int:
     seed = words.seed or SystemRandom().randint(1, SEED_MAX)
     names = [name for name in words.only.split(",") if name]
     is_fencing_on = words.fencing == "on"
-    print(
-        f"seed {seed}: {words.nodes} nodes, {words.faults} faults, fencing {words.fencing}",
-        flush=True,
-    )
-    if words.nodes < 2 or words.faults < 1:
-        raise LabError("a campaign wants two nodes at least, and one fault")
+    if words.faults is None:
+        faults = math.ceil(words.steps / STEPS_PER_FAULT)
+        commands = words.steps - faults
+    else:
+        faults, commands = words.faults, 0
+    if words.nodes < 2 or faults < 1:
+        raise LabError("a campaign needs at least two nodes, and one step or fault")
+    length = f"{faults} faults" + (f" and {commands} commands" if commands else "")
+    print(f"seed {seed}: {words.nodes} nodes, {length}, fencing {words.fencing}", flush=True)
     lab = Lab(words.name, nodes=words.nodes)
     try:
         kinds = find_kinds(names)
         rounds = list(
-            draw_rounds(
-                seed, lab.spec.node_names, words.faults, kinds=kinds, is_fencing_on=is_fencing_on
-            )
+            draw_rounds(seed, lab.spec.node_names, faults, kinds=kinds, is_fencing_on=is_fencing_on)
         )
     except ValueError as error:
         raise LabError(str(error)) from error
@@ -64,7 +73,7 @@ def run(words: argparse.Namespace) -> int:
         lab,
         seed=seed,
         writers=min(words.nodes, WRITERS_MAX),
-        resources=RESOURCES,
+        resources=() if commands else RESOURCES,
         book=folder / "answers.jsonl",
     )
     with lab:
@@ -73,6 +82,7 @@ def run(words: argparse.Namespace) -> int:
             seed=seed,
             is_fencing_on=is_fencing_on,
             is_real_time=words.real_time,
+            commands=commands,
             folder=folder,
             say=_say,
         )
@@ -87,6 +97,9 @@ def _conclude(results: list[RoundResult], clients: Clients, broken_off: str) -> 
     print()
     print(report.table(results))
     print()
+    if any(result.commands for result in results):
+        print(report.command_table(results))
+        print()
     print(
         report.summary(results, writes=len(writes), acknowledged=acknowledged, moves=clients.moves)
     )

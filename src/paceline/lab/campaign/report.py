@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from statistics import median
 
+from paceline.lab.campaign.evidence import Command
 from paceline.lab.campaign.rounds import RoundResult
 
 TWO_AT_ONCE = "two at once"
@@ -46,6 +47,18 @@ def _spread(values: Sequence[float]) -> str:
     return f"  {median(values):>8.1f} {max(values):>7.1f}"
 
 
+def command_table(results: Sequence[RoundResult]) -> str:
+    """Return a line per command: how often it ran, and how often it ended with status 0."""
+    by_name: dict[str, list[Command]] = {}
+    commands = [command for result in results for command in result.commands]
+    for command in commands:
+        by_name.setdefault(command.name, []).append(command)
+    lines = [f"{'command':<32} {'ran':>5} {'succeeded':>9}"]
+    for name, rows in [*sorted(by_name.items()), ("all", commands)]:
+        lines.append(f"{name:<32} {len(rows):>5} {sum(row.code == 0 for row in rows):>9}")
+    return "\n".join(lines)
+
+
 def summary(results: Sequence[RoundResult], *, writes: int, acknowledged: int, moves: int) -> str:
     """Return the last words: what was done, and which promises were broken."""
     faults = sum(len(result.faults) for result in results)
@@ -54,6 +67,13 @@ def summary(results: Sequence[RoundResult], *, writes: int, acknowledged: int, m
         f"{faults} faults in {len(results)} rounds; {writes} writes asked, {acknowledged}"
         f" acknowledged; {moves} moves asked",
     ]
+    commands = [command for result in results for command in result.commands]
+    if commands:
+        succeeded = sum(command.code == 0 for command in commands)
+        lines.append(
+            f"{faults + len(commands)} steps: {faults} faults and {len(commands)} commands,"
+            f" of which {succeeded} succeeded"
+        )
     rules = sorted({violation.rule for violation in violations})
     if not rules:
         lines.append("No promise was broken.")
