@@ -71,7 +71,7 @@ class Host:
             quorum_device=keys,
             login=absent,
             random_bytes=absent,
-            sbd=absent,
+            sbd=cast(Any, _NoSbd()),
             cluster_text=absent,
             booth=absent,
             rights=absent,
@@ -283,6 +283,13 @@ class _Look:
             is_in_cluster=self._machine.has_cluster,
             disk_free=DISK_FREE,
         )
+
+
+class _NoSbd:
+    """The part of the port `SbdTools` that says that sbd is not installed."""
+
+    def is_installed(self) -> bool:
+        return False
 
 
 class _Keys:

@@ -108,7 +108,7 @@ class Peers:
     ) -> Iterator[tuple[str, AnswerT | PeerProblem]]:
         """Have each node's API service carry out its request, all at once."""
         self._process.check_alive()
-        answers: dict[int, NodeAnswer | PeerProblem] = {}
+        answers: dict[int, NodeAnswer | PeerProblem | Exception] = {}
         calls = [self._call(*request, answers, place) for place, request in enumerate(requests)]
         if None in calls:
             self._process.pause(CONNECT_MS_MAX)
@@ -117,6 +117,8 @@ class Peers:
         for place, (name, _) in enumerate(requests):
             trouble = Trouble.SILENT if calls[place] is None else Trouble.BROKEN
             came = answers.get(place)
+            if isinstance(came, Exception):
+                raise came
             if isinstance(came, (answer, PeerProblem)):
                 results.append((name, came))
             else:
@@ -127,7 +129,7 @@ class Peers:
         self,
         name: str,
         request: NodeRequest,
-        answers: dict[int, NodeAnswer | PeerProblem],
+        answers: dict[int, NodeAnswer | PeerProblem | Exception],
         place: int,
     ) -> Process | None:
         """Begin a call; return None if the node cannot be reached."""
@@ -145,6 +147,8 @@ class Peers:
                 answers[place] = PeerProblem(
                     trouble=Trouble.REFUSED_CALL, code=report.code, detail=report.message
                 )
+            except Exception as error:  # A bug: the command raises it, and the judge reports that.
+                answers[place] = error
 
         return self._network.spawn(host.machine, serve)
 
