@@ -22,6 +22,7 @@ from paceline.replica.effects import (
     ExecuteFence,
     FeedWatchdog,
     KeepCib,
+    KeepPlanInput,
     KeepStanding,
     Leave,
     Note,
@@ -116,6 +117,7 @@ class Node:
         self.replica: Replica | None = None
         self.cibs: list[WriteCib] = []
         self.kept: list[KeepCib] = []
+        self.plan_inputs: list[KeepPlanInput] = []
         self.started: tuple[Started, ...] = ()
         self.cib: CibCopy | None = None
         self.watchdog_ms: int | None = None
@@ -321,6 +323,8 @@ class Bus:
             case KeepStanding():
                 node.standing = node.boot if effect.is_current else 0
                 node.promised = effect.promised
+            case KeepPlanInput():
+                node.plan_inputs.append(effect)
             case KeepCib():
                 node.kept.append(effect)
             case Execute():

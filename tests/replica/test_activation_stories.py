@@ -101,6 +101,15 @@ def test_a_primary_that_was_left_running_unmanaged_stays_the_only_one(make, fenc
     assert (cluster.most_promoted, cluster.fenced) == (1, ["worker2"] if fencing else [])
 
 
+def test_an_instance_that_was_left_running_counts_against_clone_max(make):
+    single, on_2 = clone("C", clone_max=1), prefers("C-clone", "worker2")
+    cluster = make(single, on_2, fencing=False)
+    cluster.configure(single, on_2, maintenance_mode="true")
+    cluster.stop("worker2")
+    cluster.configure(single, on_2)
+    assert cluster.where() == ["worker2"]
+
+
 def test_with_fencing_off_a_lost_node_counts_as_empty(make):
     cluster = make(fencing=False)
     cluster.power_off("worker2")

@@ -1,11 +1,20 @@
 """The interlock stops a second copy whatever a plan says, and says so."""
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 from replica_services import Cluster, clone, prefers, primitive, real_scheduler
 
+from paceline.adapters.plan_input import save_plan_input
+from paceline.chronicle.causes import status_events
+from paceline.cib.read import read_configuration
+from paceline.commands.status.status import warnings_of
+from paceline.display.alerts.troubles import troubles_of
+from paceline.display.status.view import view_of
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.plan import Agent
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus
 from paceline.replica.log.interlock import Allowance, find_refusal
 from paceline.replica.member.copy_limits import read_limits
 from paceline.replica.requests import ClearHistory
@@ -188,3 +197,25 @@ def test_a_refusal_is_logged_and_alerted_once_and_planning_comes_to_rest():
         "resource"
     ]
     assert cluster.bus.replica("worker1").is_idle()
+
+
+def test_a_refusal_reaches_status_alerts_history_and_a_file_for_the_report(tmp_path):
+    cluster = Cluster()
+    secret = primitive("R").replace('name="key" value="one"', 'name="password" value="hunter2"')
+    cluster.configure(secret, prefers("R", "worker2"))
+    before = cluster.status()
+    cluster.bus.scheduler = without("reboot")
+    cluster.disconnect("worker2")
+    status, document = cluster.status(), cluster.bus.replica("worker1").configuration
+    snapshot = Snapshot(configuration=read_configuration(document), status=status)
+    view = view_of(snapshot, updated_ms=status.now_ms)
+    warnings = warnings_of(view, is_full=False, is_live=True, is_classic=False)
+    assert warnings[0].startswith("The interlock refused to start R on worker")
+    assert troubles_of(snapshot).broken["interlock R"] == warnings[0]
+    assert "interlock-refused" in [event.kind for event in status_events(before, status, 0)]
+    (kept,) = cluster.bus["worker1"].plan_inputs
+    save_plan_input(tmp_path, kept)
+    saved = msgspec.json.decode((tmp_path / "status.json").read_bytes(), type=ClusterStatus)
+    again = real_scheduler(saved, (tmp_path / "cib.xml").read_bytes())
+    assert {"reboot", "start"} <= {action.task for action in again.actions}
+    assert all(b"hunter2" not in path.read_bytes() for path in tmp_path.iterdir())

@@ -36,6 +36,15 @@ def status_events(before: ClusterStatus, after: ClusterStatus, time_ms: int) -> 
     if before.is_quorate != after.is_quorate:
         word = "gained" if after.is_quorate else "lost"
         yield PastEvent(time_ms=time_ms, kind=f"quorum-{word}", text=f"quorum was {word}")
+    for refusal in after.refusals:
+        if refusal not in before.refusals:
+            yield PastEvent(
+                time_ms=time_ms,
+                kind="interlock-refused",
+                text=f"{refusal.describe()}. This is a bug in Paceline",
+                node=refusal.node,
+                resource=refusal.resource,
+            )
     held, now_held = (
         {each.ticket for each in status.tickets if each.is_granted and not each.is_standby}
         for status in (before, after)

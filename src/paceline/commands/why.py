@@ -17,10 +17,12 @@ from paceline.display.reasons.explanation import node_text, why_text
 from paceline.display.reasons.fencing import last_tries
 from paceline.display.reasons.records import explanation_record, node_task_record, score_record
 from paceline.display.reasons.scores import score_blocks
+from paceline.display.status.activations import BlockingRecord, blocking_records, refusal_text
 from paceline.display.status.history import task_text
 from paceline.display.status.records import agent_text, failure_record, fencing_record
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import StatusView, find_resources, primitives, view_of
+from paceline.model.activation import configured_name
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.exit_status import rc_text
 from paceline.model.explanation import Explanation, ScoreTable
@@ -79,6 +81,10 @@ def why(request: Request, ports: Ports) -> Outcome:
             {
                 **explanation_record(explanations[each.id], node),
                 "failures": [failure_record(one) for one in _failures(each, view, node)],
+                "blocking_records": [
+                    {"node": one.record.node, "why": one.why, "command": one.command}
+                    for one in _records(each, view)
+                ],
             }
             for each in parts
             if each.id in explanations
@@ -96,6 +102,8 @@ def why(request: Request, ports: Ports) -> Outcome:
                 lines.extend(last_tries(view.fencing, dict(cause.facts)["node"]))
             if cause.code == "ticket" and ports.cib.is_live and not request.has("at"):
                 lines.extend(holder_of(dict(cause.facts)["ticket"]))
+        lines.extend(one.text for one in _records(each, view))
+        lines.extend(refusal_text(one) for one in view.refusals if _is_of(each, one.resource))
         for failure in _failures(each, view, node):
             lines.extend(_failure(failure, each))
         blocks.append("\n".join(lines))
@@ -117,6 +125,7 @@ def _node(whole: Snapshot, name: str) -> str:
     """Return what happens to a node, why, and who tried to fence it."""
     found = [node_text(each) for each in explain_nodes(whole) if each.node == name]
     found = found or [f"Nothing is to be done with {name}; `pcs status nodes` shows it."]
+    found += [each.text for each in blocking_records(whole.status) if each.record.node == name]
     return "\n".join((*found, *last_tries(whole.status.fencing, name)))
 
 
@@ -140,6 +149,14 @@ def _without_failures(explanation: Explanation) -> Explanation:
     """Leave the failed operations out, not those that are only counted: they follow in full."""
     counted = tuple(each for each in explanation.failures if "count" in dict(each))
     return replace(explanation, failures=counted)
+
+
+def _is_of(resource: ResourceState, name: str) -> bool:
+    return configured_name(resource.id) == configured_name(name)
+
+
+def _records(resource: ResourceState, view: StatusView) -> list[BlockingRecord]:
+    return [each for each in view.blocking_records if _is_of(resource, each.record.resource)]
 
 
 def _failures(

@@ -35,6 +35,7 @@ from paceline.daemon.requests import (
     AskForgetFencing,
     AskForgetNode,
     AskInternals,
+    AskRelease,
     AskSetAttributes,
     AskSetTicket,
     AskShutdown,
@@ -66,6 +67,7 @@ from paceline.replica.requests import (
     ForgetFencing,
     ForgetNode,
     Outcome,
+    ReleaseActivation,
     Request,
     RequestAnswer,
     SetAttributes,
@@ -231,6 +233,7 @@ class Answerer:
                 | AskConfirmOff()
                 | AskForgetFencing()
                 | AskForgetNode()
+                | AskRelease()
                 | AskShutdown()
             ):
                 return encode_line(await self._change(ask, peer))
@@ -434,6 +437,11 @@ class Answerer:
                 return ForgetFencing(target=self._node(ask.node))
             case AskForgetNode():
                 return ForgetNode(node=self._node(ask.node), is_off=ask.is_off)
+            case AskRelease():
+                user = ask.user if ask.user and peer.is_trusted else peer.user
+                return ReleaseActivation(
+                    resource=ask.resource, node=self._node(ask.node), user=user
+                )
             case AskShutdown():
                 return Shutdown()
             case _:

@@ -40,6 +40,7 @@ from paceline.replica.effects import (
     FeedWatchdog,
     HangUp,
     KeepCib,
+    KeepPlanInput,
     KeepStanding,
     Leave,
     Note,
@@ -85,6 +86,7 @@ class Driver:
         on_standing: Callable[[KeepStanding], None],
         on_feed: Callable[[int], None] = lambda until_ms: None,
         on_gone: Callable[[NodeName], None] = lambda node: None,
+        on_plan_input: Callable[[KeepPlanInput], None] = lambda kept: None,
         after_event: Callable[[], Iterable[None]] = tuple,
     ) -> None:
         """Drive `replica`; `attach` must follow before events come."""
@@ -98,6 +100,7 @@ class Driver:
         self._on_standing = on_standing
         self._on_feed = on_feed
         self._on_gone = on_gone
+        self._on_plan_input = on_plan_input
         self._hurry = Hurry()
         self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
         """Carries out what concerns the lines to remote nodes."""
@@ -244,6 +247,8 @@ class Driver:
                 self._on_note(fence_note(effect.operation))
             case ComputePlan():
                 self._planner.compute(effect)
+            case KeepPlanInput():
+                self._on_plan_input(effect)
             case SetTimer():
                 self._set_timer(effect)
             case CancelTimer():

@@ -32,6 +32,7 @@ from paceline.adapters.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
 from paceline.adapters.past.messages import Limits
 from paceline.adapters.past.recorder import Recorder
+from paceline.adapters.plan_input import save_plan_input
 from paceline.adapters.ready_threads import start_threads
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
@@ -57,7 +58,7 @@ from paceline.daemon.tool_links import link_tools
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.ports.node_calls import FileName
-from paceline.replica.effects import Leave, Note, RaiseAlert
+from paceline.replica.effects import KeepPlanInput, Leave, Note, RaiseAlert
 from paceline.replica.events import EngineConnected, EngineLost, Event, WatchdogArmed
 from paceline.replica.identity import Identity, Stored
 from paceline.replica.replica import Replica
@@ -343,6 +344,17 @@ class Daemon:
             if engine.hurry():
                 self._notes.say("info", "ring-hurried", f"{node} is off: Corosync need not wait")
 
+        def on_plan_input(kept: KeepPlanInput) -> None:
+            folder = self._settings.log_dir / "interlock"
+
+            def saved(done: asyncio.Future[None]) -> None:
+                if problem := done.exception():
+                    self._notes.say("error", "plan-input-lost", f"cannot write {folder}: {problem}")
+                else:
+                    self._notes.say("notice", "plan-input-saved", f"its input is in {folder}")
+
+            self._loop.run_in_executor(None, save_plan_input, folder, kept).add_done_callback(saved)
+
         return Driver(
             replica,
             loop=self._loop,
@@ -352,6 +364,7 @@ class Daemon:
             on_note=self._notes.write,
             on_alert=on_alert,
             on_gone=on_gone,
+            on_plan_input=on_plan_input,
             after_event=recorder.look,
             on_standing=lambda said: self._life.keep_standing(said.is_current, said.promised),
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,

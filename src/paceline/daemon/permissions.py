@@ -24,6 +24,7 @@ from paceline.daemon.requests import (
     AskForgetFencing,
     AskForgetNode,
     AskInternals,
+    AskRelease,
     AskSetAttributes,
     AskSetTicket,
     AskShutdown,
@@ -53,6 +54,7 @@ RIGHTS: Mapping[type[Ask], Right] = {
     AskConfirmOff: Right.EVERYTHING,
     AskForgetFencing: Right.EVERYTHING,
     AskForgetNode: Right.EVERYTHING,
+    AskRelease: Right.EVERYTHING,
     AskShutdown: Right.EVERYTHING,
 }
 """What a request needs."""

@@ -36,6 +36,7 @@ requests below answer in this form too.
     {"do": "confirm-off", "node": "NAME", "user": ""}
     {"do": "forget-fencing", "node": ""}
     {"do": "forget-node", "node": "NAME"}
+    {"do": "release", "resource": "IP", "node": "NAME", "user": ""}
     {"do": "shutdown"}
 
 An empty `node` of set-attributes is this node. Values `++` and `+=N` add to the number that is
@@ -193,6 +194,15 @@ class AskForgetNode(Struct, frozen=True, kw_only=True, tag_field="do", tag="forg
     request_id: str = ""
 
 
+class AskRelease(Struct, frozen=True, kw_only=True, tag_field="do", tag="release"):
+    """An administrator confirms that a resource is not active on a node."""
+
+    resource: str
+    node: str
+    user: str = ""
+    request_id: str = ""
+
+
 class AskShutdown(Struct, frozen=True, kw_only=True, tag_field="do", tag="shutdown"):
     """Leave cleanly."""
 
@@ -240,6 +250,7 @@ AskChange = (
     | AskConfirmOff
     | AskForgetFencing
     | AskForgetNode
+    | AskRelease
     | AskShutdown
 )
 Ask = AskState | AskChange | AskWait | AskWatch | AskInternals | AskSubscribe

@@ -50,6 +50,7 @@ class Refusal(Struct, frozen=True, gc=False, kw_only=True):
     node: NodeName
     allowed: int
     active_on: tuple[NodeName, ...]
+    time_ms: int = 0
 
     def describe(self) -> str:
         """Return one sentence for the log, the status and alerts."""

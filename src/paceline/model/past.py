@@ -10,7 +10,7 @@ from paceline.model.status import ClusterStatus
 
 NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", "probe"
 """Tasks of steps, beside the operations of agents."""
-FAULT_KINDS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost")
+FAULT_KINDS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost", "interlock-refused")
 """The kinds of events that say that something broke."""
 SIGN_MS = 60_000
 """After so long without a change a daemon writes down that nothing has changed."""

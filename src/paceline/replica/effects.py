@@ -127,6 +127,13 @@ class ComputePlan(Struct, frozen=True, gc=False, kw_only=True):
     status: ClusterStatus
 
 
+class KeepPlanInput(Struct, frozen=True, gc=False, kw_only=True):
+    """Save what the scheduler was asked, for a bug report: the interlock refused its plan."""
+
+    configuration: bytes
+    status: ClusterStatus
+
+
 class SetTimer(Struct, frozen=True, gc=False, kw_only=True):
     """Fire `TimerFired(name)` at `at_ms` of the boot-time clock; replaces one of the same name."""
 
@@ -203,6 +210,7 @@ Effect = (
     | WaitFenceDelay
     | ExecuteFence
     | ComputePlan
+    | KeepPlanInput
     | SetTimer
     | CancelTimer
     | Reply

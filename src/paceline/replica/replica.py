@@ -364,7 +364,7 @@ class Replica:
         tell(happened.FlightsHalted, execution.flights_halted)
         tell(happened.BatchApplied, execution.batch_applied)
         tell(happened.ResourceReported, notes.resource_reported)
-        tell(happened.InterlockRefused, notes.interlock_refused)
+        tell(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
         tell(happened.RecordReleased, notes.record_released, execution.record_released)
         tell(happened.FencingTooEarly, waits.fencing_too_early)
         tell(happened.FencingEnded, notes.fencing_ended)

@@ -6,7 +6,7 @@ whatever `resource-discovery` and `enable-startup-probes` say, and starts and pr
 the answer. On any other node the resource counts as active. Files have no records.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from paceline.model.activation import Activation, ActiveRole, configured_name
 from paceline.model.scores import MINUS_INFINITY
@@ -23,46 +23,54 @@ SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
 """These rely on a service on the target, which a clean leave has stopped."""
 
 
-def wait_for_absent(work: Work, node: Node) -> None:
-    """Leave the resources of an absent node as they are, where fencing it would prove nothing."""
+def read_with_records(work: Work, node: Node, read_history: Callable[[Node], None] | None) -> None:
+    """Read a node's history, if that counts, and add what only its records say is active."""
+    is_kept = is_awaited(work, node) and not node.in_maintenance
+    # While it counts as in maintenance, what is active there does not make the node unclean.
+    node.in_maintenance |= is_kept
+    if read_history is not None:
+        read_history(node)
+    for record, running in _unconfirmed(node):
+        if running is None:
+            _assume_active(work, node, record)
+        elif not _can_be_asked(node):
+            add_running(running, node, Role.PROMOTED)
+    if is_kept:
+        node.in_maintenance = False
+        for rsc in node.running:
+            rsc.is_managed = False
+
+
+def is_awaited(work: Work, node: Node) -> bool:
+    """Say whether the node is absent with records, and fencing it would prove nothing."""
     if not _records(node) or node.is_online or node.is_unclean or node.is_guest:
-        return
-    relies_on_target = not node.is_remote and (
+        return False
+    if not work.options.fencing_enabled:
+        return True
+    return not node.is_remote and (
         work.snapshot.status.has_watchdog_fencing
         or any(
-            rsc.agent is not None and rsc.agent.agent_type in SELF_FENCING_AGENTS
-            for rsc in work.primitives()
+            rsc.agent and rsc.agent.agent_type in SELF_FENCING_AGENTS for rsc in work.primitives()
         )
     )
-    if relies_on_target or not work.options.fencing_enabled:
-        node.in_maintenance = True
 
 
-def assume_active(work: Work, nodes: Iterable[Node]) -> None:
-    """Count a recorded resource as active where the history does not, and no probe can tell."""
-    names = HistoryNames(work)
-    for node in nodes:
-        for record, running in _unconfirmed(node):
-            is_promoted = record.role is ActiveRole.PROMOTED
-            if running is not None:
-                if not _can_be_asked(node):
-                    add_running(running, node, Role.PROMOTED)
-                continue
-            row = _row_of(record)
-            rsc = names.find(node, record.resource, [row])
-            if rsc is None or node in rsc.dangling_on:
-                continue
-            probe = _last_probe(node, record)
-            if _can_be_asked(node) and probe is None and rsc.configured is not None:
-                continue
-            role = Role.UNPROMOTED if rsc.is_promotable else Role.STARTED
-            found = Found(role=Role.PROMOTED if is_promoted else role, is_known=True)
-            if probe is not None and not (probe.outcome is DONE and probe.rc in RUNNING):
-                # An agent that is missing or fails says nothing of the service: only a stop does.
-                found.is_failed, found.on_fail = True, OnFail.RESTART
-            rsc.history.setdefault(node.name, [row])
-            rsc.known_on[node.name] = node
-            settle(work, found, rsc, node)
+def _assume_active(work: Work, node: Node, record: Activation) -> None:
+    """Count a recorded resource as active, unless a probe is going to tell."""
+    row, probe = _row_of(record), _last_probe(node, record)
+    rsc = HistoryNames(work).find(node, record.resource, [row])
+    if rsc is None or node in rsc.dangling_on:
+        return
+    if _can_be_asked(node) and probe is None and rsc.configured is not None:
+        return
+    role = Role.UNPROMOTED if rsc.is_promotable else Role.STARTED
+    found = Found(role=Role.PROMOTED if record.role is ActiveRole.PROMOTED else role, is_known=True)
+    if probe is not None and not (probe.outcome is DONE and probe.rc in RUNNING):
+        # An agent that is missing or fails says nothing about the service: only a stop does.
+        found.is_failed, found.on_fail = True, OnFail.RESTART
+    rsc.history.setdefault(node.name, [row])
+    rsc.known_on[node.name] = node
+    settle(work, found, rsc, node)
 
 
 def find_unheard(work: Work) -> list[Resource]:
@@ -119,7 +127,7 @@ def _wait_for_daemon(rsc: Resource) -> None:
     if promotions and all(each.role < Role.PROMOTED for each in (clone or rsc).primitives()):
         held = [*held, *promotions]
     for action in held:
-        action.block("node-pending")
+        action.block("node-unheard")
 
 
 def _order_after_old_name(old: Resource, node: Node, copies: "_Copies") -> None:
@@ -138,7 +146,7 @@ def _wait(gate: Action | None, actions: Iterable[Action]) -> None:
         if gate is not None:
             tie(gate, action, Tie.ORDER | (0 if action.is_optional else Tie.BLOCKS))
         elif not action.is_optional:
-            action.block("blocked")
+            action.block("recorded-elsewhere")
 
 
 class _Copies:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from paceline.model.explanation import Cause
 from paceline.model.scores import format_score
+from paceline.scheduler.activations import is_awaited
 from paceline.scheduler.failure_facts import (
     count_facts,
     failure_facts,
@@ -64,6 +65,8 @@ def _held(work: Work, rsc: Resource) -> Iterator[Cause]:
         yield _block(rsc)
     elif rsc.in_maintenance:
         yield _maintenance(work, rsc)
+    elif awaited := [node for node in rsc.running_on if is_awaited(work, node)]:
+        yield cause("left-running", node=_names(awaited))
     elif not rsc.is_managed and (work.options.stop_removed or not rsc.is_removed):
         if work.options.fencing_enabled and not work.has_fence_device:
             yield cause("no-fence-device")

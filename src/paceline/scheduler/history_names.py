@@ -76,6 +76,8 @@ class HistoryNames:
             ):
                 free = member
         is_lost = not node.is_remote and (node.is_unclean or not node.is_online)
+        if node.in_maintenance and _is_recorded(node, name):
+            is_lost = False  # The cluster waits for this copy, so it counts.
         if free is not None and not (is_lost and free.requires in ("nothing", "quorum")):
             return free
         return self._surplus(clone, base)

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from paceline.model.scores import INFINITY
 from paceline.model.snapshot import Snapshot
-from paceline.scheduler.activations import assume_active, wait_for_absent
+from paceline.scheduler.activations import read_with_records
 from paceline.scheduler.configured_resources import make_resources
 from paceline.scheduler.constraints import start_scores
 from paceline.scheduler.failures import FailCounts, ban_by_failures
@@ -70,12 +70,10 @@ def _read_histories(work: Work, reader: HistoryReader) -> None:
     options = work.options
     counts_offline = options.fencing_enabled or options.shutdown_lock
     nodes = sorted(work.nodes, key=lambda node: node.status.file_order if node.status else 0)
-    members = [node for node in nodes if not node.is_remote]
-    for node in members:
-        wait_for_absent(work, node)
-        if node.is_online or counts_offline:
-            reader.read_node(node)
-    assume_active(work, members)
+    for node in nodes:
+        if not node.is_remote:
+            counts = node.is_online or counts_offline
+            read_with_records(work, node, reader.read_node if counts else None)
     unread = [node for node in nodes if node.is_remote]
     while True:
         ready = [node for node in unread if is_connected(node)] or unread
@@ -83,10 +81,8 @@ def _read_histories(work: Work, reader: HistoryReader) -> None:
             return
         for node in ready:
             settle_remote_node(work, node)
-            wait_for_absent(work, node)
-            if is_connected(node) or node.is_online or counts_offline:
-                reader.read_node(node)
-        assume_active(work, ready)
+            counts = is_connected(node) or node.is_online or counts_offline
+            read_with_records(work, node, reader.read_node if counts else None)
         read = set(ready)
         unread = [node for node in unread if node not in read]
 

@@ -30,6 +30,7 @@ from paceline.replica.effects import (
     FeedWatchdog,
     HangUp,
     KeepCib,
+    KeepPlanInput,
     KeepStanding,
     Leave,
     Note,
@@ -447,7 +448,7 @@ class Daemon:
                 self._around.disk.write(effect)
             case WriteCib():
                 self._around.written_cibs.append(effect.configuration)
-            case KeepCib() | RaiseAlert():
+            case KeepCib() | KeepPlanInput() | RaiseAlert():
                 pass
             case KeepStanding():
                 self._around.disk.standing = effect

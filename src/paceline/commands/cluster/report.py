@@ -3,9 +3,9 @@
 import time
 
 from lxml import etree
-from msgspec.structs import replace
 
 from paceline import __version__
+from paceline.cib.masking import mask_document, masked_status
 from paceline.cib.tree import parse_cib
 from paceline.commands.request.archives import archive_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -13,8 +13,7 @@ from paceline.commands.request.snapshots import view_of_snapshot, with_live_stat
 from paceline.display.status.text import Shown, status_text
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.rights import Right
-from paceline.model.secret_names import MASK, is_secret_name, mask_secrets
-from paceline.model.status import ClusterStatus
+from paceline.model.secret_names import mask_secrets
 
 DAY_MS = 86_400_000
 TIME_FORMS = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d")
@@ -80,11 +79,9 @@ def parse_time_ms(text: str, *, now_ms: int) -> int:
 def _state(ports: Ports) -> list[tuple[str, bytes]]:
     snapshot = ports.cib.read()
     if snapshot.status is not None:
-        snapshot = snapshot._replace(status=_without_secrets(snapshot.status))
+        snapshot = snapshot._replace(status=masked_status(snapshot.status))
     root = parse_cib(with_live_status(snapshot))
-    for pair in root.iter("nvpair"):
-        if is_secret_name(pair.get("name", "")) and pair.get("value"):
-            pair.set("value", MASK)
+    mask_document(root)
     shown = Shown(has_inactive=True, is_detailed=True, has_attributes=True, has_fail_counts=True)
     text = status_text(view_of_snapshot(snapshot, ports.now_ms()), shown)
     found = [
@@ -97,20 +94,6 @@ def _state(ports: Ports) -> list[tuple[str, bytes]]:
         lines = "".join(f"{name}: {value}\n" for name, value in figures.items())
         found.append(("internals.txt", lines.encode()))
     return found
-
-
-def _without_secrets(status: ClusterStatus) -> ClusterStatus:
-    """Return the status without the values of attributes that are called a secret."""
-    nodes = tuple(
-        replace(
-            node,
-            attributes=tuple(
-                (name, MASK if is_secret_name(name) else value) for name, value in node.attributes
-            ),
-        )
-        for node in status.nodes
-    )
-    return replace(status, nodes=nodes)
 
 
 def _archive(folder: str, parts: list[tuple[str, bytes]], now_ms: int) -> bytes:

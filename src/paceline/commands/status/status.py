@@ -26,6 +26,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import kept_fencings, view_of_snapshot
 from paceline.commands.request.watchdog import own_watchdog_ms
+from paceline.display.status.activations import record_warnings, refusal_text
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
 from paceline.display.status.last_fenced import (
@@ -222,7 +223,7 @@ def _ticket_lines(view: StatusView) -> list[str]:
 
 def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: bool) -> list[str]:
     """Return what stands above a status."""
-    found = []
+    found = [refusal_text(each) for each in view.refusals]
     if view.is_engine_blocked:
         found.append(ENGINE_BLOCKED)
     if view.awaited:
@@ -231,6 +232,7 @@ def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: b
         found.append(HELD)
     elif view.silent:
         found.append(SILENT.format(nodes=", ".join(view.silent)))
+    found += record_warnings(view.blocking_records)
     if view.lost and not view.is_fencing_enabled:
         found.append(LOST_UNFENCED.format(nodes=", ".join(view.lost)))
     elif is_full and not view.is_fencing_enabled:

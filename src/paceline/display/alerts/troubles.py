@@ -7,6 +7,7 @@ from msgspec import Struct
 from paceline.display.overview.concerns import concerns_of
 from paceline.display.overview.records import Concern, Level
 from paceline.display.overview.situation import situation_of
+from paceline.display.status.activations import refusal_text
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView
 from paceline.model.snapshot import Snapshot
@@ -44,6 +45,8 @@ def troubles_of(snapshot: Snapshot) -> Troubles:
     }
     for name in view.silent:
         broken[f"node {name}"] = f"The Paceline daemon of {name} does not answer."
+    for refusal in view.refusals:
+        broken[f"interlock {refusal.resource}"] = refusal_text(refusal)
     return Troubles(
         cluster=view.cluster_name,
         node=status.local_node,

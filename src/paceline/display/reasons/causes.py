@@ -14,6 +14,7 @@ from paceline.model.explanation import Cause, ScoreReason
 HELD = (
     "blocked", "blocked-several", "blocked-companion", "frozen", "maintenance", "maintenance-mode",
     "maintenance-node", "silent-node", "unmanaged", "no-fence-device", "removed-kept",
+    "left-running",
 )  # fmt: skip
 """Causes that keep a resource as it is, whatever the scores say."""
 
@@ -28,6 +29,8 @@ _SIMPLE = {
     "maintenance-mode": "It is in maintenance (maintenance-mode=true), so it is left alone.",
     "maintenance-node": "It is in maintenance, as all on {node}, so it is left alone.",
     "silent-node": "The Paceline daemon of {node} does not answer, so all there is left alone.",
+    "left-running": "It was left running on {node}, which is out of reach, and fencing cannot"
+    " prove that it has stopped. The cluster waits for {node}.",
     "maintenance": "It is in maintenance (maintenance=true of {by}), so it is left alone.",
     "unmanaged": "It is unmanaged: the cluster leaves it as it is (is-managed=false of {by}).",
     "no-fence-device": "Fencing is enabled and there is no fence device, so nothing is started or"
@@ -83,6 +86,8 @@ _WHY_NOT = {
     "node-offline": "the node is offline",
     "node-unclean": "the node is unclean",
     "node-pending": "the node has not joined completely",
+    "node-unheard": "it may be active on a node whose daemon has not reported yet",
+    "recorded-elsewhere": "a record says that it may still be active or promoted elsewhere",
     "blocked": "a failure blocks it",
     "no partner on its node": "what it must start after has no instance there (interleave)",
 }
@@ -97,6 +102,7 @@ _SHORT = {
     "maintenance-mode": "the cluster is in maintenance",
     "maintenance-node": "its node is in maintenance",
     "silent-node": "the daemon of its node does not answer",
+    "left-running": "it was left running on a node that is out of reach",
     "no-quorum": "there is no quorum",
     "ticket": "its ticket is missing",
     "shutdown-lock": "it waits for a node that was shut down",

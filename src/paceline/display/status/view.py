@@ -13,8 +13,10 @@ from paceline.cib.cluster_options import FENCE_TESTS, HOLD
 from paceline.cib.constraints import BY_HAND
 from paceline.cib.options import find_value, own_value, values_in_force
 from paceline.cib.rule_evaluation import Moment
+from paceline.display.status.activations import BlockingRecord, blocking_records
 from paceline.display.status.bundles import with_replicas
 from paceline.display.status.connectivity import expected_connectivity
+from paceline.model.activation import Refusal
 from paceline.model.configuration import Configuration, LocationConstraint, Tag, TicketConstraint
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_name import is_same_name
@@ -77,6 +79,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """Nodes without whose copies of the configuration nothing goes on here."""
     is_engine_blocked: bool = False
     """Corosync takes no messages here."""
+    blocking_records: tuple[BlockingRecord, ...] = ()
+    refusals: tuple[Refusal, ...] = ()
     feature_set: str = ""
     connectivity: Mapping[tuple[NodeName, str], int] = {}
     """What an attribute of a node would be if all that a ping resource tries answered."""
@@ -238,6 +242,8 @@ def view_of(snapshot: Snapshot, *, updated_ms: int, has_bans: bool = False) -> S
         has_devices=any(each.agent_class == "stonith" for each in primitives(resources)),
         has_watchdogs=bool(status.local_node) and status.has_watchdog_fencing,
         awaited=status.awaited,
+        blocking_records=blocking_records(status),
+        refusals=status.refusals,
         silent=tuple(node.name for node in status.nodes if node.is_silent),
         is_engine_blocked=status.is_engine_blocked,
         connectivity=expected_connectivity(configuration, now.nodes),

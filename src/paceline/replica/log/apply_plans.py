@@ -313,8 +313,10 @@ class PlanApplier:
         run.hold(each.ref)
         if not self.is_wanted and run.refused.value < REFUSALS_MAX:
             run.refused.value += 1
-            earlier = [known for known in self._state.refusals.value if known != refusal]
-            self._state.refusals.value = (*earlier, refusal)[-REFUSALS_MAX:]
+            state = self._state
+            earlier = [one for one in state.refusals.value if replace(one, time_ms=0) != refusal]
+            refusal = replace(refusal, time_ms=state.core.value.time_ms)
+            state.refusals.value = (*earlier, refusal)[-REFUSALS_MAX:]
             self._happened.append(InterlockRefused(refusal=refusal))
 
     def _retry_refused(self) -> None:

@@ -4,12 +4,13 @@ from collections.abc import Callable
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, ClusterStatus
-from paceline.replica.effects import ComputePlan
+from paceline.replica.effects import ComputePlan, KeepPlanInput
 from paceline.replica.events import PlanComputed
 from paceline.replica.identity import Identity
 from paceline.replica.log.entries import Changed, Halted, Planned
 from paceline.replica.log.happenings import (
     AttributesSettle,
+    InterlockRefused,
     PlanBegan,
     Refused,
     ViewClosed,
@@ -59,6 +60,8 @@ class Coordinator:
         self._complete_for: tuple[bytes, tuple[tuple[NodeId, NodeName], ...]] = (b"", ())
         self._limits: tuple[bytes, Limits] = (b"", Limits())
         """The interlock's limits, and the configuration that they were read from."""
+        self._input: KeepPlanInput | None = None
+        """What the scheduler was asked last in this view, until it is saved."""
         self._recheck = Timer(name="recheck", owner=self._recheck_is_due)
         self._settled = Timer(name="attributes", owner=self._recheck_is_due)
         self._closing = Timer(name="closing", owner=self._closing_is_over)
@@ -81,6 +84,7 @@ class Coordinator:
     def view_changed(self, _: ViewClosed | ViewEstablished) -> None:
         """What was computed for another view is void, and so are its timers."""
         self._coordination.begin_view()
+        self._input = None
         self._recheck_at_ms = 0
         self._outlet.cancel_timer(self._recheck)
         self._outlet.cancel_timer(self._closing)
@@ -132,12 +136,15 @@ class Coordinator:
 
     def _ask_scheduler(self) -> None:
         core = self._log.state.core.value
+        self._input = KeepPlanInput(
+            configuration=self._log.state.configuration.value, status=self._read_status()
+        )
         self._outlet.emit(
             ComputePlan(
                 token=self._coordination.begin_computing(core.position, self._outlet.now_ms),
                 version=core.version,
-                configuration=self._log.state.configuration.value,
-                status=self._read_status(),
+                configuration=self._input.configuration,
+                status=self._input.status,
             )
         )
 
@@ -200,6 +207,12 @@ class Coordinator:
             waits.append(max(0, run.head.recheck_at_ms - now_ms))
         if waits:
             self._outlet.set_timer(self._recheck, min(waits))
+
+    def interlock_refused(self, _: InterlockRefused) -> None:
+        """Save the input of the plan, once."""
+        if self._input is not None:
+            self._outlet.emit(self._input)
+            self._input = None
 
     def attributes_settle(self, happening: AttributesSettle) -> None:
         """Attributes changed: the next plan waits for more of them, each time anew."""

@@ -110,7 +110,7 @@ class Notes:
     def interlock_refused(self, happening: InterlockRefused) -> None:
         """Report a bug in the scheduler; alert agents get it as a failed action of the resource."""
         refusal = happening.refusal
-        text = f"{refusal.describe()}. This is a bug in Paceline: report it with crm_report"
+        text = f"{refusal.describe()}. This is a bug in Paceline: please report it"
         self._outlet.note("error", "interlock-refused", text)
         view = self._log.view
         if view is not None and view.coordinator == self._identity.node:

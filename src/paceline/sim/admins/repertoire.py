@@ -281,6 +281,7 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "overrides quorum or bypasses the cluster: a second copy would be the administrator's doing": (
         "quorum expected-votes", "quorum unblock", "resource debug-start", "resource debug-stop",
+        "release",
         "resource debug-promote", "resource debug-demote", "resource debug-monitor",
     ),
     "manages accounts, keys or boot settings, which no placement depends on": (

@@ -1,0 +1,29 @@
+"""Save the scheduler's input of a plan that the interlock refused, for `pcs cluster report`."""
+
+from pathlib import Path
+
+import msgspec
+
+from paceline.cib.masking import mask_document, masked_status
+from paceline.cib.tree import parse_cib, serialize
+from paceline.replica.effects import KeepPlanInput
+
+
+def save_plan_input(folder: Path, kept: KeepPlanInput) -> None:
+    """Write `cib.xml` and `status.json`, replacing an earlier input. Raises OSError.
+
+    `crm_simulate -x` reads the first. The second adds what only a running cluster knows, such as
+    the activation records.
+    """
+    from paceline.cib.write_status import cib_with_status  # slow to load, and rarely needed
+
+    status = masked_status(kept.status)
+    root = parse_cib(cib_with_status(kept.configuration, status))
+    mask_document(root)
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for name, content in (
+        ("cib.xml", serialize(root)),
+        ("status.json", msgspec.json.encode(status)),
+    ):
+        (folder / name).touch(mode=0o600)
+        (folder / name).write_bytes(content)

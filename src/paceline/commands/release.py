@@ -1,0 +1,48 @@
+"""`release RESOURCE NODE`: confirm that a resource is stopped where the cluster cannot check."""
+
+from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+
+DANGER = (
+    "If '{resource}' is still active on '{node}', it will run twice, and its data can be destroyed"
+)
+
+
+def release(request: Request, ports: Ports) -> Outcome:
+    """End the activation record of a resource on a node, on the administrator's word."""
+    if len(request.arguments) != 2:
+        raise UsageError("must specify one resource and one node")
+    resource, node = request.arguments
+    danger = DANGER.format(resource=resource, node=node)
+    if request.is_forced or request.has("yes"):
+        request.findings.warn("release-is-final", danger)
+    else:
+        request.progress(f"WARNING: {danger}")
+        if not says_yes(request, "Are you sure you want to continue? [y/N] "):
+            raise refusal("not-confirmed", "canceled")
+    asked = {"do": "release", "resource": resource, "node": node, "user": request.user}
+    answer = ports.daemon.ask(asked)
+    if answer.get("ok") is not True:
+        reason = answer.get("message") or answer.get("detail") or answer.get("code")
+        raise refusal("not-released", f"unable to release '{resource}' on '{node}': {reason}")
+    return Outcome(text=f"Resource: {resource} confirmed stopped on {node}")
+
+
+COMMANDS = (
+    Command(
+        words="release",
+        handler=release,
+        needs=Needs.CIB_LIVE,
+        right=Right.EVERYTHING,
+        arguments="<resource id> <node>",
+        options=("force", "yes"),
+        help="Confirm that a resource is stopped on a node, so that it can start elsewhere.",
+        details="The cluster records every start until it has proof that the resource stopped. Use "
+        "this where it cannot get one: the node left with the resource running, or the agent can "
+        "no longer stop it. `pcs status` names such records. Check the node first: if the resource "
+        "is still active there, it will run twice. For a group or clone, name each primitive. For "
+        "a node that is off, `pcs stonith confirm` releases all of its resources.",
+    ),
+)
