@@ -3,11 +3,12 @@
 import pytest
 from lxml import etree
 from tests.commands.tools.test_crm_resource import CIB
-from tests.commands.tools.tool_bench import Bench, FakeDaemon
+from tests.commands.tools.tool_bench import Bench, FakeDaemon, FakeStore
 
 from paceline.commands.tools.crm_resource.tool import crm_resource
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_TIMEOUT
 from paceline.model.json import JsonRecord
+from paceline.ports.cib_store import PushOutcome
 
 STATUS = CIB[CIB.index(b"<status>") :]
 
@@ -112,3 +113,19 @@ def test_waiting_asks_the_cluster_and_never_a_file() -> None:
     made.store.is_live = False
     assert made.run(crm_resource, "--wait").status == 0
     assert len(made.daemon.asked) == 1
+
+
+class UnsafeStore(FakeStore):
+    """Takes every change, and none becomes durable."""
+
+    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
+        super().push(document, based_on=based_on)
+        return PushOutcome(is_safe=False, waits_for="n2")
+
+
+def test_restart_whose_stop_is_not_durable_lets_the_resource_run() -> None:
+    made, store = live(), UnsafeStore()
+    store.document = CIB
+    made.ports = made.ports._replace(cib=store)
+    assert made.run(crm_resource, "--restart", "-r", "A").status == EXIT_TIMEOUT
+    assert b"Stopped" not in store.document.partition(b'id="G"')[0]
