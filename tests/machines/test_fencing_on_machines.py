@@ -242,6 +242,19 @@ def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) ->
     wait_for_history(lab, rf"was able to reboot node worker3 .*: pill: reboot took {TIME}$")
 
 
+def test_node_is_reset_when_sbd_stops_while_its_service_runs(lab: Lab) -> None:
+    """sbd is enabled by the test above. It stops with Corosync, and then reads no message."""
+    victim = lab.node(VICTIM)
+    create(lab, pill="fence_sbd devices=/dev/vdb")
+    before = boots(lab, VICTIM)
+    done(victim, "pcs cluster stop; sleep 15; pcs cluster start")
+    wait_for_service(lab, VICTIM)
+    assert boots(lab, VICTIM) == before, "a clean stop resets nothing"
+    done(victim, "pcs cluster kill; systemctl stop corosync")
+    wait_for_history(lab, "was able to reboot node worker3")
+    assert boots(lab, VICTIM) > before
+
+
 # A power switch; last, so that nobody waits for the boot
 
 
