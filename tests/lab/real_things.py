@@ -8,7 +8,6 @@ import pytest
 
 from paceline.lab.lab import Lab, Member
 
-SETTLED_SECONDS = 60.0
 WAIT_SECONDS_MAX = 300.0
 """On a busy machine the agent of PostgreSQL takes minutes to choose a primary."""
 POLL_SECONDS = 0.2
@@ -35,7 +34,8 @@ def run(node: Member, line: str) -> str:
 
 def settle(node: Member) -> None:
     """Wait until the cluster has nothing more to do."""
-    run(node, f"crm_resource --wait --timeout {SETTLED_SECONDS:g}s")
+    line = f"crm_resource --wait --timeout {WAIT_SECONDS_MAX:g}s"
+    node.shell(line, timeout_s=2 * WAIT_SECONDS_MAX).check()
 
 
 def wait_until(is_so: Callable[[], bool], what: Callable[[], str]) -> None:
