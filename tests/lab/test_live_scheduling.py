@@ -26,7 +26,7 @@ WITNESS = "ocf:lab:Witness op monitor interval=10s"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes of a cluster without resources, fencing off."""
-    with Lab(f"scheduling-{os.getpid()}", nodes=2) as lab:
+    with Lab(f"sched-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
         pcs(lab, "property set stonith-enabled=false")
         yield lab

@@ -50,7 +50,7 @@ DRBD = """[{"name": "r-0", "role": "Primary",
 def lab() -> Iterator[Lab]:
     """Two nodes with services; each has a webhook's server on its own loopback."""
     need_lab()
-    with Lab(f"monitoring-{os.getpid()}", nodes=2) as lab:
+    with Lab(f"metrics-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda _: None)
         for node in lab.nodes:
             serve_hook(node)

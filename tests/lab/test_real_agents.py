@@ -36,7 +36,7 @@ DEAFEN = (
 def lab() -> Iterator[Lab]:
     """Two nodes without resources."""
     need_lab()
-    with Lab(f"real-agents-{os.getpid()}", nodes=2) as lab:
+    with Lab(f"ocf-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
         run(lab.node("worker1"), "pcs property set stonith-enabled=false")
         yield lab

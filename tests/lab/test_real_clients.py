@@ -19,7 +19,7 @@ CRM = "/usr/sbin/crm"
 def lab() -> Iterator[Lab]:
     """Two nodes with an address that follows a group, and a promotable clone."""
     need_lab()
-    with Lab(f"real-clients-{os.getpid()}", nodes=2) as lab:
+    with Lab(f"clients-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
         node = lab.node("worker1")
         run(node, "mkdir -p /var/log/crmsh")

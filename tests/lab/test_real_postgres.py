@@ -46,7 +46,7 @@ def lab() -> Iterator[Lab]:
     """Two nodes; the first holds a fresh database, the second a copy of it."""
     need_lab()
     folder = programs()
-    with Lab(f"real-postgres-{os.getpid()}", nodes=2) as lab:
+    with Lab(f"pgsql-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
         first, second = lab.nodes
         for node in lab.nodes:
