@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-TIMEOUTS_S = {"machines": 1500, "lab": 900, "large": 900, "long": 600, "seeds": 600}
+TIMEOUTS_S = {"machines": 1800, "lab": 1200, "large": 1200, "long": 1200, "seeds": 1200}
 """By marker, the first that a test has; `timeout` in pyproject.toml is for the others.
 
 They include the fixtures, and only end a test that hangs: it is no failure to be slow.
@@ -46,8 +46,7 @@ def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
-    if not item.get_closest_marker("may_skip"):
-        _fail_skip_in_ci(report)
+    _fail_skip_in_ci(report)
     if path := item.config.getoption("--reports-to"):
         row = {
             "test": report.nodeid, "phase": report.when, "outcome": report.outcome,

@@ -30,7 +30,7 @@ from run_tests_plan import (
 
 DURATIONS = Path("tests/durations.tsv")
 PYTEST = (sys.executable, "-m", "pytest")
-LABS_PER_PROCESSOR = 3
+LABS_PER_PROCESSOR = 2.5
 SAMPLE_S = 1.0
 LAB_START_GAP_S = 3.0
 """A lab needs most of its processor time while it boots, so labs do not start together."""
@@ -134,7 +134,7 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         "--labs",
         type=int,
-        default=LABS_PER_PROCESSOR * _processors(),
+        default=int(LABS_PER_PROCESSOR * _processors()),
         help="the most real-node jobs at a time (default: %(default)s)",
     )
     parser.add_argument("--record", action="store_true", help=f"update {DURATIONS}")

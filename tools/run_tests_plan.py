@@ -27,6 +27,7 @@ class Duration:
 
 
 UNRECORDED_REAL = Duration(wall_s=30.0, cpu_s=15.0)
+UNRECORDED_SLOW = Duration(wall_s=2.0, cpu_s=2.0)
 UNRECORDED_PURE = Duration(wall_s=0.03, cpu_s=0.03)
 
 
@@ -79,8 +80,7 @@ def _split(group: Sequence[Case], durations: Mapping[str, Duration]) -> list[lis
     """Cut a long group into parts of similar length; tests that share a fixture stay together."""
     units: dict[str, list[Case]] = {}
     for case in group:
-        is_bound = case.shares_fixture and "any_order" not in case.markers
-        units.setdefault(case.file if is_bound else case.id, []).append(case)
+        units.setdefault(case.file if case.shares_fixture else case.id, []).append(case)
     total_s = _total(group, durations).wall_s
     part_s = total_s / (total_s // SPLIT_ABOVE_S + 1)
     parts: dict[int, list[Case]] = {}
@@ -95,11 +95,14 @@ def _split(group: Sequence[Case], durations: Mapping[str, Duration]) -> list[lis
 
 
 def _total(cases: Sequence[Case], durations: Mapping[str, Duration]) -> Duration:
-    each = [
-        durations.get(case.id, UNRECORDED_REAL if case.is_real else UNRECORDED_PURE)
-        for case in cases
-    ]
+    each = [durations.get(case.id) or _guess(case) for case in cases]
     return Duration(wall_s=sum(one.wall_s for one in each), cpu_s=sum(one.cpu_s for one in each))
+
+
+def _guess(case: Case) -> Duration:
+    if case.is_real:
+        return UNRECORDED_REAL
+    return UNRECORDED_SLOW if case.markers & {"seeds", "long"} else UNRECORDED_PURE
 
 
 def _job(name: str, cases: Sequence[Case], durations: Mapping[str, Duration]) -> Job:

@@ -51,7 +51,6 @@ def test_longest_job_is_first_and_has_the_recorded_load() -> None:
     [
         ({}, [3, 3]),
         ({"shares_fixture": True}, [6]),
-        ({"shares_fixture": True, "markers": LAB | {"any_order"}}, [3, 3]),
     ],
 )
 def test_long_file_is_split_unless_its_tests_depend_on_a_shared_lab(
@@ -61,6 +60,11 @@ def test_long_file_is_split_unless_its_tests_depend_on_a_shared_lab(
     jobs = make_jobs(cases, each_takes(cases, SPLIT_ABOVE_S / 4))
     assert [len(each.tests) for each in jobs] == sizes
     assert [test for each in jobs for test in each.tests] == [case.id for case in cases]
+
+
+def test_simulations_without_a_record_are_spread_over_several_jobs() -> None:
+    cases = lab_cases("tests/sim/test_seeds.py", 200, markers=frozenset({"seeds"}))
+    assert [each.is_real for each in make_jobs(cases, {})] == [False] * 3
 
 
 def test_lab_starts_only_while_the_processors_have_room() -> None:
@@ -120,17 +124,13 @@ def run_suite(
     )  # fmt: skip
 
 
-SKIPS = """
-def test_lost(): pytest.skip("no program")
-@pytest.mark.may_skip
-def test_expected(): pytest.skip("no real time")
-"""
+SKIPS = 'def test_lost(): pytest.skip("no program")\n'
 
 
 def test_skip_passes_outside_ci_and_only_passed_tests_are_recorded(tmp_path: Path) -> None:
     done = run_suite(tmp_path, SKIPS + "@pytest.mark.lab\ndef test_good(): pass", "--record")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "1 passed, 2 skipped" in done.stdout
+    assert "1 passed, 1 skipped" in done.stdout
     recorded = parse_durations((tmp_path / "tests/durations.tsv").read_text())
     assert list(recorded) == ["tests/test_some.py::test_good"]
 
@@ -139,7 +139,7 @@ def test_unexpected_skip_fails_in_ci(tmp_path: Path) -> None:
     done = run_suite(tmp_path, SKIPS, ci="true")
     assert done.returncode == 1
     assert "test_lost: unexpected skip in CI: no program" in done.stdout
-    assert "1 failed, 1 skipped" in done.stdout
+    assert "1 failed in" in done.stdout
 
 
 def test_skipped_module_fails_in_ci(tmp_path: Path) -> None:
