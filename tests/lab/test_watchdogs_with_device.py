@@ -19,7 +19,7 @@ ADD = "pcs quorum device add model net host=worker4 algorithm=lms"
 def test_device_and_short_watchdog_times_never_come_together() -> None:
     need_lab()
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    with Lab(f"dogs-device-{os.getpid()}", nodes=4) as lab, LabWatchdogs(lab, 10):
+    with Lab(f"qdogs-{os.getpid()}", nodes=4) as lab, LabWatchdogs(lab, 10):
         first, members = lab.node("worker1"), lab.nodes[:3]
         for node in members:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=SETTINGS).check()
