@@ -12,7 +12,6 @@ from paceline.sim.cli import main
         (["--faults", "quake"], "no such fault: quake"),
         (["--plant", "weed"], "no such plant: weed"),
         (["--faults", "qdevice-down"], "need --quorum-device"),
-        (["--watchdogs", "--quorum-device", "lms"], "too quick for a quorum device"),
         (["--shapes", "k", "--config", "generated"], "leave out --config"),
         (["--nodes", "9"], "the simulator makes 2 to 5"),
     ],

@@ -17,11 +17,12 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from paceline.model.identifiers import NodeName, ResourceId
+from paceline.model.activation import Activation
+from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.replica.identity import Started
+from paceline.replica.activations import NodeActivations, as_started
 from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS
@@ -61,6 +62,8 @@ class Run:
     effect: Callable[[], None] | None
     is_over: bool = False
     has_begun: bool = False
+    has_recorded: bool = False
+    """Whether its resource had no activation record before it began."""
     on_end: Callable[[OperationOutcome, int], None] | None = None
 
 
@@ -77,7 +80,7 @@ class AgentHost:
         self._chance = chance
         self._runs: list[Run] = []
         self._recurring: dict[tuple[str, str, int], Recurring] = {}
-        self._started: dict[str, PlannedAction] = {}
+        self._records = NodeActivations()
         self.troubles: dict[tuple[str, str], Trouble] = {}
         self.after: After = lambda delay_us, act: None
         self.now_us: Callable[[], int] = lambda: 0
@@ -98,15 +101,8 @@ class AgentHost:
             self._recurring[key] = Recurring(self, operation, life, report)
             return
         began_wall_ms, began_us = self.wall_ms(), self.now_us()
-        agent, started = action.agent, self._started.get(action.resource)
-        if action.task == "start" and agent is not None and agent.agent_class != STONITH_CLASS:
-            self._started[str(action.resource)] = action
-        elif started is not None and action.task in ("stop", "demote", "migrate_to"):
-            operation = replace(operation, action=replace(action, parameters=started.parameters))
 
         def end(outcome: OperationOutcome, rc: int) -> None:
-            if (outcome, action.task, rc) == (OperationOutcome.DONE, "stop", OCF_OK):
-                self._started.pop(str(action.resource), None)
             took_ms = (self.now_us() - began_us) // MS
             result = make_result(operation, outcome, rc, began_wall_ms, took_ms)
             self.on_result(operation, result)
@@ -135,20 +131,16 @@ class AgentHost:
 
     def lose_power(self) -> None:
         """Every process is gone."""
-        self._started.clear()
+        self._records = NodeActivations()
         self._recurring.clear()
         for run in self._runs:
             run.is_over = True
             self._services.working.pop((run.operation.action.resource, self._node), None)
         self._runs.clear()
 
-    def started(self) -> tuple[Started, ...]:
-        """Return what this boot started and did not stop since, as its book in /run has it."""
-        return tuple(
-            Started(resource=ResourceId(resource), agent=action.agent)
-            for resource, action in sorted(self._started.items())
-            if action.agent is not None
-        )
+    def started(self) -> tuple[Activation, ...]:
+        """Return this boot's activation records, which the real executor keeps in /run."""
+        return self._records.all()
 
     def has_orphans(self) -> bool:
         """Say whether processes of an earlier daemon still run."""
@@ -178,7 +170,9 @@ class AgentHost:
             self._begin(min(waiting, key=lambda run: run.operation.action.interval_ms > 0))
 
     def _begin(self, run: Run) -> None:
-        operation = run.operation
+        action = as_started(run.operation.action, self._records.find(run.operation.action))
+        operation = run.operation = replace(run.operation, action=action)
+        run.has_recorded = self._records.begin(action)
         task, limit_us = operation.action.task, operation.action.timeout_ms * MS
         run.has_begun, run.began_us = True, self.now_us()
         self._services.working[operation.action.resource, self._node] = task
@@ -236,9 +230,12 @@ class AgentHost:
         on_end, action = run.on_end, run.operation.action
         if rc == OCF_ERROR:
             self._services.note_failure(action.resource, self._node, action.task)
+        outcome = OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE
+        if on_end is not None:
+            self._records.end(action, outcome, rc, is_first=run.has_recorded)
         self._finish(run, rc if on_end is not None else None)
         if on_end is not None:
-            on_end(OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE, rc)
+            on_end(outcome, rc)
 
     def _finish(self, run: Run, rc: int | None) -> None:
         self._services.working.pop((run.operation.action.resource, self._node), None)

@@ -4,6 +4,7 @@ import argparse
 import sys
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 
 from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
 from paceline.sim.faults import KINDS, QDEVICE_KINDS, REMOTE_KINDS, read_kinds
@@ -71,6 +72,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--count", type=int, default=RunOptions().count, help="how many faults a seed")
     add("--faults", default="", metavar="LIST", help=f"only these kinds: classic,{','.join(KINDS)}")
     add("--plant", default="", metavar="NAME", help=f"take a rule out: {', '.join(PLANTS)}")
+    add("--no-interlock", action="store_true", help="take the interlock out as well")
     add("--watchdogs", action="store_true", help="watchdogs fence, there is no fence device")
     add("--fencing", choices=("on", "off"), help="fencing on or off (else by the seed)")
     add(
@@ -128,9 +130,6 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         raise ValueError("--shapes selects built-in resources: leave out --config")
     if quorum_device in ("any", "none") and any(kind in QDEVICE_KINDS for kind in kinds):
         raise ValueError("faults of a quorum device need --quorum-device ffsplit or lms")
-    has_watchdogs = chosen.watchdogs or (plant is not None and plant.has_watchdogs)
-    if has_watchdogs and quorum_device != "none":
-        raise ValueError("the simulated watchdogs are too quick for a quorum device: use only one")
     return RunOptions(
         config=config,
         quorum_device=quorum_device,
@@ -139,10 +138,10 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         nodes=chosen.nodes,
         count=chosen.count,
         kinds=kinds or (plant.kinds if plant else ()),
-        wiring=plant.wiring if plant else KEEPS_ALL,
+        wiring=replace(plant.wiring if plant else KEEPS_ALL, has_interlock=not chosen.no_interlock),
         shapes=shapes,
         devices=chosen.devices,
-        has_watchdogs=has_watchdogs,
+        has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
         admins=chosen.admins,
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )

@@ -64,7 +64,7 @@ from paceline.replica.events import (
     WatchdogArmed,
 )
 from paceline.replica.identity import Identity, Stored
-from paceline.replica.log.entries import Changed, decode_entry, encode_entry
+from paceline.replica.log.entries import Changed, Planned, decode_entry, encode_entry
 from paceline.replica.packed_plans import pack_plan
 from paceline.replica.requests import Request, RequestAnswer
 from paceline.sim.agents import AgentHost
@@ -75,10 +75,10 @@ from paceline.sim.planner import Planner
 from paceline.sim.release import NextRelease
 from paceline.sim.remotes import Lines, RemoteMachine
 from paceline.sim.trace import Trace
-from paceline.sim.watchdog import RESET_MS
 from paceline.sim.wiring import (
     Wiring,
     without_fencing,
+    without_limits,
     without_promises,
     without_unclean,
 )
@@ -141,8 +141,8 @@ class Surroundings(Protocol):
         """Run a fence agent."""
         ...
 
-    def feed_watchdog(self, until_ms: int) -> bool:
-        """Have the machine's watchdog fed; say whether that opened it."""
+    def feed_watchdog(self, until_ms: int) -> WatchdogArmed | None:
+        """Have the machine's watchdog fed; return its times if that opened it."""
         ...
 
     def planned_us(self) -> int:
@@ -406,12 +406,15 @@ class Daemon:
     def _with_planted_entry(self, event: Delivered) -> Delivered:
         """Return a delivered entry without what a plant takes out of it."""
         wiring = self._wiring
-        if wiring.compares_versions:
+        if wiring.compares_versions and wiring.has_interlock:
             return event
         entry = decode_entry(event.payload)
-        if not isinstance(entry, Changed):
+        if isinstance(entry, Changed) and not wiring.compares_versions:
+            entry = structs.replace(entry, based_on=self.replica.version)
+        elif isinstance(entry, Planned) and not wiring.has_interlock:
+            entry = without_limits(entry)
+        else:
             return event
-        entry = structs.replace(entry, based_on=self.replica.version)
         return structs.replace(event, payload=encode_entry(entry))
 
     def _note_engine(self, event: Event) -> None:
@@ -453,8 +456,8 @@ class Daemon:
             case KeepStanding():
                 self._around.disk.standing = effect
             case FeedWatchdog():
-                if self._around.feed_watchdog(effect.until_ms):
-                    self._post_local(WatchdogArmed(reset_ms=RESET_MS, token_ms=TOKEN_MS))
+                if (armed := self._around.feed_watchdog(effect.until_ms)) is not None:
+                    self._post_local(armed)
             case Execute():
                 operation = effect.operation
                 self._around.agents.execute(operation, self.life, self._report_operation)

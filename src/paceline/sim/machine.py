@@ -19,13 +19,14 @@ from paceline.replica.events import (
     Event,
     MemberAddress,
     NodesConfigured,
+    WatchdogArmed,
 )
 from paceline.replica.identity import Identity
 from paceline.replica.requests import SetAttributes
 from paceline.sim.agents import LATE_REASON, OCF_ERROR, OCF_OK, AgentHost
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS, Act, Clock
-from paceline.sim.daemon import Daemon, ReplicaMaker
+from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices
 from paceline.sim.disk import Disk
 from paceline.sim.engine import SimulatedEngine
@@ -34,7 +35,7 @@ from paceline.sim.release import NEXT_VERSION, OLDER_VERSION, NextRelease
 from paceline.sim.remotes import RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
-from paceline.sim.watchdog import Watchdog
+from paceline.sim.watchdog import Watchdog, watchdog_times
 from paceline.sim.wiring import Wiring
 
 WALL_BASE_MS = 1_800_000_000_000
@@ -126,6 +127,7 @@ class Machine:
         self._scores = 0
         self._watchdog = Watchdog(
             clock,
+            watchdog_times(TOKEN_MS, has_quorum_device=engine.device is not None),
             now_ms=self.boot_ms,
             after=self.after,
             reset=self._be_reset,
@@ -351,9 +353,9 @@ class Machine:
                 lambda result: answer(result) if self.is_on and self.boots == boot else None,
             )
 
-    def feed_watchdog(self, until_ms: int) -> bool:
-        """Have the watchdog fed until a moment; say whether that opened it."""
-        return self._watchdog.feed(until_ms)
+    def feed_watchdog(self, until_ms: int) -> WatchdogArmed | None:
+        """Have the watchdog fed until a moment; return its times if that opened it."""
+        return self._watchdog.times if self._watchdog.feed(until_ms) else None
 
     def _be_reset(self) -> None:
         self.power_off("reset by its watchdog")

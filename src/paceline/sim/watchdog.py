@@ -9,10 +9,21 @@ The device counts on while its machine stands still.
 
 from collections.abc import Callable
 
+from paceline.model.watchdog_times import ring_ms
+from paceline.replica.events import WatchdogArmed
 from paceline.sim.clock import MS, Act, Clock, Moment
+from paceline.sim.quorum_device import SYNC_TIMEOUT_MS
 
 RESET_MS = 5_000
 FEED_EVERY_MS = 500
+
+
+def watchdog_times(token_ms: int, *, has_quorum_device: bool) -> WatchdogArmed:
+    """Return a watchdog's times; with a quorum device the shortest that the product accepts."""
+    if not has_quorum_device:
+        return WatchdogArmed(reset_ms=RESET_MS, token_ms=token_ms)
+    stall_ms = ring_ms(token_ms, device_ms=SYNC_TIMEOUT_MS)
+    return WatchdogArmed(reset_ms=-(-stall_ms // 2000) * 1000, token_ms=token_ms, ring_ms=stall_ms)
 
 
 class Watchdog:
@@ -21,6 +32,7 @@ class Watchdog:
     def __init__(
         self,
         clock: Clock,
+        times: WatchdogArmed,
         *,
         now_ms: Callable[[], int],
         after: Callable[[int, Act], None],
@@ -29,6 +41,7 @@ class Watchdog:
     ) -> None:
         """Begin closed. `after` and `now_ms` are the machine's; `is_starved` False is a plant."""
         self._clock = clock
+        self.times = times
         self._now_ms = now_ms
         self._after = after
         self._reset = reset
@@ -66,5 +79,5 @@ class Watchdog:
         if self._now_ms() <= self._until_ms or not self._is_starved:
             if self._moment is not None:
                 self._moment.cancel()
-            self._moment = self._clock.after_ms(RESET_MS, self._reset)
+            self._moment = self._clock.after_ms(self.times.reset_ms, self._reset)
         self._after(FEED_EVERY_MS * MS, lambda: self._go_on(feeder))

@@ -11,6 +11,8 @@ from msgspec import structs
 from paceline.model.plan import ActionKind, Plan
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import WriteJournal
+from paceline.replica.log.entries import Planned
+from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.log.journal_records import EpochRecord, decode_record
 
 
@@ -71,6 +73,8 @@ class Wiring:
     """A watchdog is fed only as long as the daemon says."""
     keeps_remote_deeds: bool = True
     """A remote node tells a new holder the truth of what it did."""
+    has_interlock: bool = True
+    """A plan arrives with the limits that the interlock enforces."""
 
 
 KEEPS_ALL = Wiring()
@@ -236,6 +240,11 @@ def without_fencing(plan: Plan) -> Plan:
             if action.id not in fences
         ),
     )
+
+
+def without_limits(entry: Planned) -> Planned:
+    """Return a plan's entry with limits that allow any number of copies."""
+    return structs.replace(entry, limits=Limits(default=Allowance(copies=None, promoted=10**6)))
 
 
 def without_unclean(status: ClusterStatus) -> ClusterStatus:

@@ -30,7 +30,7 @@ from paceline.sim.cibs import (
 )
 from paceline.sim.clients import Administrators, Change
 from paceline.sim.clock import MS, Clock
-from paceline.sim.daemon import Daemon, ReplicaMaker
+from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, Power
 from paceline.sim.engine import SimulatedEngine
 from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults
@@ -43,6 +43,7 @@ from paceline.sim.remotes import GuestMachine, RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.upgrader import Upgrader
+from paceline.sim.watchdog import watchdog_times
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
 CONFIGURED_BY_MS = 180_000
@@ -70,8 +71,7 @@ DRILL_MS = 120_000
 is waited first where earlier ones failed."""
 GENERATED_PERCENT = 60
 WATCHDOG_NODES_MIN = 3
-WATCHDOG_TIMEOUT_S = 10
-"""Twice a watchdog's own time, and so the least that counts."""
+"""Without a quorum device, two nodes cannot rely on watchdogs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -96,7 +96,7 @@ class RunOptions:
     fencing: bool | None = None
     """Fencing on or off; None lets the seed decide."""
     has_watchdogs: bool = False
-    """Three nodes and more fence by their watchdogs; there is no fence device."""
+    """The nodes are fenced by their watchdogs; there is no fence device."""
     devices: str = "plain"
     """Which of `cibs.DEVICES` fence."""
     quorum_device: str = "none"
@@ -146,7 +146,10 @@ class World:
         self.trace = Trace(self.clock)
         chance = Chance(seed, "world")
         count = options.nodes or chance.weighted([(2, 35), (3, 45), (4, 8), (5, 12)])
-        count = max(count, WATCHDOG_NODES_MIN) if options.has_watchdogs else count
+        device = make_device(options.quorum_device, count, self.clock, Chance(seed, "qdevice"))
+        if options.has_watchdogs and device is None:
+            count = max(count, WATCHDOG_NODES_MIN)
+        reset_ms = watchdog_times(TOKEN_MS, has_quorum_device=device is not None).reset_ms
         self._has_watchdogs = options.has_watchdogs
         self._chance = chance
         shapes = draw_shapes(Chance(seed, "shapes")) if options.shapes is None else options.shapes
@@ -165,9 +168,8 @@ class World:
             generated=generated,
             remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
             guests=tuple(f"guest{n}" for n in range(1, options.guests + 1)),
-            watchdog_timeout_s=WATCHDOG_TIMEOUT_S if options.has_watchdogs else 0,
+            watchdog_timeout_s=2 * reset_ms // 1000 if options.has_watchdogs else 0,
         )
-        device = make_device(options.quorum_device, count, self.clock, Chance(seed, "qdevice"))
         self.faults = (
             draw_faults(
                 Chance(seed, "faults"),
