@@ -42,7 +42,14 @@ def history(**resources: str) -> str:
 
 
 def plan_of(
-    node: str, reach: Reach, *, near: str, far: str = "", wish: str = "", fencing: str = "true"
+    node: str,
+    reach: Reach,
+    *,
+    near: str,
+    far: str = "",
+    wish: str = "",
+    fencing: str = "true",
+    is_silent: bool = False,
 ) -> Plan:
     """Return the plan; `app` likes the member."""
     document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config>
@@ -57,7 +64,10 @@ def plan_of(
         <node_state id="far" uname="far" remote_node="true">{far}</node_state></status></cib>"""
     snapshot = snapshot_of_file(document.encode(), 0)
     status = snapshot.status
-    nodes = tuple(replace(n, reach=reach) if n.name == "far" else n for n in status.nodes)
+    nodes = tuple(
+        replace(n, reach=reach) if n.name == "far" else replace(n, in_maintenance=is_silent)
+        for n in status.nodes
+    )
     return schedule(replace(snapshot, status=replace(status, nodes=nodes)))
 
 
@@ -129,3 +139,11 @@ def test_nothing_starts_that_a_lost_guest_may_run_while_it_cannot_be_fenced() ->
 def test_what_is_unknown_in_a_guest_that_goes_starts_when_that_is_gone() -> None:
     near = history(vm="runs", far="runs", app="stopped")
     assert "stop vm" in waits(guest(target_role="Stopped"), Reach.HELD, near=near)["start app"]
+
+
+def test_a_guest_does_not_count_as_fenced_while_its_machine_cannot_be_stopped() -> None:
+    near, far = history(vm="runs", far="failed", app="stopped"), history(app="runs")
+    plan = plan_of(guest(), Reach.UNSEEN, near=near, far=far)
+    assert "guest-fenced" in [action.task for action in plan.actions]
+    plan = plan_of(guest(), Reach.UNSEEN, near=near, far=far, is_silent=True)
+    assert "guest-fenced" not in [action.task for action in plan.actions]

@@ -7,6 +7,7 @@ coordinator's own node comes last.
 
 import itertools
 
+from paceline.model.status import Reach
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.primitives import order_shutdown
@@ -33,7 +34,7 @@ def _can_stop_container(work: Work, node: Node) -> bool:
     container = connection.container if connection is not None else None
     if container is None:
         return False
-    if is_in_use(node) and not container.is_managed:
+    if node.reach not in (None, Reach.DOWN) and not container.is_managed:
         return all(host.is_unclean and can_fence(work, host) for host in container.running_on)
     return all(host.is_online or can_fence(work, host) for host in container.running_on)
 
