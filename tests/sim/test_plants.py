@@ -1,5 +1,7 @@
 """A rule taken out of the wiring is noticed: the promises do not hold for nothing."""
 
+from dataclasses import replace
+
 import pytest
 from sampled import sampled
 
@@ -27,11 +29,11 @@ FOUND_BY = {
     "new-names": ("S9", 1),
     "new-tongue": ("L1", 2),
     "no-compare": ("S4", 1),
-    "no-fence": ("S1", 2),
+    "no-fence": ("S13", 2),
     "own-order": ("S5", 1),
     "quiet-stall": ("S2", 2),
     "same-life": ("S3", 6),
-    "stale-plan": ("S1", 9),
+    "stale-plan": ("S13", 6),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),
 }
@@ -55,6 +57,16 @@ def test_plant_is_found_when_its_rule_is_taken_out(name: str) -> None:
     assert rule in {violation.rule for violation in result.violations}, plant.words
     kept = run(seed, plant, KEEPS_ALL)
     assert not kept.violations, [str(violation) for violation in kept.violations]
+
+
+@pytest.mark.parametrize("name", sampled(["no-fence", "stale-plan"], one_in=2))
+def test_interlock_alone_prevents_the_double_start(name: str) -> None:
+    plant, (_, seed) = PLANTS[name], FOUND_BY[name]
+    guarded = {violation.rule for violation in run(seed, plant, plant.wiring).violations}
+    assert "S13" in guarded
+    assert "S1" not in guarded
+    unguarded = run(seed, plant, replace(plant.wiring, has_interlock=False))
+    assert "S1" in {violation.rule for violation in unguarded.violations}
 
 
 def test_every_plant_has_a_seed_within_500() -> None:

@@ -17,7 +17,7 @@ FOUND = Path(__file__).with_name("seeds.txt")
 def check_held(seed: int, options: RunOptions) -> None:
     result = run_seed(seed, options)
     words = "\n".join(str(violation) for violation in result.violations)
-    assert not result.violations, f"paceline sim --seeds {seed}\n{words}"
+    assert not result.violations, f"paceline sim --seeds {seed}, with {options}\n{words}"
 
 
 @pytest.mark.seeds

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paceline.sim.cli import main
+from paceline.sim.cli import main, read_seed
 
 
 @pytest.mark.parametrize(
@@ -21,3 +21,20 @@ def test_bad_words_are_named_when_they_are_given(
 ) -> None:
     assert main(words) == 2
     assert expected in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("words", "inputs"),
+    [
+        ("1", ("commands", "any", "any")),
+        ("1 --shapes k", ("commands", "builtin", "any")),
+        ("1 --basic", ("edits", "builtin", "none")),
+        ("1 --basic --config generated", ("edits", "generated", "none")),
+        ("1 --plant no-fence", ("edits", "builtin", "none")),
+    ],
+)
+def test_a_run_has_all_kinds_of_input_unless_it_is_basic(
+    words: str, inputs: tuple[str, ...]
+) -> None:
+    _, options = read_seed(words)
+    assert (options.admins, options.config, options.quorum_device) == inputs

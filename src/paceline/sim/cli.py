@@ -85,12 +85,8 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--quorum-device", choices=CHOICES, help=f"its algorithm; faults: {','.join(QDEVICE_KINDS)}"
     )
-    add(
-        "--admins",
-        choices=("commands", "edits"),
-        default=RunOptions().admins,
-        help="administrators run the real commands, or make six kinds of edits",
-    )
+    add("--admins", choices=("commands", "edits"), help="real commands, or six kinds of edits")
+    add("--basic", action="store_true", help="--admins edits --config builtin --quorum-device none")
     add("--story", action="store_true", help="print the story of seeds that hold, too")
     add("--whole", action="store_true", help="print the whole story of a failing seed")
     add("--no-shrink", action="store_true", help="do not make a failing seed shorter")
@@ -125,7 +121,9 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         raise ValueError("faults of remote nodes need --remotes or --guests")
     if remotes and chosen.watchdogs:
         raise ValueError("remote nodes need a fence device: leave out --watchdogs")
-    config, quorum_device = chosen.config or "builtin", chosen.quorum_device or "none"
+    is_basic = chosen.basic or plant is not None
+    config = chosen.config or ("builtin" if is_basic or shapes is not None else "any")
+    quorum_device = chosen.quorum_device or ("none" if is_basic else "any")
     if shapes is not None and config != "builtin":
         raise ValueError("--shapes selects built-in resources: leave out --config")
     if quorum_device in ("any", "none") and any(kind in QDEVICE_KINDS for kind in kinds):
@@ -142,7 +140,7 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         shapes=shapes,
         devices=chosen.devices,
         has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
-        admins=chosen.admins,
+        admins=chosen.admins or ("edits" if is_basic else "commands"),
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )
 

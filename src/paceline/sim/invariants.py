@@ -380,10 +380,13 @@ class Judge:
     # When the faults are over.
 
     def check_tables(self, machines: list[Machine]) -> None:
-        """L4: what is known of a small cluster is small."""
+        """L4: what is known of a small cluster is small. S13: it lists no refusal."""
         for machine in machines:
             if machine.daemon is not None:
-                size = len(msgspec.json.encode(machine.daemon.replica.status()))
+                status = machine.daemon.replica.status()
+                for refusal in status.refusals:
+                    self.accuse("S13", machine.name, refusal.describe())
+                size = len(msgspec.json.encode(status))
                 if size > STATUS_BYTES_MAX * (1 + len(machine.remotes) // 5):
                     self.accuse("L4", machine.name, f"its status has {size} bytes")
 

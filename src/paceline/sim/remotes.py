@@ -178,7 +178,8 @@ class RemoteMachine:
         if isinstance(message, Taken):
             self.on_taken()
             if not self.agents.wiring.keeps_remote_deeds:
-                message = replace(message, deeds=tuple(map(_as_stop, message.deeds)))
+                stops = tuple(map(_as_stop, message.deeds))
+                message = replace(message, boot_id=f"{message.boot_id}-{line}", deeds=stops)
         found.post(found.delay_us, LineHeard(line=found.number, node=self.name, message=message))
 
     def execute(self, run: Run) -> None:

@@ -216,7 +216,7 @@ PLANTS: dict[str, Plant] = {
     ),
     "forgetful-remote": Plant(
         Wiring(keeps_remote_deeds=False),
-        "a remote node tells a new holder that it stopped what it started",
+        "a remote node tells a new holder that it has rebooted and stopped what it started",
         ("remote-move", "crash", "kill-daemon"),
         remotes=2,
     ),
