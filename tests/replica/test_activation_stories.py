@@ -101,6 +101,37 @@ def test_a_primary_that_was_left_running_unmanaged_stays_the_only_one(make, fenc
     assert (cluster.most_promoted, cluster.fenced) == (1, ["worker2"] if fencing else [])
 
 
+def restart_the_others(cluster):
+    for node in ("worker1", "worker3"):
+        cluster.power_off(node)
+        cluster.bus[node].boot += 1
+    cluster.bus.groups = []
+    cluster.bus.start("worker1", "worker3")
+    cluster.bus.settle()
+    cluster.bus.tick(60_000)
+
+
+def test_a_record_outlives_a_reboot_of_all_other_nodes_and_so_does_its_release(make):
+    cluster = left_running(make, fencing=False)
+    restart_the_others(cluster)
+    assert cluster.where() == ["worker2"]
+    cluster.power_off("worker2")
+    cluster.ask(ReleaseActivation(resource="R", node="worker2", user="root"))
+    restart_the_others(cluster)
+    assert len(cluster.where()) == 1
+
+
+def test_a_cluster_that_stops_in_maintenance_remembers_the_node_that_left_last(make):
+    both = R + primitive("S"), ON_2 + prefers("S", "worker1")
+    cluster = make(*both, fencing=False)
+    cluster.configure(*both, maintenance_mode="true")
+    for node in ("worker1", "worker3", "worker2"):
+        cluster.stop(node)
+    restart_the_others(cluster)
+    cluster.configure(*both)
+    assert sorted(copy[:2] for copy in cluster.copies) == [("worker1", "S"), ("worker2", "R")]
+
+
 def test_an_instance_that_was_left_running_counts_against_clone_max(make):
     single, on_2 = clone("C", clone_max=1), prefers("C-clone", "worker2")
     cluster = make(single, on_2, fencing=False)

@@ -1,13 +1,14 @@
 """A lost node's own watchdog fences it: stories on two and three nodes without a fence device."""
 
-from replica_bus import Bus, as_planned
-from replica_plans import keep_running
+from replica_bus import Bus, as_planned, no_plan
+from replica_plans import cluster, keep_running
 from replica_stories import configure, options
 
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation
+from paceline.model.plan import Plan
 from paceline.replica.events import Departure, WatchdogArmed
-from paceline.replica.requests import FenceNode, Outcome
+from paceline.replica.requests import FenceNode, Outcome, Shutdown
 
 NAMES = ("worker1", "worker2", "worker3")
 RESET_MS = 5000
@@ -229,3 +230,19 @@ def test_watchdog_does_not_count_when_a_quorum_device_can_outlast_it() -> None:
     bus.dropped = lambda sender, receiver: True  # Corosync waits for the device's vote.
     bus.tick(20_000)
     assert is_fed(bus, "worker1")
+
+
+def test_watchdog_does_not_count_for_a_node_that_left_a_resource_running() -> None:
+    bus = guarded(*NAMES)
+    bus.scheduler = lambda status, _: Plan(actions=(cluster(1, "do_shutdown", "worker1"),))
+    bus.ask("worker1", Shutdown())
+    bus.settle()
+    bus.scheduler = no_plan
+    bus.crash("worker1")
+    asked = bus.ask("worker2", FenceNode(target="worker1", task="off", client="pcs"))
+    bus.settle()
+    bus.tick(30_000)
+    assert bus["worker2"].replies[asked].outcome is Outcome.FAILED
+    assert [each.resource for each in bus.replica("worker2").status().nodes[0].activations] == [
+        "IP"
+    ]

@@ -82,7 +82,7 @@ class Replica:
         self._outlet = outlet = Outlet(self._state, self._liveness)
         self._settings = settings = SettingsReader(self._state, lambda: outlet.wall_ms)
         self._notes = Notes(identity, log, outlet)
-        self._disk = disk = Disk(log, outlet, settings, stored, recovered)
+        self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
         self._execution = Execution(identity, log, outlet, settings, stored.started)
         self._membership = Membership(
             identity, log, outlet, self._liveness, disk, self._execution.activations.all
@@ -332,6 +332,7 @@ class Replica:
             happened.ViewEstablished,
             coordinator.view_changed,
             disk.view_established,
+            disk.keep_left_running,
             notes.view_established,
             execution.view_established,
             fencing.view_established,
@@ -367,15 +368,15 @@ class Replica:
         tell(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
         tell(happened.RecordReleased, notes.record_released, execution.record_released)
         tell(happened.FencingTooEarly, waits.fencing_too_early)
-        tell(happened.FencingEnded, notes.fencing_ended)
+        tell(happened.FencingEnded, notes.fencing_ended, disk.keep_left_running)
         # Nodes and requests
         tell(happened.NodeChanged, notes.node_changed, leaving.node_changed)
         tell(happened.RemoteChanged, notes.remote_changed, execution.remote_changed)
         tell(happened.ShutdownReached, leaving.shutdown_reached)
-        tell(happened.NodeLeft, leaving.node_left)
+        tell(happened.NodeLeft, disk.keep_left_running, leaving.node_left)
         tell(happened.AttributeChanged, notes.attribute_changed)
         tell(happened.AttributesSettle, coordinator.attributes_settle)
-        tell(happened.RequestApplied, answering.request_applied)
+        tell(happened.RequestApplied, disk.keep_left_running, answering.request_applied)
         tell(happened.Refused, notes.refused, self._refused)
         tell(happened.Garbled, notes.garbled)
         # Signs of life

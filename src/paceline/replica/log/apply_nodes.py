@@ -6,6 +6,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind
 from paceline.model.status import FencingRecord, OperationOutcome
 from paceline.replica.log.apply_activations import (
+    activations_on,
     end_activations,
     end_locks,
     forget_inactive,
@@ -105,6 +106,8 @@ def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: 
     if is_fenced:
         end_activations(state, node)
         end_locks(state, node)
+    elif activations_on(state, node):
+        state.watchdogs.drop(node)  # It is disarmed now, and will not end what was left running.
     forget_inactive(state, node)
     for place, via in state.reporters.items():
         if via == node:

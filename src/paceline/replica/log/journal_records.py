@@ -1,8 +1,9 @@
 """What the journal keeps of the state: the records, their bytes, and the way there and back.
 
 A record is the whole durable state after a change, or only how far it is where a view promised or
-was opened and the content is unchanged. Nothing else is durable: results and transient attributes
-come again from the nodes that own them. The names of these classes and fields are the format.
+was opened and the content is unchanged. Results and transient attributes are not durable: they come
+again from the nodes that own them. Only what a node left running is kept, because that node may not
+come back to report it. The names of these classes and fields are the format.
 """
 
 import zlib
@@ -11,13 +12,23 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, TicketStatus
+from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, activations_on, put_activation
 from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage
-from paceline.replica.log.tables import ANSWERS_MAX, Answered, State
+from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, State
 
 DURABLE_ANSWERS_MAX = 50
 """How many requests of changes are remembered over a power loss."""
+
+
+class LeftRunning(Struct, frozen=True, gc=False, kw_only=True):
+    """The activation records of a member that left the cluster, without their parameters."""
+
+    node: NodeName
+    node_id: NodeId
+    records: tuple[Activation, ...]
 
 
 class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
@@ -34,6 +45,7 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     cluster_name: str = ""
     answered: tuple[tuple[RequestId, Answered], ...] = ()
     """The newest changes' requests: asked again after a power loss, they get the same answer."""
+    left_running: tuple[LeftRunning, ...] = ()
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
@@ -92,6 +104,29 @@ def durable_state(state: State) -> DurableState:
     )
 
 
+def find_left_running(
+    state: State, me: NodeName, *, is_maintenance_mode: bool
+) -> tuple[LeftRunning, ...]:
+    """Return the records that have to outlive a restart of all daemons.
+
+    A member that leaves in maintenance mode, or with resources running, keeps the records of all:
+    the whole cluster may be stopping that way, and it will not see the others leave.
+    """
+    own = state.nodes.get(me)
+    has_left = own is not None and own.presence is Presence.LEFT
+    keeps_all = has_left and (is_maintenance_mode or activations_on(state, me))
+    kept = (Presence.LEFT, Presence.UNSEEN, *((Presence.PRESENT,) if keeps_all else ()))
+    return tuple(
+        LeftRunning(
+            node=row.name,
+            node_id=row.node_id,
+            records=tuple(replace(each, parameters=None) for each in records),
+        )
+        for row in state.nodes.values()
+        if row.presence in kept and (records := activations_on(state, row.name))
+    )
+
+
 def _durable_answers(state: State) -> tuple[tuple[RequestId, Answered], ...]:
     newest = state.answer_order.value[-ANSWERS_MAX:]
     pairs = [(request_id, state.answers.get(request_id)) for request_id in newest]
@@ -120,3 +155,9 @@ def restore(state: State, durable: DurableState) -> None:
         state.tickets.put(ticket.ticket, ticket)
     for request_id, answered in durable.answered:
         state.remember_answer(request_id, answered)
+    for left in durable.left_running:
+        state.update_core(level=WITH_ACTIVATIONS)
+        boot_id = left.records[0].boot_id
+        state.nodes.put(left.node, NodeRow(name=left.node, node_id=left.node_id, boot_id=boot_id))
+        for record in left.records:
+            put_activation(state, record)

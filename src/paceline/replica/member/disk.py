@@ -1,11 +1,14 @@
 """This member's disk: the journal's writes, cib.xml, and how much this boot's copy is worth."""
 
+from msgspec.structs import replace
+
+from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib
 from paceline.replica.events import JournalFailed, JournalWritten
 from paceline.replica.identity import Stored
 from paceline.replica.log.entries import Durable
-from paceline.replica.log.happenings import EpochRaised, StateTaken, ViewEstablished
-from paceline.replica.log.journal_records import durable_state
+from paceline.replica.log.happenings import EpochRaised, Happening, StateTaken, ViewEstablished
+from paceline.replica.log.journal_records import DurableState, durable_state, find_left_running
 from paceline.replica.log.log import Log
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.outlet import Outlet, Timer
@@ -18,6 +21,7 @@ class Disk:
 
     def __init__(
         self,
+        node: NodeName,
         log: Log,
         outlet: Outlet,
         settings: SettingsReader,
@@ -25,11 +29,13 @@ class Disk:
         recovered: Recovered,
     ) -> None:
         """Begin with what the disk held."""
+        self._node = node
         self._log = log
         self._outlet = outlet
         self._settings = settings
         self._format = settings.read().format
         self._recovered = recovered
+        self._left_running = recovered.state.left_running if recovered.state is not None else ()
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
         if recovered.is_journal_stale:
@@ -88,7 +94,7 @@ class Disk:
     def view_established(self, happening: ViewEstablished) -> None:
         """Bring the disk to what the view begins with: the base's state, or the new epoch."""
         self._follow_format()
-        durable = durable_state(self._log.state)
+        durable = self._durable()
         lost = happening.superseded
         if lost is not None:
             text = f"{happening.why_superseded}; version {lost.version} is kept, and not used"
@@ -104,14 +110,26 @@ class Disk:
     def state_taken(self, _: StateTaken) -> None:
         """The durable part of the state changed."""
         self._follow_format()
-        self._outlet.emit(self.journal.write_state(durable_state(self._log.state)))
+        self._outlet.emit(self.journal.write_state(self._durable()))
         self._write_cib()
 
     def epoch_raised(self, _: EpochRaised) -> None:
         """How far the copy is has moved, its content has not."""
         view = self._log.view
         nodes = view.nodes if view is not None else ()
-        self._outlet.emit(self.journal.write_epoch(durable_state(self._log.state), nodes))
+        self._outlet.emit(self.journal.write_epoch(self._durable(), nodes))
+
+    def keep_left_running(self, _: Happening) -> None:
+        """Write the state again if the records of members that left are not the written ones."""
+        left_running = find_left_running(
+            self._log.state, self._node, is_maintenance_mode=self._settings.read().is_in_maintenance
+        )
+        if left_running != self._left_running:
+            self._left_running = left_running
+            self._outlet.emit(self.journal.write_state(self._durable()))
+
+    def _durable(self) -> DurableState:
+        return replace(durable_state(self._log.state), left_running=self._left_running)
 
     def _follow_format(self) -> None:
         """Begin the journal anew with another format: no record of the one before stays in it."""
