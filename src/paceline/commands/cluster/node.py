@@ -318,5 +318,7 @@ COMMANDS = (
         arguments="<node name>",
         options=("force",),
         help="Let the cluster forget a node that is no longer there.",
+        details="A node on which resources may still be active is kept, also with --force, until "
+        "it is fenced or confirmed off (pcs stonith confirm).",
     ),
 )
