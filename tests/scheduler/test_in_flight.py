@@ -29,8 +29,11 @@ def stack(task: str, *, low: dict[str, str], up: dict[str, str]) -> Scene:
     return scene
 
 
-def plan_with_pending(scene: Scene, name: str, task: str) -> list[str]:
-    scene.ran(name, "n1", task, rc=193, status=-1).set("call-id", "-1")
+def plan_with_pending(
+    scene: Scene, name: str, task: str, migration: tuple[str, str] | None = None
+) -> list[str]:
+    scene.keeps_all = migration is not None
+    scene.ran(name, "n1", task, rc=193, status=-1, migration=migration).set("call-id", "-1")
     snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
     return render_plan(schedule(snapshot)).partition("\n\n")[0].splitlines()
 
@@ -70,3 +73,18 @@ def test_dependant_does_not_start_when_an_unmanaged_dependency_is_stopping() -> 
     scene = stack("start", low={"is_managed": "false"}, up={})
     scene.ran("up", "n1", "stop")
     assert plan_with_pending(scene, "low", "stop") == ["stop low on n1"]
+
+
+@pytest.mark.parametrize(("fencing", "source"), [("false", "lost"), ("true", "down")])
+def test_arrival_is_stopped_before_a_start_elsewhere_when_the_source_is_gone(
+    fencing: str, source: str
+) -> None:
+    scene = Scene(random.Random(0), nodes=3, stonith_enabled=fencing)
+    scene.primitive("vm", meta={"allow-migrate": "true"})
+    scene.absent("vm", "n1", "n3")
+    if source == "lost":
+        scene.ran("vm", "n2", "migrate_to", migration=("n2", "n1"))
+    scene.is_now("n2", source)
+    scene.constraint("location", rsc="vm", node="n3", score="INFINITY")
+    lines = plan_with_pending(scene, "vm", "migrate_from", migration=("n2", "n1"))
+    assert "start vm on n3  <- stop vm on n1" in lines

@@ -15,6 +15,8 @@ DONE_TASK = {
 """The helper step of a collective that says that all its parts have done it."""
 
 INVERSE = {"start": "stop", "stop": "start", "promote": "demote", "demote": "promote"}
+NO_PARTNER = "no partner on its node"
+"""Why an interleaved instance cannot rise, and the impossible step that stands for the partner."""
 
 
 def get_action(

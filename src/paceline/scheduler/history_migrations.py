@@ -80,7 +80,7 @@ class Migrations:
             # It left, and did not arrive: nothing can be gone on with, only recovered.
             found.is_failed = True
             found.on_fail = max(found.on_fail, OnFail.RESTART)
-        elif any(e.outcome is not OperationOutcome.PENDING for e in there):
+        elif arrival is not None or any(e.outcome is not OperationOutcome.PENDING for e in there):
             found.partial_target = target
 
     def take_lost_departure(self, rsc: Resource, node: Node, entry: HistoryEntry) -> None:
@@ -95,6 +95,14 @@ class Migrations:
         if any(each.position > entry.position for each in there):
             return
         rsc.dangling_on.append(target)
+
+    def has_lost_source(self, arrival: HistoryEntry) -> bool:
+        """Say whether the node that a resource is arriving from no longer reports its departure."""
+        source = self._work.node_by_name.get(arrival.migrate_source)
+        if source is None or not (source.is_remote or source.is_online or source.is_unclean):
+            return True
+        rows = self._index[source.name].get(arrival.resource, ())
+        return all(each.task != "migrate_to" for each in rows)
 
     def take_failure(self, found: Found, rsc: Resource, node: Node, entry: HistoryEntry) -> None:
         """A migration failed: unless newer history says otherwise it may run on both sides."""

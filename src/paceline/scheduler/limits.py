@@ -30,12 +30,13 @@ def order_former_names(families: list[Family]) -> None:
     Cloning or uncloning a resource, or changing `globally-unique`, renames its instances.
     """
     for family in families:
-        if any(rsc.bundle is not None for rsc in family):
-            continue  # Each replica has a container of its own.
         former = [rsc for rsc in family if rsc.is_removed and rsc.parent is None]
         for stop in (action for rsc in former for action in rsc.actions_of("stop")):
             for action in _actions(family, "start") + _actions(family, "promote"):
-                tie(stop, action, Tie.ORDER)
+                # In a bundle, each replica has a container of its own.
+                is_replica = action.node is not None and action.node.bundle is not None
+                if not is_replica or action.node is stop.node or action.task == "promote":
+                    tie(stop, action, Tie.ORDER)
 
 
 def block_surplus(families: list[Family]) -> bool:

@@ -8,7 +8,7 @@ or possible itself as its parts are (`spread`).
 import itertools
 
 from paceline.model.configuration import OrderConstraint, ResourceSet
-from paceline.scheduler.actions import DONE_TASK, INVERSE, get_action, pseudo, tie
+from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER, get_action, pseudo, tie
 from paceline.scheduler.constraints import find_resource, is_symmetrical, order_kind
 from paceline.scheduler.remote import goes_with_container
 from paceline.scheduler.spread import is_required
@@ -353,17 +353,19 @@ def _order_interleaved(
                         continue
                     for other in then_actions(child, then_task):
                         tie(one, other, flags)
-            if not partners and then_task in ("start", "promote"):
-                _block_without_partner(child, then_task, flags, is_needed=not is_current)
+            is_needed = flags & Tie.BLOCKS or (flags & Tie.ASYMMETRIC and not is_current)
+            if is_needed and not partners and then_task in ("start", "promote"):
+                _block_without_partner(work, child, then_task, flags)
 
 
-def _block_without_partner(child: Resource, task: str, flags: int, *, is_needed: bool) -> None:
+def _block_without_partner(work: Work, child: Resource, task: str, flags: int) -> None:
     """Keep an instance from rising; under an asymmetric order, what is up already stays up."""
-    is_asymmetric = is_needed and flags & Tie.ASYMMETRIC
     for action in then_actions(child, task):
         for part in _leaves(action):
-            if flags & Tie.BLOCKS or (is_asymmetric and not part.is_optional):
-                part.block("no partner on its node")
+            if flags & Tie.BLOCKS:
+                part.block(NO_PARTNER)
+            else:
+                tie(pseudo(work, NO_PARTNER, runnable=False), part, flags)
 
 
 def _instances(rsc: Resource, task: str) -> list[Resource]:

@@ -32,9 +32,6 @@ def _continue_in_flight(rsc: Resource) -> None:
     """
     for action in rsc.actions if rsc.in_flight else ():
         task = rsc.in_flight.get(action.node.name) if action.node is not None else None
-        if task == "promote" and rsc.is_notified:
-            # The earlier plan notifies of it, and the log holds all starts until it has ended.
-            continue
         if action.task == task and action.require(f"{task} pending"):
             action.is_repeated = task in ("start", "promote")
         elif not rsc.is_managed and task in ("stop", "demote") and action.task == INVERSE[task]:

@@ -8,7 +8,7 @@ and hand on to the parts what is asked of them.
 from collections import deque
 
 from paceline.model.scores import INFINITY
-from paceline.scheduler.actions import INVERSE
+from paceline.scheduler.actions import INVERSE, NO_PARTNER
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
@@ -205,6 +205,10 @@ class Spreader:
             self._restart(first, then)
         if kind & Tie.BLOCKS and not is_possible(first) and not _is_harmless(first):
             self.block(then, f"after {describe(first)}")
+        if kind & Tie.BLOCKS and first.task == "promoted" and not first.children:
+            # An unmanaged clone without a promoted instance stops nobody, but lets nobody start.
+            for each in filter(asks, leaves(then)):
+                self.block(each, f"after {describe(first)}")
         if kind & Tie.ASYMMETRIC:
             self._asymmetric(first, then)
 
@@ -226,7 +230,7 @@ class Spreader:
             return
         if then.task in ("start", "promote") and rsc.is_active() and not is_required(then):
             return
-        self.block(then, f"after {describe(first)}")
+        self.block(then, NO_PARTNER if first.task == NO_PARTNER else f"after {describe(first)}")
 
 
 def _loses_dependency(demote: Action) -> bool:

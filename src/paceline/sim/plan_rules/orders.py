@@ -43,8 +43,11 @@ def check_ordered(facts: Facts) -> Iterator[Violation]:
 
 
 def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
-    for first in _firsts(facts, pair, then):
-        if not facts.graph.is_before(first, then):
+    firsts = _firsts(facts, pair, then)
+    # Two anonymous instances on one node cannot be told apart, so either of them will do.
+    awaited = {describe(each) for each in firsts if facts.graph.is_before(each, then)}
+    for first in firsts:
+        if describe(first) not in awaited:
             yield f"does not wait for {describe(first)}"
     copies = [
         each
@@ -95,6 +98,9 @@ def _awaits(facts: Facts, copy: Copy, then: PlannedAction) -> bool:
 
     Any operation on that copy will do, because a node runs one at a time for each resource.
     """
+    if copy.in_flight in RISING and facts.operations_on(copy, "stop", INVERSE[copy.in_flight]):
+        # Exemption: the plan takes this copy down again, so nothing is to be built on it.
+        return True
     operations = facts.operations_on(copy, "start", "stop", "promote", "demote", "migrate_to")
     return facts.has_ended(copy, then) or any(
         facts.graph.is_before(each, then) for each in operations
