@@ -22,3 +22,12 @@ def test_change_is_not_reported_as_refused_when_it_is_sent_again_without_quorum(
         assert "Stopped (disabled)" in cluster.do("pcs status resources", on="node2")
         assert job.end is not None
         assert "nobody can say whether it took effect" in job.end.err
+
+
+def test_new_agent_is_probed_on_every_node_when_the_agent_was_changed() -> None:
+    with calm_cluster() as cluster:
+        cluster.do("""cibadmin --modify --xml-text '<primitive id="d" type="Stateful"/>'""")
+        cluster.wait(30)
+        status = cluster.world.operators.sight(cluster.machine("node1")).status
+        for node in status.nodes:
+            assert {row.agent_type for row in node.history if row.resource == "d"} == {"Stateful"}
