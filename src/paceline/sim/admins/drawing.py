@@ -223,13 +223,22 @@ def _cluster_names(sight: Sight, root: Element, chance: Chance) -> dict[str, str
     names = {"identity": site.identity, "folder": site.folder, "agent": site.agents[0]}
     names |= _picked(
         chance,
-        lost=[str(node.name) for node in members if node.is_lost or node.is_unclean],
         removable=(away or others) if may_remove else [],
         spare=[name for name in site.spares if name not in taken and not away],
         new=[f"new{n}" for n in range(room) if f"new{n}" not in taken],
         ticket=[each.get("ticket", "") for each in root.iter("rsc_ticket")] or [TICKET],
         checkpoint=[str(number) for number in sight.checkpoints],
     )
+    lost = [
+        node
+        for node in members
+        if node.is_lost or node.is_unclean or (node.activations and not node.is_member)
+    ]
+    if lost:
+        node = chance.pick(lost)
+        recorded = [each.resource.partition(":")[0] for each in node.activations]
+        names["lost"] = node.name
+        names |= _picked(chance, recorded=[each for each in recorded if each not in site.untouched])
     devices = [
         each
         for each in primitives

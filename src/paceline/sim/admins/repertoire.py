@@ -5,7 +5,7 @@ lines of one sequence are about the same primitive and the same node:
 
     $primitive   a primitive                 $node      usually the node where it runs
     $resource    it, its group or its clone  $target    another node
-    $top         its outermost parent        $lost      a node that went away without leaving
+    $top         its outermost parent        $lost      a node that is lost, or left with records
     $plain       $top, unless it is a clone  $spare     a machine that is not in the cluster
     $cloned      what its clone contains     $removable a node that the cluster can do without
     $group       its group                   $other     another top-level resource
@@ -13,6 +13,7 @@ lines of one sequence are about the same primitive and the same node:
     $promotable  its promotable clone        $device    a fence device
     $agent       its agent                   $ticket    a ticket
     $parameters  its parameters              $new, $id  unused ids for a resource, for the rest
+    $recorded    a resource that $lost may still run
 """
 
 from collections.abc import Mapping
@@ -115,6 +116,7 @@ _FENCING = (
         "stonith_admin --unfence $node"),
     _do(6, "{pcs stonith confirm --force|stonith_admin --confirm} $lost",
         marks=(Mark.VOUCHES_OFF,)),
+    _do(4, "pcs release $recorded $lost --force", marks=(Mark.VOUCHES_OFF,)),
     _do(1, "{pcs stonith history cleanup|stonith_admin --cleanup --history} $node"),
     _do(1, "pcs stonith {cleanup|refresh} $device"),
     _edit(2, "pcs stonith disable $device --force", "pcs stonith enable $device"),
@@ -281,7 +283,6 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "overrides quorum or bypasses the cluster: a second copy would be the administrator's doing": (
         "quorum expected-votes", "quorum unblock", "resource debug-start", "resource debug-stop",
-        "release",
         "resource debug-promote", "resource debug-demote", "resource debug-monitor",
     ),
     "manages accounts, keys or boot settings, which no placement depends on": (
