@@ -112,10 +112,6 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
                 ):
                     probe = probe_action(work, owner, node)
                 _wait(probe, copies.actions(record, "start") + copies.actions(record, "promote"))
-    for node in work.nodes:
-        for rsc in node.running if _records(node) else ():
-            if rsc.is_removed:
-                _order_after_old_name(rsc, node, copies)
 
 
 def _wait_for_daemon(rsc: Resource) -> None:
@@ -128,16 +124,6 @@ def _wait_for_daemon(rsc: Resource) -> None:
         held = [*held, *promotions]
     for action in held:
         action.block("node-unheard")
-
-
-def _order_after_old_name(old: Resource, node: Node, copies: "_Copies") -> None:
-    """A resource that became a unique clone, or stopped being one, first stops by its old name."""
-    stop = old.find_action("stop", node)
-    is_numbered = old.agent_id != configured_name(old.agent_id)
-    for rsc in copies.of(old.agent_id):
-        if is_numbered != (rsc.agent_id != configured_name(rsc.agent_id)):
-            actions = [*rsc.actions_of("start"), *rsc.actions_of("promote")]
-            _wait(stop if stop is not None and not stop.is_optional else None, actions)
 
 
 def _wait(gate: Action | None, actions: Iterable[Action]) -> None:
