@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 from calm_cluster import calm_cluster
+from msgspec import structs
 
 from paceline.cib.xml_text import EMPTY_CIB
 from paceline.sim.admins.drawing import Sight, draw
@@ -43,3 +44,8 @@ def test_follow_ups_are_about_the_same_node(sight: Sight) -> None:
         assert len({word for line in lines for word in line.argv if word[-1].isdigit()}) == 1
         longest = max(longest, len(lines))
     assert longest >= 4
+
+
+def test_lines_name_the_local_node_when_it_knows_no_members_yet(sight: Sight) -> None:
+    alone = replace(sight, status=structs.replace(sight.status, nodes=()))
+    assert {"kill", "node1"} <= words_of(alone, 300)

@@ -289,9 +289,7 @@ def _node_names(status: ClusterStatus, primitive: str, chance: Chance) -> dict[s
         runs = last is not None and last.task != "stop" and last.rc in _ACTIVE_RESULTS
         is_promoted = last is not None and (last.task == "promote" or last.rc == _ACTIVE_RESULTS[1])
         weights.append((str(node.name), 1 + 8 * runs + 30 * is_promoted))
-    if not weights:
-        return {}
-    chosen = chance.weighted(weights)
+    chosen = chance.weighted(weights or [(status.local_node, 1)])
     return {"node": chosen} | _picked(chance, target=[n for n, _ in weights if n != chosen])
 
 
