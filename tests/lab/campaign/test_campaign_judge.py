@@ -14,8 +14,9 @@ from paceline.lab.campaign.evidence import (
     Window,
     Write,
 )
-from paceline.model.identifiers import NodeName
-from paceline.model.status import FencingRecord
+from paceline.model.activation import Refusal
+from paceline.model.identifiers import NodeName, ResourceId
+from paceline.model.status import ClusterStatus, FencingRecord
 
 NOW_MS = 100_000
 
@@ -193,6 +194,17 @@ def test_fencing_that_the_device_knows_nothing_of_is_seen() -> None:
     assert rules(list(judge.fenced_without_device(said, [], 0))) == ["S3"]
     fenced = loss(4_900, "worker2", is_fence=True)
     assert list(judge.fenced_without_device(said, [fenced], 0)) == []
+
+
+def test_refusal_by_the_interlock_is_seen_once_in_a_log_or_a_status() -> None:
+    refusal = Refusal(
+        task="start", resource=ResourceId("R"), node=NodeName("worker1"), allowed=1, active_on=()
+    )
+    status = ClusterStatus(now_ms=0, is_quorate=True, refusals=(refusal,))
+    shown, logged = [Look(node="worker1", values={}, status=status)], [f"{refusal.describe()}."]
+    for looks, lines in ((shown, []), ([], logged), (shown, logged)):
+        assert rules(list(judge.refused_by_interlock(looks, lines, NOW_MS))) == ["I"]
+    assert list(judge.refused_by_interlock([look({})], [], NOW_MS)) == []
 
 
 def write(number: int, outcome: Outcome) -> Write:

@@ -181,8 +181,10 @@ def refused_by_interlock(
     looks: Sequence[Look], logged: Sequence[str], at_ms: int
 ) -> Iterator[Violation]:
     """I: a refusal, in a log or in a status, is a bug in the scheduler though nothing ran twice."""
-    for refusal in logged:
-        yield Violation(rule="I", at_ms=at_ms, what=f"the interlock refused: {refusal}")
+    shown = {refusal.describe() for look in looks for refusal in look.status.refusals}
+    unlogged = [text for text in sorted(shown) if not any(text in line for line in logged)]
+    for what in (*logged, *unlogged):
+        yield Violation(rule="I", at_ms=at_ms, what=what)
 
 
 def lost_writes(writes: Sequence[Write], look: Look, at_ms: int) -> Iterator[Violation]:

@@ -169,9 +169,9 @@ class Campaign:
             clients.hold()
             mended = time.monotonic()
             if self._commands:
-                missing, lost = self._undo_commands(commands, clients)
+                missing, found = self._undo_commands(commands, clients)
             else:
-                missing, lost = [], []
+                missing, found = [], []
             needs_cleanup = any(fault.kind.name in ("agent", "disk-full") for fault in faults)
             missing = missing or self._wait_well(needs_cleanup=needs_cleanup or self._commands > 0)
             settle_ms = round((time.monotonic() - mended) * 1000)
@@ -186,7 +186,7 @@ class Campaign:
         )
         self._seen.windows.append(window)
         violations = [Violation(rule="L1", at_ms=now_ms(), what=what) for what in missing]
-        violations += self._fresh([*lost, *self._judge(clients)])
+        violations += self._fresh([*found, *self._judge(clients)])
         if probe.outages and not probe.outages[-1].is_over and not missing:
             what = f"the page does not answer: {probe.outages[-1].reason}"
             violations.append(Violation(rule="L2", at_ms=now_ms(), what=what))
@@ -217,7 +217,7 @@ class Campaign:
     def _undo_commands(self, commands: int, clients: Clients) -> tuple[list[str], list[Violation]]:
         """Bring all nodes back, then the first configuration.
 
-        Returns what could not be done, and the writes that were lost before they were overwritten.
+        Returns what could not be done, and the violations whose traces the restoring removes.
         """
         missing = self._wait_together()
         # The administrator gave up while no node answered.
@@ -226,9 +226,10 @@ class Campaign:
             missing = self._wait_together()
         if missing:
             return missing, []
-        lost = self._lost_writes(clients)
+        refused = judge.refused_by_interlock(self._seen.looks, self._logged_refusals(), now_ms())
+        found = [*self._lost_writes(clients), *refused]
         failed = self._administrator.restore(self._seen.looks[0])
-        return [failed] if failed else [], lost
+        return [failed] if failed else [], found
 
     def _wait_together(self) -> list[str]:
         """Start the nodes until they are one cluster; return what is missing at the bound."""
