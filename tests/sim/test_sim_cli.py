@@ -38,3 +38,13 @@ def test_a_run_has_all_kinds_of_input_unless_it_is_basic(
 ) -> None:
     _, options = read_seed(words)
     assert (options.admins, options.config, options.quorum_device) == inputs
+
+
+def test_later_seeds_still_run_when_one_raises(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("paceline.sim.run.Replica", lambda identity, stored: {}["bug"])
+    assert main(["--seeds", "1..2", "--basic"]) == 1
+    printed = capsys.readouterr().out
+    assert "KeyError: 'bug'" in printed
+    assert "failing seeds: 1 2" in printed

@@ -2,6 +2,7 @@
 
 import argparse
 import sys
+import traceback
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
@@ -33,21 +34,32 @@ def main(words: Sequence[str]) -> int:
     totals: Counter[str] = Counter()
     failed: list[int] = []
     for seed in range(first, last + 1):
-        result = run_seed(seed, options)
-        _add(totals, result)
-        print(_line(result), flush=True)
-        if result.violations:
+        try:
+            has_held = _run(seed, options, chosen, totals)
+        except Exception:  # One seed must not end a night's run.
+            print(f"seed {seed}: raised\n{traceback.format_exc()}", flush=True)
+            has_held = False
+        if not has_held:
             failed.append(seed)
-            _tell_failure(result, options, is_whole=chosen.whole, is_shrunk=not chosen.no_shrink)
             if chosen.stop:
                 break
-        elif chosen.story:
-            print(format_story(result.lines, result.names))
     figures = ", ".join(f"{count} {name}" for name, count in totals.items())
     print(f"{len(failed)} of {last - first + 1} seeds broke a promise; {figures}")
     if failed:
         print(f"failing seeds: {' '.join(str(seed) for seed in failed)}")
     return 1 if failed else 0
+
+
+def _run(seed: int, options: RunOptions, chosen: argparse.Namespace, totals: Counter[str]) -> bool:
+    """Run one seed and print what came of it; say whether it held."""
+    result = run_seed(seed, options)
+    _add(totals, result)
+    print(_line(result), flush=True)
+    if result.violations:
+        _tell_failure(result, options, is_whole=chosen.whole, is_shrunk=not chosen.no_shrink)
+    elif chosen.story:
+        print(format_story(result.lines, result.names))
+    return not result.violations
 
 
 def read_seed(text: str) -> tuple[int, RunOptions]:
