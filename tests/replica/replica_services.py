@@ -1,10 +1,13 @@
 """A cluster on the test bus with the real scheduler, judged by what really runs on each node."""
 
+from collections import Counter
+
 from lxml import etree
 from replica_bus import Bus
 from replica_stories import ORIGIN
 
 from paceline.cib.read import read_configuration
+from paceline.model.activation import configured_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import OperationOutcome
 from paceline.replica.activations import NodeActivations
@@ -54,6 +57,7 @@ class Cluster:
         self.copies = {}
         """The role of each (node, resource, agent, key) that really runs."""
         self.most = self.most_promoted = 0
+        """The most copies of one resource that ever ran at once, and the most promoted ones."""
         self.failing = {}
         """An exit status or outcome by (task, node)."""
         self.fenced = []
@@ -78,7 +82,8 @@ class Cluster:
         outcome, rc = (OperationOutcome.DONE, answer) if is_rc else (answer, 1)
         self._stored[node].end(action, outcome, rc, is_first=is_first)
         self.bus[node].started = self._stored[node].all()
-        self.most = max(self.most, len(self.copies))
+        names = Counter(configured_name(copy[1]) for copy in self.copies)
+        self.most = max(self.most, *names.values(), 0)
         self.most_promoted = max(self.most_promoted, list(self.copies.values()).count("promoted"))
         return answer
 
