@@ -88,3 +88,17 @@ def test_arrival_is_stopped_before_a_start_elsewhere_when_the_source_is_gone(
     scene.constraint("location", rsc="vm", node="n3", score="INFINITY")
     lines = plan_with_pending(scene, "vm", "migrate_from", migration=("n2", "n1"))
     assert "start vm on n3  <- stop vm on n1" in lines
+
+
+def test_later_member_waits_for_a_recovery_when_the_member_between_is_starting() -> None:
+    scene = Scene(random.Random(0), nodes=1)
+    group = scene.collective("group", "all")
+    for name in ("a", "b", "c"):
+        scene.primitive(name, parent=group)
+    scene.ran("a", "n1", "start")
+    scene.ran("a", "n1", "monitor", interval_ms=10_000, rc=1)
+    scene.absent("c", "n1")
+    (line,) = (
+        each for each in plan_with_pending(scene, "b", "start") if each.startswith("start c")
+    )
+    assert "start a on n1" in line

@@ -84,6 +84,14 @@ def _judge_quorum(work: Work, action: Action, rsc: Resource) -> None:
                 action.block("quorum-freeze")
 
 
+def is_in_flight(action: Action) -> bool:
+    """Say whether an earlier plan has begun this operation, and it has not ended."""
+    rsc, node = action.resource, action.node
+    if rsc is None or node is None or action.is_pseudo:
+        return False
+    return rsc.in_flight.get(node.name) == action.task
+
+
 def pseudo(work: Work, task: str, *, runnable: bool = True) -> Action:
     """Return a new helper step that belongs to no resource."""
     action = Action(task, None, None, 0, "pseudo")

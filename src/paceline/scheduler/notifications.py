@@ -12,7 +12,7 @@ the tasks themselves; databases choose by them whom to follow. A list of nobody 
 agents an empty value is none.
 """
 
-from paceline.scheduler.actions import DONE_TASK, tie
+from paceline.scheduler.actions import DONE_TASK, is_in_flight, tie
 from paceline.scheduler.spread import is_possible, is_required, leaves
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
@@ -76,11 +76,8 @@ def _notify_clone(work: Work, clone: Resource) -> None:
 
 def _is_under_way(action: Action) -> bool:
     """Say whether an earlier plan began the action, and so has sent the notifications before it."""
-    rsc, node = action.resource, action.node
-    if rsc is None or node is None or action.is_pseudo:
-        return False
     is_begun_again = action.task in ("start", "promote") and not action.is_repeated
-    return rsc.in_flight.get(node.name) == action.task and not is_begun_again
+    return is_in_flight(action) and not is_begun_again
 
 
 def _tell_after_fencing(work: Work, stops: list[Action], post: Action) -> None:

@@ -9,11 +9,12 @@ must know: parameters, time limit, expected result. Where everything will be the
 from paceline.cib.fence_devices import order_fencers
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Placement, Plan, PlannedAction
+from paceline.scheduler.actions import is_in_flight
 from paceline.scheduler.bundles import host_meta
 from paceline.scheduler.digests import digest_of, only, without
 from paceline.scheduler.failures import find_operation, on_fail_of, operation_meta
 from paceline.scheduler.history import OUTDATED
-from paceline.scheduler.loops import cut_loops
+from paceline.scheduler.loops import Edges, cut_loops
 from paceline.scheduler.parameters import (
     operation_parameters,
     resource_parameters,
@@ -58,6 +59,7 @@ def make_plan(work: Work) -> Plan:
     edges = {action.number: _inputs(action) for action in chosen}
     cut_loops(work, chosen, edges)
     chosen = [action for action in chosen if action.in_graph]
+    _wait_past_flights(chosen, edges)
     actions = tuple(_planned(work, action, edges[action.number]) for action in chosen)
     return Plan(
         actions=actions,
@@ -75,6 +77,22 @@ def make_plan(work: Work) -> Plan:
         migration_limit=work.options.migration_limit,
         stonith_timeout_ms=work.options.fencing_timeout_ms,
     )
+
+
+def _wait_past_flights(chosen: list[Action], edges: Edges) -> None:
+    """Let who waits for an operation in flight also wait for what that would have waited for.
+
+    The log takes the operation in flight for the planned one, whatever comes before it in the plan.
+    """
+    flights = {action.number for action in chosen if is_in_flight(action)}
+    for number, firsts in edges.items() if flights else ():
+        queue = [each for each in firsts if each in flights]
+        found = set(firsts)
+        while queue:
+            earlier = [each for each in edges[queue.pop()] if each not in found]
+            found.update(earlier)
+            queue.extend(each for each in earlier if each in flights)
+        edges[number] = sorted(found)
 
 
 def _is_stopped(rsc: Resource) -> bool:

@@ -106,10 +106,13 @@ def _after(state: State, row: HistoryEntry, resource: Resource) -> State:
     """Return the state after an operation that has ended."""
     if row.outcome is OperationOutcome.CANCELLED or row.task not in (*CHANGES, "monitor"):
         return state
+    # Exemption: with on-fail=ignore the user asks to treat a failed operation as if it had ended
+    # as expected. A probe is expected to find nothing.
+    is_ignored = row.task in resource.ignores_failures_of and not row.interval_ms
     if row.task == "monitor":
-        return _after_monitor(state, row)
-    # Exemption: with on-fail=ignore the user asks to treat a failed operation as successful.
-    is_done = _has_succeeded(row) or row.task in resource.ignores_failures_of
+        has_failed = row.rc not in (OK, *PROMOTED_CODES) or row.outcome is not OperationOutcome.DONE
+        return State.STOPPED if is_ignored and has_failed else _after_monitor(state, row)
+    is_done = _has_succeeded(row) or is_ignored
     match row.task:
         case "stop" if is_done:
             return State.STOPPED

@@ -143,11 +143,15 @@ def _takes_last_copy(facts: Facts, pair: Pair, dependant: Copy, then: PlannedAct
     # Exemption: a resource that migrates live is up all the time.
     if facts.operations(pair.then, "migrate_from"):
         return False
-    # Exemption: unless it is interleaved, an order is about the clone as a whole. As in Pacemaker,
-    # a dependant keeps running while the same plan brings an instance up on another node.
+    cloning = pair.then.cloning
     replacements = facts.operations(pair.then, INVERSE[then.task])
-    is_whole = pair.then.cloning is not None and not pair.is_per_node
-    return not (is_whole and any(each.node != dependant.node for each in replacements))
+    if cloning is None or pair.is_per_node or not replacements:
+        return True
+    # Exemption: unless it is interleaved, an order is about the clone as a whole. As in Pacemaker,
+    # a dependant keeps running while one plan takes instances down and brings others up. It only
+    # has to restart with an instance on its own node, and not even then with clone-min.
+    is_local = all(each.node == dependant.node for each in replacements)
+    return is_local and then.node == dependant.node and not cloning.instances_min
 
 
 def _contradictory(facts: Facts, pairs: list[tuple[Pair, PlannedAction]]) -> set[str]:

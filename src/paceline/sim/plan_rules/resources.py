@@ -35,7 +35,7 @@ class Resource:
     requires_fencing: bool = True
     is_managed: bool = True
     ignores_failures_of: frozenset[str] = frozenset()
-    """The operations with `on-fail=ignore`."""
+    """The one-time operations with `on-fail=ignore`."""
 
 
 class Resources:
@@ -116,8 +116,8 @@ class Resources:
 
     def _ignored_operations(self, primitive: Primitive) -> Iterator[str]:
         defaults = read_values(self._configuration.operation_defaults, self._now_ms)
-        on_fail = dict.fromkeys(("start", "stop", "demote"), defaults.get("on-fail", ""))
-        for each in primitive.operations:
+        on_fail = dict.fromkeys(("start", "stop", "demote", "monitor"), defaults.get("on-fail", ""))
+        for each in (each for each in primitive.operations if not each.interval_ms):
             values = defaults | dict(each.attributes) | read_values(each.meta, self._now_ms)
             on_fail[each.name] = values.get("on-fail", "")
         return (task for task, value in on_fail.items() if value == "ignore")
