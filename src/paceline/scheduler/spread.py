@@ -8,7 +8,7 @@ and hand on to the parts what is asked of them.
 from collections import deque
 
 from paceline.model.scores import INFINITY
-from paceline.scheduler.actions import INVERSE, NO_PARTNER
+from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
@@ -195,6 +195,8 @@ class Spreader:
                 self.require(first, f"before {describe(then)}")
             if _is_stuck(first):
                 self.block(then, f"after {describe(first)}")
+        elif kind & Tie.THEN_REQUIRES_FIRST and _is_last_of_clone(then) and _is_stuck(first):
+            self.block(then, f"after {describe(first)}")
         if kind & Tie.THEN_REQUIRES_FIRST_IF_PROMOTED and is_required(then):
             self.require(first, f"before {describe(then)}")
             if _is_stuck(first):
@@ -261,6 +263,15 @@ def _place_of(action: Action) -> Node | None:
 
 def _is_of_clone(action: Action) -> bool:
     return action.resource is not None and action.resource.kind is Kind.CLONE
+
+
+def _is_last_of_clone(action: Action) -> bool:
+    """Say whether a clone's stop, or demotion, leaves no instance up on any node."""
+    rsc = action.resource
+    if rsc is None or rsc.kind is not Kind.CLONE or action.task not in ("stop", "demote"):
+        return False
+    up = rsc.find_action(DONE_TASK[INVERSE[action.task]])
+    return up is not None and asks(action) and not is_possible(up)
 
 
 def _is_harmless(first: Action) -> bool:
