@@ -38,12 +38,16 @@ def find_pairs(snapshot: Snapshot, resources: Resources) -> Iterator[Pair]:
     """Yield every mandatory order between two primitives."""
     for members in resources.groups:
         for one, other in combinations(members, 2):
+            between = members[members.index(one) + 1 : members.index(other)]
+            if not all(each.is_managed for each in between):
+                # Exemption: members after an unmanaged one depend on it alone (ADR 0012).
+                continue
             for task in RISING:
                 yield from _with_inverse(
                     Pair(
                         source=f"group of {one.name}", first=one, first_task=task, then=other,
                         then_task=task, is_per_node=one.cloning is not None,
-                        is_dependency=members.index(other) == members.index(one) + 1,
+                        is_dependency=not between,
                     )
                 )  # fmt: skip
     lifetimes = dict(snapshot.configuration.lifetimes)
@@ -81,10 +85,11 @@ def _pairs_of(order: OrderConstraint, resources: Resources) -> Iterator[Pair]:
         for first, then in product(firsts, thens):
             if first is then:
                 continue
-            follower = then if first_task in RISING else first
+            needed, follower = (first, then) if first_task in RISING else (then, first)
+            # With clone-min, so many instances on any nodes are enough.
             is_per_node = (
-                first.cloning is not None
-                and then.cloning is not None
+                needed.cloning is not None
+                and not needed.cloning.instances_min
                 and follower.cloning is not None
                 and follower.cloning.is_interleaved
             )

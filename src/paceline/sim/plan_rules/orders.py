@@ -9,6 +9,7 @@ For an order "A before B" and an action of B, three things are checked:
 """
 
 from collections.abc import Iterator
+from itertools import combinations
 
 from paceline.model.identifiers import ActionId
 from paceline.model.plan import PlannedAction
@@ -37,17 +38,29 @@ def check_ordered(facts: Facts) -> Iterator[Violation]:
     ]
     excused = _contradictory(facts, pairs)
     for pair, then in pairs:
-        if pair.source not in excused and not facts.is_in_flight(then):
+        if pair.source not in excused and _is_bound(facts, pair, then):
             for problem in _problems(facts, pair, then):
                 yield Violation(Rule.ORDERED, then, f"{problem} ({pair.source})")
 
 
+def _is_bound(facts: Facts, pair: Pair, then: PlannedAction) -> bool:
+    """Say whether the order can be held against this action."""
+    here = [each for each in facts.copies(pair.then) if facts.is_about(then, each)]
+    if then.task == "stop" and not here:
+        # Exemption: this stop only cleans up, as after a migration. It takes nothing away.
+        return False
+    partners = [each for each in facts.copies(pair.first) if each.node == then.node]
+    has_twins = len(here) > 1 or any(
+        facts.is_same_instance(one.name, other.name) for one, other in combinations(partners, 2)
+    )
+    # Exemption: a plan has one name for two anonymous instances on a node, so it cannot be told
+    # which of them belong together.
+    return not (pair.is_per_node and has_twins) and not facts.is_in_flight(then)
+
+
 def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
-    firsts = _firsts(facts, pair, then)
-    # Two anonymous instances on one node cannot be told apart, so either of them will do.
-    awaited = {describe(each) for each in firsts if facts.graph.is_before(each, then)}
-    for first in firsts:
-        if describe(first) not in awaited:
+    for first in _firsts(facts, pair, then):
+        if not facts.graph.is_before(first, then):
             yield f"does not wait for {describe(first)}"
     copies = [
         each
