@@ -126,7 +126,8 @@ def _try_to_stay(
     place: Place,
 ) -> bool:
     """Place the instance on its current node, reserving better nodes for others; say if it did."""
-    if _first(child).scores.get(current.name, MINUS_INFINITY) < 0:
+    # Dependents may outweigh a finite negative score, and a new instance would then replace it.
+    if _first(child).scores.get(current.name, MINUS_INFINITY) <= MINUS_INFINITY:
         return False
     counts = dict(clone.clone_counts)
     reserved = 0
