@@ -63,7 +63,9 @@ def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction
     keep the new definition, and prove nothing about the old copy.
     """
     is_probe = action.task == "monitor" and not action.interval_ms
-    if known is None or not (is_probe or action.task in _ON_RUNNING_COPY):
+    if known is None or not (
+        is_probe or action.task in _ON_RUNNING_COPY or _is_arrival(action, known)
+    ):
         return action
     wanted = record_of(action)
     if wanted is not None and is_same_copy(known, wanted):
@@ -82,10 +84,16 @@ def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction
     )
 
 
+def _is_arrival(action: PlannedAction, known: Activation) -> bool:
+    """Say whether the action completes the migration that the record was written for."""
+    return action.task == "migrate_from" and bool(known.migrates_from)
+
+
 def begun_by(action: PlannedAction, known: Activation | None) -> Activation | None:
     """Return the record to write before the action's agent runs, None if there is none to write."""
     if action.task in _STARTS:
-        record = record_of(action, known.role if known is not None else ActiveRole.STARTED)
+        role = known.role if known is not None else ActiveRole.STARTED
+        record = record_of(as_started(action, known), role)
         if record is None or action.task == "start":
             return record
         return replace(record, migrates_from=action.migrate_source)

@@ -1,9 +1,11 @@
 """Faults that real commands found in the simulator, each reduced to a few commands."""
 
+import pytest
 from calm_cluster import calm_cluster
 
 from paceline.model.identifiers import NodeId
 from paceline.sim.admins.drawing import Line
+from paceline.sim.agents import Trouble
 
 
 def test_change_is_not_reported_as_refused_when_it_is_sent_again_without_quorum() -> None:
@@ -31,3 +33,24 @@ def test_new_agent_is_probed_on_every_node_when_the_agent_was_changed() -> None:
         status = cluster.world.operators.sight(cluster.machine("node1")).status
         for node in status.nodes:
             assert {row.agent_type for row in node.history if row.resource == "d"} == {"Stateful"}
+
+
+@pytest.mark.parametrize(
+    ("change", "identity"),
+    [
+        ("pcs resource update m key=other", "ocf:heartbeat:Dummy key=other"),
+    ],
+)
+def test_migrated_copy_is_stopped_when_its_definition_changes_during_the_migration(
+    change: str, identity: str
+) -> None:
+    with calm_cluster() as cluster:
+        services = cluster.world.services
+        (source,) = services.nodes_of("m")
+        cluster.machine(source).agents.troubles[("m", "migrate_to")] = Trouble("slow", 1)
+        cluster.do(f"pcs resource ban m {source}")
+        cluster.wait(0.3)
+        cluster.do(change)
+        cluster.wait(60)
+        assert [copy.identity for copy in services.copies_of("m")] == [identity]
+        assert not cluster.violations()

@@ -4,7 +4,7 @@ Records only end here by proof, or in `end_activations` when a node is known to 
 the history, a restart of the daemon and a clean leave do not touch them.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -72,18 +72,28 @@ def put_activation(state: State, record: Activation) -> None:
         state.activations.drop(name)
 
 
-def find_wanted(state: State, action: PlannedAction) -> Activation | None:
+def find_wanted(
+    state: State, action: PlannedAction, plan: Iterable[PlannedAction]
+) -> Activation | None:
     """Return the record that an action needs before it is released, None if it activates nothing.
 
-    A migration can bring the resource to its target from the moment `migrate_to` begins.
+    A migration can bring the resource to its target from the moment `migrate_to` begins. It
+    arrives with the definition that this plan gives it there, even if that changes meanwhile.
     """
     if not has_activations(state):
         return None
     if action.task == "migrate_to":
-        sent = record_of(action)
+        wanted = ("migrate_from", action.resource, action.migrate_target)
+        arrival = next((a for a in plan if (a.task, a.resource, a.node) == wanted), None)
+        sent = record_of(arrival or action)
         if sent is None:
             return None
-        return replace(sent, node=action.migrate_target, parameters=None, migrates_from=action.node)
+        return replace(
+            sent,
+            node=action.migrate_target,
+            parameters=sent.parameters if arrival is not None else None,
+            migrates_from=action.node,
+        )
     return begun_by(action, find_activation(state, action.node, action.resource))
 
 

@@ -276,7 +276,7 @@ class PlanApplier:
                     # A lost daemon's node, or a remote one without a holder: its return plans anew.
                     run.hold(each.ref)
                     return ()
-                wanted = activations.find_wanted(self._state, action)
+                wanted = activations.find_wanted(self._state, action, run.actions.values())
                 refusal = self._ask_interlock(run, action, wanted) if wanted is not None else None
                 if refusal is not None:
                     self._refuse(run, each, refusal)
