@@ -280,6 +280,15 @@ def test_a_start_that_the_agent_rejects_leaves_no_record(make):
     assert cluster.records() == []
 
 
+def test_a_running_resource_is_renamed_in_maintenance_by_releasing_its_old_name(make):
+    cluster = make()
+    cluster.configure(primitive("S"), prefers("S", "worker2"), maintenance_mode="true")
+    cluster.ask(ReleaseActivation(resource="R", node="worker2", user="root"))
+    cluster.configure(primitive("S"), prefers("S", "worker2"))
+    assert "stop R" not in cluster.bus["worker2"].tasks()
+    assert cluster.records() == [("S", "worker2", "Started")]
+
+
 def test_release_of_what_has_no_record_is_refused(make):
     answer = make().ask(ReleaseActivation(resource="R", node="worker3", user="root"))
     assert (answer.outcome, answer.code) == (Outcome.REFUSED, "no-record")

@@ -28,7 +28,7 @@ class BlockingRecord(Struct, frozen=True, kw_only=True):
         name = ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
         return (
             f"{record.resource} ({name}) is recorded as {state} on {record.node}, {self.why}. "
-            f"It is not recovered elsewhere until that record ends. "
+            "Recovery waits for that record to end, unless the resource requires no fencing. "
             f"Once you have made sure that it is stopped there:  {self.command}"
         )
 
@@ -54,9 +54,9 @@ def _group_text(group: list[BlockingRecord]) -> str:
     is_shared = first.command == group[1].command
     command = first.command if is_shared else _release("RESOURCE", first.record.node)
     return (
-        f"{names} are recorded as active on {first.record.node}, {first.why}. They are not "
-        f"recovered elsewhere until those records end. Once you have made sure that they are "
-        f"stopped there:  {command}"
+        f"{names} are recorded as active on {first.record.node}, {first.why}. Recovery waits for "
+        "those records to end, unless a resource requires no fencing. Once you have made sure that "
+        f"they are stopped there:  {command}"
     )
 
 

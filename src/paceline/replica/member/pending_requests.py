@@ -48,8 +48,9 @@ REFUSALS = {
     "node-present": "the node is in the cluster",
     "node-unclean": "the node was lost and may run something until it is fenced, or confirmed "
     "off (pcs stonith confirm NODE)",
-    "node-active": "resources may still be active there; once the node is off, confirm that "
-    "(pcs stonith confirm NODE), or release each of them (paceline release RESOURCE NODE)",
+    "node-active": "resources may still be active there, so the cluster fences the node if it can "
+    "and otherwise waits; once it is off, confirm that (pcs stonith confirm NODE), or release each "
+    "resource that you have stopped (paceline release RESOURCE NODE)",
     "no-record": "the cluster has no record that the resource is active on that node",
     "operation-running": "an operation of the resource is running on that node; wait for its end",
     "too-old": "a member runs a release that keeps no activation records; upgrade all members",
