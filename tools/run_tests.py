@@ -100,8 +100,9 @@ def main() -> int:
     began = time.time()
     shutil.rmtree(arguments.logs / "jobs", ignore_errors=True)
     (arguments.logs / "jobs").mkdir(parents=True)
-    cases = collect(arguments.markers, arguments.paths, arguments.logs / "collected.jsonl")
+    cases, problems = collect(arguments.markers, arguments.paths, arguments.logs / "cases.jsonl")
     if not cases:
+        print(f"{problems}No test was collected.")
         return 1
     recorded = parse_durations(DURATIONS.read_text()) if DURATIONS.exists() else {}
     jobs = make_jobs(cases, recorded)
@@ -118,13 +119,16 @@ def main() -> int:
     for run in failed:
         print(f"\n===== {run.job.name}: exit status {run.process.returncode}, {run.log} =====")
         print("\n".join(run.log.read_text(errors="replace").splitlines()[-LOG_LINES_SHOWN:]))
+    if problems:
+        print(f"\n===== collection =====\n{problems}")
     print(summary(results, recorded))
     counts = Counter(result.outcome for result in results)
+    counts["failed collection"] += bool(problems)
     counts["not run"] += len(cases) - len(results)
     totals = ", ".join(f"{count} {outcome}" for outcome, count in sorted(counts.items()) if count)
     cpu_s = sum(run.meter.between(began, time.time()) for run in runs)
     print(f"\n{totals} in {_clock(time.time() - began)} ({_clock(cpu_s)} of processor time)")
-    return 1 if failed or counts["not run"] else 0
+    return 1 if failed or problems or counts["not run"] else 0
 
 
 def _parse_arguments() -> argparse.Namespace:
@@ -146,17 +150,16 @@ def _processors() -> int:
     return len(os.sched_getaffinity(0))
 
 
-def collect(markers: str, paths: Sequence[str], listing: Path) -> list[Case]:
-    """Return the selected tests; none, after printing pytest's output, if collection fails."""
-    command = [*PYTEST, "--collect-only", f"--cases-to={listing}", "-m", markers, *paths]
+def collect(markers: str, paths: Sequence[str], listing: Path) -> tuple[list[Case], str]:
+    """Return the selected tests, and pytest's output if it could not collect all of them."""
+    listing.write_text("")
+    command = [*PYTEST, "--collect-only", "-qq", f"--cases-to={listing}", "-m", markers, *paths]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        print(f"{done.stdout}{done.stderr}No test was run: pytest could not collect any or all.")
-        return []
-    return [
+    cases = [
         Case(id=row["id"], markers=frozenset(row["markers"]), shares_fixture=row["shares_fixture"])
         for row in map(json.loads, listing.read_text().splitlines())
     ]
+    return cases, done.stdout + done.stderr if done.returncode != 0 else ""
 
 
 def run_jobs(jobs: Sequence[Job], logs: Path, *, labs_max: int) -> list[Run]:

@@ -112,7 +112,7 @@ def run_suite(
     folder: Path, tests: str, *arguments: str, ci: str = ""
 ) -> subprocess.CompletedProcess[str]:
     """Run the real runner on a project with this checkout's settings and one file of tests."""
-    (folder / "tests").mkdir()
+    (folder / "tests").mkdir(exist_ok=True)
     shutil.copy(ROOT / "pyproject.toml", folder)
     shutil.copy(ROOT / "tests/suite_plugin.py", folder / "tests/conftest.py")
     (folder / "tests/test_some.py").write_text(f"import os, time, pytest\n{tests}")
@@ -142,10 +142,13 @@ def test_unexpected_skip_fails_in_ci(tmp_path: Path) -> None:
     assert "1 failed in" in done.stdout
 
 
-def test_skipped_module_fails_in_ci(tmp_path: Path) -> None:
+def test_skipped_module_fails_in_ci_and_the_other_modules_still_run(tmp_path: Path) -> None:
+    (tmp_path / "tests").mkdir()
+    (tmp_path / "tests/test_other.py").write_text("def test_good(): pass")
     done = run_suite(tmp_path, "pytest.importorskip('no_such_module')", ci="true")
     assert done.returncode == 1
     assert "unexpected skip in CI" in done.stdout
+    assert "1 failed collection, 1 passed" in done.stdout
 
 
 def test_hanging_test_and_crashed_process_fail_the_run(tmp_path: Path) -> None:
