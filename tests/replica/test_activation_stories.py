@@ -111,10 +111,11 @@ def restart_the_others(cluster):
     cluster.bus.tick(60_000)
 
 
-def test_a_record_outlives_a_reboot_of_all_other_nodes_and_so_does_its_release(make):
-    cluster = left_running(make, fencing=False)
+@pytest.mark.parametrize("shape", [{"fencing": False}, {"device": "fence_sbd"}])
+def test_a_record_outlives_a_reboot_of_all_other_nodes_and_so_does_its_release(make, shape):
+    cluster = left_running(make, **shape)
     restart_the_others(cluster)
-    assert cluster.where() == ["worker2"]
+    assert (cluster.where(), cluster.fenced) == (["worker2"], [])
     cluster.power_off("worker2")
     cluster.ask(ReleaseActivation(resource="R", node="worker2", user="root"))
     restart_the_others(cluster)

@@ -25,6 +25,9 @@ SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
 
 def read_with_records(work: Work, node: Node, read_history: Callable[[Node], None] | None) -> None:
     """Read a node's history, if that counts, and add what only its records say is active."""
+    if node.is_unseen and _records(node) and _is_fenced_by_itself(work, node):
+        # By the journal it left cleanly, so start-up fencing would succeed and stop nothing.
+        node.is_unclean = False
     is_kept = is_awaited(work, node) and not node.in_maintenance
     # While it counts as in maintenance, what is active there does not make the node unclean.
     node.in_maintenance |= is_kept
@@ -45,8 +48,10 @@ def is_awaited(work: Work, node: Node) -> bool:
     """Say whether the node is absent with records, and fencing it would prove nothing."""
     if not _records(node) or node.is_online or node.is_unclean or node.is_guest:
         return False
-    if not work.options.fencing_enabled:
-        return True
+    return not work.options.fencing_enabled or _is_fenced_by_itself(work, node)
+
+
+def _is_fenced_by_itself(work: Work, node: Node) -> bool:
     return not node.is_remote and (
         work.snapshot.status.has_watchdog_fencing
         or any(
