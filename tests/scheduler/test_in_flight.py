@@ -102,3 +102,18 @@ def test_later_member_waits_for_a_recovery_when_the_member_between_is_starting()
         each for each in plan_with_pending(scene, "b", "start") if each.startswith("start c")
     )
     assert "start a on n1" in line
+
+
+def test_cloned_group_stays_one_instance_when_it_is_half_migrated() -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    clone = scene.collective("clone", "all", clone_max="1", allow_migrate="true")
+    group = etree.SubElement(clone, "group", id="both")
+    scene.keeps_all = True
+    for name in ("a", "b"):
+        scene.primitive(name, parent=group)
+        scene.absent(name, "n1")
+        scene.ran(name, "n2", "start")
+        scene.ran(name, "n2", "migrate_to", migration=("n2", "n1"))
+    scene.ran("a", "n1", "migrate_from", migration=("n2", "n1"))
+    scene.constraint("location", rsc="all", node="n1", score="INFINITY")
+    assert "migrate_from b on n1" in plan_with_pending(scene, "b", "migrate_from", ("n2", "n1"))

@@ -62,14 +62,15 @@ class HistoryNames:
         it is one too many.
         """
         free: Resource | None = None
-        for child in clone.children:
+        migrating = _migrating_from(clone, node)
+        for child in migrating or clone.children:
             member = next((m for m in child.primitives() if m.agent_id == base), None)
             if member is None:
                 continue
             known = member.history.get(node.name)
             if node in member.running_on and known and known[0].resource != name:
                 return self._surplus(clone, base)
-            if any(node is each for m in child.primitives() for each in m.running_on):
+            if child in migrating or any(node in m.running_on for m in child.primitives()):
                 return member
             if (free is None and not child.is_active() and not child.is_removed) and (
                 all(not m.pending_node or m.pending_node is node for m in child.primitives())
@@ -124,6 +125,27 @@ class HistoryNames:
                 filler.container = container
                 container.fillers.append(filler)
         return rsc
+
+
+def _migrating_from(clone: Resource, node: Node) -> list[Resource]:
+    """Return the instances of a cloned group that have partly migrated away from the node.
+
+    The members that are still here belong to the same instance as those that have arrived.
+    """
+    groups = [child for child in clone.children if child.kind is Kind.GROUP]
+    if not groups or node.status is None or not any(m.allow_migrate for m in groups[0].children):
+        return []
+    changes = [each for each in node.status.history if each.task != "monitor"]
+    changes.sort(key=lambda each: (each.call_id < 0, each.call_id))
+    last = {each.resource: each for each in changes}
+    departures = {
+        (name, each.migrate_target) for name, each in last.items() if each.task == "migrate_to"
+    }
+    return [
+        group
+        for group in groups
+        if any((m.agent_id, at.name) in departures for m in group.children for at in m.running_on)
+    ]
 
 
 def _is_recorded(node: Node, name: str) -> bool:
