@@ -18,7 +18,7 @@ FOUND_BY = {
     "early-sync": ("S4", 27),
     "failed-fence": ("S8", 6),
     "forgetful-remote": ("S1", 2),
-    "forgotten-promise": ("S4", 17),
+    "forgotten-promise": ("S4", 306),
     "hasty-return": ("S4", 9),
     "hushed-damage": ("S7", 1),
     "late-results": ("S10", 1),

@@ -27,6 +27,11 @@ def test_every_promise_holds_when_seeds_are_run(first: int) -> None:
         check_held(seed, RunOptions())
 
 
+@pytest.mark.parametrize("seed", sampled(range(601, 613), one_in=12))
+def test_every_invariant_holds_with_generated_configurations_and_quorum_devices(seed: int) -> None:
+    check_held(seed, RunOptions(config="generated", quorum_device="any", count=12))
+
+
 def found_seeds() -> list[tuple[int, RunOptions]]:
     """Return the seeds that found a bug once: `SEED [words of paceline sim]: what it was`."""
     lines = FOUND.read_text().splitlines()
