@@ -157,3 +157,12 @@ def _replica_on(clone: Resource, node: Node) -> Resource | None:
     if node.bundle is None or node.bundle is not clone.bundle:
         return None
     return next(each.instance for each in node.bundle.replicas if each.node is node)
+
+
+def ran_other_agent(rsc: Resource, node: str) -> bool:
+    """Say whether a node's history of the resource is that of an agent which it no longer has."""
+    entries, agent = rsc.history.get(node), rsc.agent
+    if not entries or agent is None:
+        return False
+    ran = (entries[0].agent_class, entries[0].provider, entries[0].agent_type)
+    return ran != (agent.agent_class, agent.provider, agent.agent_type)

@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from paceline.model.errors import InvariantError
 from paceline.scheduler.actions import DONE_TASK, get_action, tie
+from paceline.scheduler.history_names import ran_other_agent
 from paceline.scheduler.spread import is_required, leaves, spread
 from paceline.scheduler.utilization import LOAD_STOPPED
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
@@ -40,6 +41,7 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and rsc.in_flight.get(source.name) in (None, "migrate_to")
         and not rsc.wants_stop
         and not rsc.dangling_on
+        and not ran_other_agent(rsc, source.name)
         and not source.is_unclean
         and source.is_online
         and rsc.next_role > Role.STOPPED

@@ -5,6 +5,7 @@ become required (`spread`), and that is the restart.
 """
 
 from paceline.scheduler.actions import INVERSE, cluster_action, get_action, tie
+from paceline.scheduler.history_names import ran_other_agent
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -45,6 +46,8 @@ def _continues_migration(rsc: Resource) -> bool:
         and rsc.partial_source in rsc.running_on
         and rsc.partial_target in rsc.running_on
         and len(rsc.running_on) == 2
+        # A new agent cannot take over what the old one has begun to move.
+        and not any(ran_other_agent(rsc, node.name) for node in rsc.running_on)
     )
 
 

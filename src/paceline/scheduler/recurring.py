@@ -17,6 +17,7 @@ from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.cleanup import clear_fail_count
 from paceline.scheduler.digests import digest_of, only, without
 from paceline.scheduler.failures import FailCounts, effective_count, find_operation, operation_meta
+from paceline.scheduler.history_names import ran_other_agent
 from paceline.scheduler.parameters import operation_parameters
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work, role_of_word
 
@@ -247,13 +248,9 @@ def _replace_other_agent(work: Work, rsc: Resource) -> None:
     """Where another agent ran under this name it is stopped, forgotten, and started anew."""
     if (rsc.is_removed and rsc.clone is None) or rsc.agent is None or rsc.in_maintenance:
         return
-    for name, entries in rsc.history.items():
-        node, entry = work.node_by_name[name], entries[0]
-        same = (
-            entry.agent_class == rsc.agent.agent_class
-            and entry.provider == rsc.agent.provider
-            and entry.agent_type == rsc.agent.agent_type
-        )
+    for name in rsc.history:
+        node = work.node_by_name[name]
+        same = not ran_other_agent(rsc, name)
         if same or not node.is_online or node.is_unclean or node.is_shutting_down:
             continue
         stop = rsc.find_action("stop", node)
@@ -376,6 +373,10 @@ def _check_once(work: Work, rsc: Resource, node: Node, entry: HistoryEntry) -> b
     stop = rsc.find_action("stop", node)
     if stop is not None and rsc.is_managed:
         stop.require("parameters changed")
+    if rsc.partial_target is None and not rsc.is_remote_connection:
+        # The target would look for the migrated copy with the new parameters, and miss it.
+        for action in rsc.actions:
+            action.is_migratable = False
     return True
 
 

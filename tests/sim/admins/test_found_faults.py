@@ -35,12 +35,16 @@ def test_new_agent_is_probed_on_every_node_when_the_agent_was_changed() -> None:
             assert {row.agent_type for row in node.history if row.resource == "d"} == {"Stateful"}
 
 
-@pytest.mark.parametrize(
+NEW_DEFINITIONS = pytest.mark.parametrize(
     ("change", "identity"),
     [
         ("pcs resource update m key=other", "ocf:heartbeat:Dummy key=other"),
+        ("""cibadmin -M -X '<primitive id="m" type="Stateful"/>'""", "ocf:heartbeat:Stateful"),
     ],
 )
+
+
+@NEW_DEFINITIONS
 def test_migrated_copy_is_stopped_when_its_definition_changes_during_the_migration(
     change: str, identity: str
 ) -> None:
@@ -53,4 +57,22 @@ def test_migrated_copy_is_stopped_when_its_definition_changes_during_the_migrati
         cluster.do(change)
         cluster.wait(60)
         assert [copy.identity for copy in services.copies_of("m")] == [identity]
+        assert not cluster.violations()
+
+
+@NEW_DEFINITIONS
+def test_resource_restarts_when_it_is_to_move_with_a_new_definition(
+    change: str, identity: str
+) -> None:
+    with calm_cluster() as cluster:
+        (source,) = cluster.world.services.nodes_of("m")
+        cluster.do(
+            "pcs property set maintenance-mode=true",
+            f"pcs resource ban m {source}",
+            change,
+            "pcs property unset maintenance-mode",
+        )
+        cluster.wait(60)
+        (copy,) = cluster.world.services.copies_of("m")
+        assert (copy.identity, copy.node == source) == (identity, False)
         assert not cluster.violations()
