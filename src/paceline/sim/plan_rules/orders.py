@@ -124,6 +124,9 @@ def _is_up(facts: Facts, pair: Pair, copies: list[Copy], then: PlannedAction) ->
     """Say whether the first resource is started, or promoted, somewhere when the action begins."""
     if _firsts(facts, pair, then) or (pair.is_per_node and (pair.first.bundle or pair.then.bundle)):
         return True
+    if pair.first_task == "start" and pair.first.bundle and not pair.first.is_managed:
+        # Exemption: where the user runs what is inside a bundle, its containers are the bundle.
+        return True
     if pair.first_task == "start":
         is_migrating = bool(facts.operations(pair.first, "migrate_from"))
         return is_migrating or any(not facts.operations_on(each, "stop") for each in copies)
