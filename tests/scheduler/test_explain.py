@@ -1,16 +1,22 @@
 """An explanation holds what was weighed, and becomes sentences with the short answer first."""
 
+import random
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from lxml import etree
+from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
 from paceline.display.reasons.causes import CODES
 from paceline.display.reasons.explanation import node_text, why_text
+from paceline.model.activation import Activation, ActiveRole
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.current import read_current
 from paceline.scheduler.explain import explain, explain_all, explain_nodes
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import Scene
 
 CASES = Path(__file__).parent / "cases"
 
@@ -144,7 +150,29 @@ def test_reason_is_told_when_asked_why(case: str, name: str, sentence: str) -> N
     assert any(sentence in line for line in lines), "\n".join(lines)
 
 
+def _left_running() -> Snapshot:
+    """Return a cluster without fencing that a node has left while a resource ran there.
+
+    No case folder can show this, because a file has no activation records.
+    """
+    scene = Scene(random.Random(0), nodes=2, stonith_enabled="false")
+    scene.primitive("web")
+    scene.ran("web", "n2", "start")
+    scene.is_now("n2", "down")
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    here, left = snapshot.status.nodes
+    web = snapshot.configuration.resources[-1]
+    record = Activation(
+        resource=web.id, node=left.name, boot_id="1", agent=web.agent, role=ActiveRole.STARTED
+    )
+    nodes = (here, replace(left, activations=(record,)))
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
 def _codes() -> Iterator[str]:
+    for resource in explain_all(_left_running()):
+        assert why_text(resource, resource.resource)
+        yield from (cause.code for cause in resource.causes)
     for folder in CASES.iterdir():
         if folder.is_dir():
             snapshot = _snapshot(folder.name)
