@@ -19,5 +19,5 @@ def test_page_is_dark_only_in_planned_moves_while_nodes_are_upgraded(
     status = main(["upgrade", "--short", "--name", f"up-{os.getpid()}"])
     told = capsys.readouterr().out
     assert status == 0, told
-    assert "worker3 gets this release" in told
+    assert "worker3 gets this release in place" in told
     assert "worker1 gets the older release back" in told

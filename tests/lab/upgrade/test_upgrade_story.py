@@ -3,7 +3,15 @@
 import pytest
 
 from paceline.lab.outages import Outage
-from paceline.lab.upgrade.story import Act, Result, Step, table, tell_story, unplanned
+from paceline.lab.upgrade.story import (
+    Act,
+    Result,
+    Step,
+    table,
+    tell_story,
+    unplanned,
+    wrong_records,
+)
 
 NODES = ("worker1", "worker2", "worker3")
 
@@ -26,6 +34,17 @@ def test_every_node_is_upgraded_and_faults_come_while_releases_are_mixed(is_shor
     assert acts.index(Act.UPGRADE) < acts.index(Act.CRASH) < acts.index(Act.UPGRADE, 1)
     assert acts[acts.index(Act.RESTART) - 1] is Act.UPGRADE
     assert Act.DOWNGRADE in acts[acts.index(Act.FINISH) :]
+    assert [step.node for step in steps if step.is_in_place] == ["worker3"]
+
+
+def test_missing_stale_and_wrong_records_are_named() -> None:
+    recorded = {"Right": False, "Stale": False, "Store": False}
+    running = {"Right": False, "Missing": False, "Store": True}
+    assert wrong_records("worker1", recorded, running) == [
+        "Missing is started on worker1, and recorded as stopped",
+        "Stale is stopped on worker1, and recorded as started",
+        "Store is promoted on worker1, and recorded as started",
+    ]
 
 
 def test_long_story_goes_back_before_and_after_the_upgrade_is_finished() -> None:

@@ -26,8 +26,7 @@ sys.exit({function}())
 def install(lab: Lab, node: Member, release: Release | None) -> None:
     """Put a release on a node in place of the one that it has; None is this release.
 
-    The cluster is stopped there before (the package refuses otherwise); the node service is
-    restarted. Raises LabError.
+    The node service is restarted; a daemon that runs is not. Raises LabError.
     """
     home = layout.NODE_RELEASE
     node.run(["rm", "-rf", str(home)]).check()

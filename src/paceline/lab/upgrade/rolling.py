@@ -10,14 +10,15 @@ from collections.abc import Callable, Sequence
 
 from paceline.lab import cluster, layout
 from paceline.lab.campaign import judge
-from paceline.lab.campaign.evidence import PowerLoss, read_marks
+from paceline.lab.campaign.evidence import look_at, read_all_marks, read_fencings
 from paceline.lab.campaign.hands import Hands
 from paceline.lab.campaign.rounds import STATUS_PAGE
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.outages import Outage
 from paceline.lab.upgrade.history import Release
 from paceline.lab.upgrade.installation import install
-from paceline.lab.upgrade.story import LAST_ANSWER_MS_MAX, Act, Result, Step, say
+from paceline.lab.upgrade.story import LAST_ANSWER_MS_MAX, Act, Result, Step, say, wrong_records
+from paceline.model.activation import ActiveRole
 
 WELL_SECONDS_MAX = 180.0
 """From a step until all is well: a lost node is fenced and boots, agents take their time."""
@@ -90,26 +91,17 @@ class RollingUpgrade:
 
     def ran_twice(self) -> list[str]:
         """Return a sentence for each time that what may run once ran twice."""
-        marks = [
-            mark
-            for node in self._lab.spec.node_names
-            for mark in read_marks(self._lab.paths.witness(node), node)
-            if mark.resource == _ONCE
-        ]
-        fences = [
-            PowerLoss(
-                node=entry.plug, begun_ms=entry.begun_ms, ended_ms=entry.ended_ms, is_fence=True
-            )
-            for entry in self._lab.ledger()
-            if entry.is_done and entry.verb in ("off", "reboot")
-        ]
-        losses = self._hands.power_losses + fences
+        marks = [mark for mark in read_all_marks(self._lab) if mark.resource == _ONCE]
+        losses = self._hands.power_losses + read_fencings(self._lab)
         return [found.what for found in judge.ran_twice(marks, losses, (), is_fencing_on=True)]
 
     def _take(self, step: Step) -> None:
         owner, begun_ms = self._owner(), _now_ms()
         others = [name for name in self._lab.spec.node_names if name != owner]
         match step.act:
+            case Act.UPGRADE if step.is_in_place:
+                node = step.node
+                self._replace_in_place(node)
             case Act.UPGRADE | Act.DOWNGRADE:
                 node = step.node
                 self._replace(node, None if step.act is Act.UPGRADE else self._old)
@@ -136,7 +128,7 @@ class RollingUpgrade:
             node=node,
             begun_ms=begun_ms,
             ended_ms=_now_ms(),
-            moved=node == owner and step.act is not Act.FINISH,
+            moved=node == owner and step.act is not Act.FINISH and not step.is_in_place,
         )
         self.results.append(result)
         self._tell(f"{len(self.results)}. {say(result)}")
@@ -153,6 +145,19 @@ class RollingUpgrade:
         install(self._lab, self._lab.node(name), release)
         (self._older.discard if release is None else self._older.add)(name)
         asked.run(["pcs", "cluster", "start", name, "--wait=60"]).check()
+
+    def _replace_in_place(self, name: str) -> None:
+        """Restart only the daemon, as this release; no service may be stopped or started."""
+        node, since_ms = self._lab.node(name), _now_ms()
+        install(self._lab, node, None)
+        node.shell("kill -9 $(pgrep -o -f bin/paceline-daemon)").check()
+        self._older.discard(name)
+        self._wait_well()
+        for mark in read_all_marks(self._lab):
+            if mark.at_ms > since_ms and mark.event != "absent":
+                raise BrokenOffError(
+                    f"restarting a daemon disturbed {mark.resource}: {mark.event} on {mark.node}"
+                )
 
     def _wait_well(self) -> None:
         """Wait until every node sees all others, and nothing is left to do."""
@@ -172,9 +177,36 @@ class RollingUpgrade:
                 waited = node.run(["pcs", "status", "wait", "30"])
                 if not waited.is_ok:
                     return f"{node.name}: {waited.err.strip()}"
+            if not self._owner():
+                return "nobody has the page's address"
+            return "" if self._older else "; ".join(self._wrong_records())
         except LabError as error:
             return str(error)
-        return "" if self._owner() else "nobody has the page's address"
+
+    def _wrong_records(self) -> list[str]:
+        """Once all nodes have this release, whatever runs has its record, and nothing else has."""
+        look = look_at(self._lab, self._lab.spec.node_names[0])
+        if look.error:
+            return [look.error]
+        found = []
+        for node in look.status.nodes:
+            recorded = {
+                str(record.resource): record.role is ActiveRole.PROMOTED
+                for record in node.activations
+                if record.agent.agent_class != "stonith"
+            }
+            found += wrong_records(node.name, recorded, self._running(node.name))
+        return found
+
+    def _running(self, name: str) -> dict[str, bool]:
+        """Return what really runs on a node, and whether it is promoted."""
+        node = self._lab.node(name)
+        running = dict.fromkeys(node.run(["ls", "/run/witness"]).out.split(), False)
+        if role := node.run(["cat", "/run/stateful/Store"]).out.strip():
+            running["Store"] = role == "promoted"
+        if name == self._owner():
+            running |= {"VirtualIP": False, "WebService": False}
+        return running
 
     def _owner(self) -> str:
         """Return the node that has the page, "" where none has."""

@@ -1,6 +1,6 @@
 """The steps of a rolling upgrade, and what each may cost the client. Pure."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
 
@@ -27,10 +27,14 @@ class Act(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Step:
-    """One step; `node` is empty where it strikes all, or whoever has, or has not, the page."""
+    """One step; `node` is empty where it strikes all, or whoever has, or has not, the page.
+
+    `is_in_place`: only the daemon is restarted, and the node's services run on.
+    """
 
     act: Act
     node: str = ""
+    is_in_place: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,11 +54,12 @@ class Result:
 def tell_story(nodes: Sequence[str], *, is_short: bool) -> tuple[Step, ...]:
     """Return the steps: up node by node, with faults while releases are mixed, and back again.
 
+    The last node is upgraded in place, so that it runs services that the older release started.
     The long story also goes back and up once more before the upgrade is finished; in the end the
     older release begins from what this one stored.
     """
     first, *others = nodes
-    up = {node: Step(act=Act.UPGRADE, node=node) for node in nodes}
+    up = {node: Step(act=Act.UPGRADE, node=node, is_in_place=node == nodes[-1]) for node in nodes}
     back = {node: Step(act=Act.DOWNGRADE, node=node) for node in nodes}
     finish, restart = Step(act=Act.FINISH, node=first), Step(act=Act.RESTART)
     crash, cut = Step(act=Act.CRASH), Step(act=Act.CUT)
@@ -84,10 +89,23 @@ def unplanned(outages: Sequence[Outage], results: Sequence[Result]) -> list[str]
     return found
 
 
+def wrong_records(
+    node: str, recorded: Mapping[str, bool], running: Mapping[str, bool]
+) -> list[str]:
+    """Compare a node's activation records with what runs there; the values say "promoted"."""
+    states = {None: "stopped", False: "started", True: "promoted"}
+    return [
+        f"{resource} is {states[running.get(resource)]} on {node}, and recorded as"
+        f" {states[recorded.get(resource)]}"
+        for resource in sorted({*recorded, *running})
+        if recorded.get(resource) != running.get(resource)
+    ]
+
+
 def say(result: Result) -> str:
     """Return a step in words, with its node."""
     if result.step.node:
-        return f"{result.node} {result.step.act.value}"
+        return f"{result.node} {result.step.act.value}{' in place' * result.step.is_in_place}"
     struck = "" if result.step.act is Act.RESTART else f" ({result.node})"
     return f"{result.step.act.value}{struck}"
 
