@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 from lab_needs import need_lab
-from watched_cluster import SERVICE, WatchedCluster
+from watched_cluster import DAEMON_PID, SERVICE, WatchedCluster
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -136,6 +136,31 @@ def test_service_is_not_started_again_when_its_node_leaves_in_maintenance(
     cluster.wait_online()
     assert len(cluster.times("R", "starting")) == 1
     assert cluster.fenced() == []
+
+
+@pytest.mark.parametrize("is_orderly", [False, True], ids=["killed", "stopped"])
+def test_node_that_left_is_remembered_when_all_other_daemons_restart(
+    cluster: WatchedCluster, is_orderly: bool
+) -> None:
+    cluster.create("R", "worker2")
+    # With fencing on, start-up fencing would hide a forgotten record.
+    cluster.change("pcs property set stonith-enabled=false; pcs node maintenance worker2")
+    cluster.change("pcs cluster stop worker2")
+    if is_orderly:
+        cluster.run("pcs cluster stop --all; pcs cluster start worker1 worker3")
+    else:
+        for signal in ("STOP", "KILL"):
+            for node in ("worker1", "worker3"):
+                cluster.run(f"kill -{signal} $({DAEMON_PID})", node)
+    online = "Online: [ worker1 worker3 ]"
+    cluster.wait(lambda: online in cluster.run("pcs status --classic || true"), "the restart")
+    wait_for_new_plan(cluster)
+    cluster.settle()
+    check(cluster)
+
+    cluster.run("pcs cluster start worker2 --wait=60; pcs node unmaintenance worker2")
+    cluster.wait_online()
+    assert len(cluster.times("R", "starting")) == 1
 
 
 def test_release_lets_a_service_start_that_was_stopped_by_hand(cluster: WatchedCluster) -> None:
