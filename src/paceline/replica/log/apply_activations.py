@@ -80,7 +80,7 @@ def find_wanted(
     A migration can bring the resource to its target from the moment `migrate_to` begins. It
     arrives with the definition that this plan gives it there, even if that changes meanwhile.
     """
-    if not has_activations(state):
+    if not has_activations(state) or not is_recorded(action.agent):
         return None
     if action.task == "migrate_to":
         wanted = ("migrate_from", action.resource, action.migrate_target)
