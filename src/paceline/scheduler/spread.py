@@ -89,6 +89,8 @@ class Spreader:
         self._queue: deque[Action] = deque(work.actions)
         for action in work.actions:
             action.is_queued = True
+        self._deferred: deque[tuple[Action, Action]] = deque()
+        """Starts that require a stop after them, but only if they turn out to be possible."""
         self._visits_left = VISITS_PER_ACTION_MAX * max(1, len(work.actions))
 
     def run(self) -> None:
@@ -98,8 +100,13 @@ class Spreader:
             # Impossible from the beginning: for lack of quorum, on a node that is not there.
             if not action.is_runnable and not action.is_summary:
                 self._block_companions(action)
-        while queue and self._visits_left > 0:
+        while (queue or self._deferred) and self._visits_left > 0:
             self._visits_left -= 1
+            if not queue:
+                first, then = self._deferred.popleft()
+                if is_possible(first):
+                    self.require(then, f"after {describe(first)}")
+                continue
             action = queue.popleft()
             action.is_queued = False
             for then, kind in action.before:
@@ -185,7 +192,11 @@ class Spreader:
         if (first.is_migratable or then.is_migratable) and first.resource is not then.resource:
             kind &= _kept_by_migration(first, then)
         if kind & Tie.FIRST_REQUIRES_THEN and asks(first, _place_of(then)):
-            self.require(then, f"after {describe(first)}")
+            is_rising = first.task in ("start", "running", "promote", "promoted")
+            if is_rising and then.task in ("stop", "demote"):
+                self._deferred.append((first, then))
+            else:
+                self.require(then, f"after {describe(first)}")
             if _is_stuck(first):
                 self.block(then, f"after {describe(first)}")
         if kind & Tie.THEN_REQUIRES_FIRST and asks(then, first.node) and not then.is_dangle:
