@@ -74,6 +74,9 @@ def prepare(cluster: CalmCluster, form: str) -> None:
         cluster.wait(5)
     if form.startswith(("crm_node --remove", "pcs cluster node clear")):
         cluster.do("pcs cluster node remove node3 --skip-offline")
+        for node in cluster.world.operators.sight(cluster.machine("node1")).status.nodes:
+            for record in node.activations if node.name == "node3" else ():
+                cluster.do(f"pcs release {record.resource} node3 --force")
     if "$checkpoint" in form:
         cluster.do("pcs resource disable d")
 

@@ -256,9 +256,11 @@ class Operators:
             return [Line(argv=("pcs", "cluster", "node", "remove", destroyed.name))]
         names = {each.name for each in members}
         forget = [
-            Line(argv=("pcs", "cluster", "node", "clear", n.name, "--force"), vouches_off=n.name)
-            for n in sight.status.nodes
-            if n.kind is NodeKind.MEMBER and n.name not in names
+            Line(argv=("pcs", *command.split(), node.name, "--force"), vouches_off=node.name)
+            for node in sight.status.nodes
+            if node.kind is NodeKind.MEMBER and node.name not in names
+            for command in ("stonith confirm", "cluster node clear")
+            if node.activations or command != "stonith confirm"
         ]
         return [line for line in (*forget, *restore(sight, self._first)) if line.argv not in done]
 
