@@ -53,9 +53,9 @@ def command_table(results: Sequence[RoundResult]) -> str:
     commands = [command for result in results for command in result.commands]
     for command in commands:
         by_name.setdefault(command.name, []).append(command)
-    lines = [f"{'command':<32} {'ran':>5} {'succeeded':>9}"]
+    lines = [f"{'command':<34} {'ran':>5} {'succeeded':>9}"]
     for name, rows in [*sorted(by_name.items()), ("all", commands)]:
-        lines.append(f"{name:<32} {len(rows):>5} {sum(row.code == 0 for row in rows):>9}")
+        lines.append(f"{name:<34} {len(rows):>5} {sum(row.code == 0 for row in rows):>9}")
     return "\n".join(lines)
 
 
