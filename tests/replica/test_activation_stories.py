@@ -233,6 +233,17 @@ def test_a_copy_that_was_restarted_by_hand_with_new_parameters_is_found(make):
     assert (cluster.where(), cluster.bus["worker2"].tasks().count("start R")) == (["worker2"], 1)
 
 
+@pytest.mark.parametrize("is_refreshed", [True, False])
+def test_a_copy_that_was_started_by_hand_beside_the_old_one_is_found(make, is_refreshed):
+    cluster = make()
+    cluster.configure(primitive("R", key="two", is_managed="false"), prefers("R", "worker1"))
+    cluster.copies["worker2", "R", "Svc", "two"] = "started"
+    if is_refreshed:
+        cluster.ask(REFRESH)
+    cluster.configure(primitive("R", key="two"), prefers("R", "worker1"))
+    assert list(cluster.copies) == [("worker1", "R", "Svc", "two")]
+
+
 def test_parameters_of_one_operation_are_no_change_of_the_definition(make):
     traced = (
         '<op id="s" name="start" interval="0"><instance_attributes id="s-ia">'

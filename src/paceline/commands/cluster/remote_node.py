@@ -190,7 +190,9 @@ def _close_first(request: Request, ports: Ports, names: Sequence[str]) -> None:
             raise refusal(
                 "not-stopped",
                 f"resources may still run on '{node.name}': it is disabled, and not removed",
-                advice=f"  look:  pcs status;  if it is off:  pcs stonith confirm {node.name}",
+                advice=f"  look:  pcs status;  if it is off:  pcs stonith confirm {node.name};  "
+                "to keep it, run  pcs resource enable  on its resource before you manage what runs "
+                "there again, or it is fenced",
             )
 
 

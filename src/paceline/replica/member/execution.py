@@ -41,7 +41,6 @@ from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.remote_links import RemoteLinks
 from paceline.replica.member.remote_results import is_possible, report_deed
 from paceline.replica.member.results import (
-    RC_NOT_RUNNING,
     report_cancelled,
     report_dropped,
     report_result,
@@ -264,9 +263,7 @@ class Execution:
             recurring=_recurring_rows(action, history.values()) if action.task == "stop" else (),
             standing=history.get((action.resource, f"{action.resource}_last_0")),
         )
-        is_old_copy = action is not begun.flight.action
-        if is_old_copy and is_probe(action) and result.entry.rc == RC_NOT_RUNNING:
-            # That says nothing of a copy with the new definition: the next plan probes for one.
+        if self.activations.needs_probe(action, result.entry):
             forgets = tuple(key for key, _ in history.items() if key[0] == action.resource)
             report = replace(report, rows=(), forgets=forgets, failure=None, is_expected=False)
         report = replace(report, change=change, proofs=proofs)

@@ -11,7 +11,13 @@ from paceline.model.activation import Activation, ActiveRole
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.replica.activations import NodeActivations, as_started, proven_by, record_of
+from paceline.replica.activations import (
+    NodeActivations,
+    as_started,
+    is_same_copy,
+    proven_by,
+    record_of,
+)
 from paceline.replica.log.apply_activations import find_activation, has_activations
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.tables import State
@@ -25,6 +31,8 @@ class OwnActivations:
         self._node = node
         self._state = state
         self._own = NodeActivations(tuple(replace(each, node=node) for each in stored))
+        self._redefined: set[tuple[NodeName, str]] = set()
+        """Resources that were checked while an old copy ran on after their definition changed."""
 
     def all(self) -> tuple[Activation, ...]:
         """Return this node's records."""
@@ -32,7 +40,10 @@ class OwnActivations:
 
     def begin(self, flight: Flight) -> tuple[PlannedAction, bool]:
         """Return the action as it has to run, and whether its node had no record for it."""
-        action = as_started(flight.action, self._find(flight.action))
+        known, wanted = self._find(flight.action), record_of(flight.action)
+        if flight.action.task == "monitor" and known and wanted and not is_same_copy(known, wanted):
+            self._redefined.add((wanted.node, wanted.resource))
+        action = as_started(flight.action, known)
         return action, self._own.begin(action) if action.node == self._node else flight.has_recorded
 
     def forget(self, release: PlannedAction) -> None:
@@ -57,6 +68,21 @@ class OwnActivations:
         else:
             is_news = shared is None or not proof == before == replace(shared, boot_id="")
         return (*((proof,) if is_news else ()), *_ended_at_source(action, result))
+
+    def needs_probe(self, action: PlannedAction, result: HistoryEntry) -> bool:
+        """Say whether the result ends an old copy beside which a new one may be running.
+
+        While a resource is left alone after a change of its definition, an administrator may start
+        it by hand with the new one. The end of the old copy says nothing about that.
+        """
+        place = (action.node, action.resource)
+        if place not in self._redefined or action.interval_ms:
+            return False
+        proof = proven_by(action, result.outcome, result.rc, None, is_first=False)
+        if proof is None or proof.role is not ActiveRole.STOPPED:
+            return False
+        self._redefined.remove(place)
+        return True
 
     def _find(self, action: PlannedAction) -> Activation | None:
         own = self._own.find(action) if action.node == self._node else None
