@@ -42,6 +42,8 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and not rsc.wants_stop
         and not rsc.dangling_on
         and not ran_other_agent(rsc, source.name)
+        # After a failed migration, two anonymous instances can stand for the one copy there.
+        and not any(each is not rsc and each.agent_id == rsc.agent_id for each in source.running)
         and not source.is_unclean
         and source.is_online
         and rsc.next_role > Role.STOPPED

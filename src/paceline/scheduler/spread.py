@@ -8,7 +8,7 @@ and hand on to the parts what is asked of them.
 from collections import deque
 
 from paceline.model.scores import INFINITY
-from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER
+from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER, is_in_flight
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
@@ -152,6 +152,9 @@ class Spreader:
                 self._changed(action)
             for each in action.children:
                 self.block(each, reason)
+        elif action.task in ("stop", "demote") and is_in_flight(action):
+            # It happens whatever is decided now, and others have to wait for it.
+            return
         elif action.is_runnable:
             action.block(reason)
             self._changed(action)
