@@ -13,8 +13,9 @@ from paceline.commands.dispatch.routing import Route, known_prefix, next_words, 
 from paceline.commands.dispatch.table import AREAS, commands_of
 from paceline.commands.dispatch.usage import overview, usage_of
 from paceline.commands.request.contract import Command, Outcome, Ports, Request, Style, UsageError
-from paceline.commands.request.fencing_switch import FencingSwitch, TimerPorts
+from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.options import ParsedWords
+from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings

@@ -4,24 +4,8 @@ Both front ends put a `FencingSwitch` around the running cluster's configuration
 fast, so everything else is imported only when a change is pushed.
 """
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, NamedTuple
-
+from paceline.commands.request.timer_ports import TimerPorts
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
-
-if TYPE_CHECKING:
-    from paceline.ports.engine_tools import EngineTools
-    from paceline.ports.peers import Peers
-
-
-class TimerPorts(NamedTuple):
-    """What is needed to change Corosync's timers, and to tell the user."""
-
-    read_conf: Callable[[], str]
-    open_peers: "Callable[[], Peers]"
-    open_engine_tools: "Callable[[], EngineTools]"
-    now_ms: Callable[[], int]
-    warn: Callable[[str], None]
 
 
 class FencingSwitch:

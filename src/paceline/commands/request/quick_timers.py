@@ -6,7 +6,7 @@ second time. The change of the configuration is already made, so nothing here ra
 
 from collections.abc import Sequence
 
-from paceline.commands.request.fencing_switch import TimerPorts
+from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.corosync_conf import (
     Section,
     parse_corosync_conf,

@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from paceline.commands.request.fencing_switch import FencingSwitch, TimerPorts
+from paceline.commands.request.fencing_switch import FencingSwitch
+from paceline.commands.request.timer_ports import TimerPorts
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.exit_statuses import EXIT_ERROR, EXIT_NOT_CONNECTED, EXIT_OLD
 from paceline.commands.tools.options import HelpAsked, ToolError
