@@ -9,6 +9,7 @@ from paceline.model.activation import Activation, ActiveRole, Refusal, configure
 from paceline.model.status import ClusterStatus, NodeKind, NodeStatus, OperationOutcome, Reach
 
 NAMES_SHOWN_MAX = 10
+LEFT = "which left the cluster without a stop (start it again first, or recovery may fence it)"
 _ANSWERS = (0, 7, 8, 190, 191)
 """The exit statuses by which a probe says whether a resource runs."""
 
@@ -95,7 +96,7 @@ def _of_node(status: ClusterStatus, node: NodeStatus) -> Iterator[BlockingRecord
 
 def _why_absent(status: ClusterStatus, node: NodeStatus) -> str:
     if node.kind is NodeKind.MEMBER:
-        return "" if node.is_online else "which left the cluster without a stop"
+        return "" if node.is_online else LEFT
     is_moving = any(
         row.resource == str(node.name) and row.outcome is OperationOutcome.PENDING
         for member in (status.nodes if node.reach is Reach.IDLE else ())

@@ -51,7 +51,8 @@ REFUSALS = {
     "node-active": "resources may still be active there, so the cluster fences the node if it can "
     "and otherwise waits; once it is off, confirm that (pcs stonith confirm NODE), or release each "
     "resource that you have stopped (paceline release RESOURCE NODE)",
-    "no-record": "the cluster has no record that the resource is active on that node",
+    "no-record": "the cluster has no record that it is active there; for a group or clone, name "
+    "the primitives as  pcs status  shows them",
     "operation-running": "an operation of the resource is running on that node; wait for its end",
     "too-old": "a member runs a release that keeps no activation records; upgrade all members",
     "not-active": "nothing is known of that resource on that node",
