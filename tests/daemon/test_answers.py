@@ -24,6 +24,7 @@ from paceline.replica.requests import (
     FenceNode,
     ForgetFencing,
     ForgetNode,
+    ReleaseActivation,
     Request,
     SetAttributes,
     SetTicket,
@@ -62,6 +63,10 @@ POWERS: tuple[tuple[dict[str, object], Request], ...] = (
     ({"do": "forget-fencing", "node": "n2"}, ForgetFencing(target=N2)),
     ({"do": "forget-node", "node": "n2", "is_off": True}, ForgetNode(node=N2, is_off=True)),
     ({"do": "forget-node", "node": "n2"}, ForgetNode(node=N2, is_off=False)),
+    (
+        {"do": "release", "resource": "R", "node": "n2", "user": "ann"},
+        ReleaseActivation(resource="R", node=N2, user="ann"),
+    ),
     ({"do": "shutdown"}, Shutdown()),
 )
 """What takes nodes away from others, or says that nothing runs on them: for root and hacluster."""

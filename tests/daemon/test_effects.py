@@ -26,6 +26,7 @@ from paceline.replica.effects import (
     FeedWatchdog,
     HangUp,
     KeepCib,
+    KeepPlanInput,
     KeepStanding,
     Leave,
     Note,
@@ -54,6 +55,7 @@ FENCE = FenceOperation(
 PLAN = ComputePlan(
     token=1, version="1", configuration=b"", status=ClusterStatus(now_ms=0, is_quorate=True)
 )
+INPUT = KeepPlanInput(configuration=b"", status=PLAN.status)
 ALERT = RaiseAlert(kind="node", node=N1, facts=(), position=1)
 JOURNAL = WriteJournal(sequence=1, records=())
 CIB, LOST = WriteCib(configuration=b"a", version="1"), KeepCib(configuration=b"b", version="2")
@@ -69,6 +71,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (CIB, "write_cib", (CIB,)),
     (LOST, "keep_cib", (LOST,)),
     (STANDING, "on_standing", (STANDING,)),
+    (INPUT, "on_plan_input", (INPUT,)),
     (FeedWatchdog(until_ms=9), "on_feed", (9,)),
     (Execute(operation=OPERATION, at_once=2), "execute", (OPERATION, 2)),
     (CancelRecurring(resource=ResourceId("R"), task="monitor", interval_ms=5),
@@ -109,7 +112,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
     driver = Driver(
         replica, loop=loop, clock=clock, meter=meter, turns=LoopTurns(loop),
         on_note=hands.notes.append, on_alert=hands.on_alert, on_standing=hands.on_standing,
-        on_feed=hands.on_feed,
+        on_feed=hands.on_feed, on_plan_input=hands.on_plan_input,
     )  # fmt: skip
     driver.on_line = hands.on_line
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four

@@ -123,6 +123,7 @@ class Chronicler:
             configuration=self._configuration[0],
             outline=glance.outline,
             rows=self._tables.changed_rows(),
+            records=glance.records,
         )
         self._picture.apply(change)
         is_whole = pages.is_whole and not pages.changes

@@ -5,11 +5,12 @@ from collections.abc import Iterable
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
-from paceline.model.status import ClusterStatus, HistoryEntry
+from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, Reach
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.history_rows import pending_row
-from paceline.replica.member.witness import FlightsSeen, Outline, RowsSeen
+from paceline.replica.member.witness import FlightsSeen, Outline, Records, RowsSeen
 
 RowKey = tuple[NodeName, str, str]
 """Node, resource, entry id."""
@@ -27,6 +28,7 @@ class Change(Struct, frozen=True, kw_only=True, omit_defaults=True):
     configuration: int
     outline: Outline | None = None
     rows: Rows = ()
+    records: Records = ()
 
 
 class Picture:
@@ -36,10 +38,16 @@ class Picture:
         """Begin empty."""
         self.outline = Outline(status=ClusterStatus(now_ms=0, is_quorate=False), with_history=())
         self._rows: dict[NodeName, dict[str, dict[str, HistoryEntry]]] = {}
+        self._records: dict[str, tuple[Activation, ...]] = {}
 
     def apply(self, change: Change) -> None:
         """Go on to the next moment."""
         self.outline = change.outline or self.outline
+        for name, records in change.records:
+            if records:
+                self._records[name] = records
+            else:
+                self._records.pop(name, None)
         for (node, resource, entry_id), row in change.rows:
             rows = self._rows.setdefault(node, {}).setdefault(resource, {})
             if row is not None:
@@ -64,15 +72,26 @@ class Picture:
             for node in self._rows
             for row in self._history(node)
         )
-        return replace(change, outline=self.outline, rows=rows)
+        return replace(
+            change, outline=self.outline, rows=rows, records=tuple(self._records.items())
+        )
 
     def status(self, now_ms: int) -> ClusterStatus:
         """Return the status as the daemon gave it out."""
         outline = self.outline
+        records: dict[NodeName, list[Activation]] = {}
+        for _, of_resource in sorted(self._records.items()):
+            for record in of_resource:
+                records.setdefault(record.node, []).append(record)
         nodes = tuple(
-            replace(node, history=self._history(node.name))
-            if node.name in outline.with_history
-            else node
+            replace(
+                node,
+                history=self._history(node.name) if node.name in outline.with_history else (),
+                # The outline has the records of the other nodes, as far as they count.
+                activations=(
+                    tuple(records.get(node.name, ())) if _is_reachable(node) else node.activations
+                ),
+            )
             for node in outline.status.nodes
         )
         return replace(outline.status, now_ms=now_ms, nodes=nodes)
@@ -80,6 +99,10 @@ class Picture:
     def _history(self, node: NodeName) -> tuple[HistoryEntry, ...]:
         by_resource = sorted(self._rows.get(node, {}).items())
         return tuple(rows[name] for _, rows in by_resource for name in sorted(rows))
+
+
+def _is_reachable(node: NodeStatus) -> bool:
+    return node.reach is Reach.HELD or (node.is_online and not node.is_silent)
 
 
 class Tables:

@@ -183,4 +183,4 @@ def _size_of(sight: Sight) -> int:
         case ActionsSeen():
             return ITEM_BYTES * len(sight.actions)
     nodes = len(sight.outline.status.nodes) if sight.outline is not None else 1
-    return ITEM_BYTES * nodes + len(sight.configuration or b"")
+    return ITEM_BYTES * (nodes + len(sight.records)) + len(sight.configuration or b"")

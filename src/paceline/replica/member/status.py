@@ -39,8 +39,8 @@ def read_status(
     """Return the whole status at this position.
 
     `rows_of` gives other histories than the state, for an outline that is taken after every entry.
-    That has the activation records only of nodes that are out of reach: the others' histories show
-    the same.
+    That has the activation records only of nodes that are out of reach: those of the others change
+    with every start and stop, and are sent as changes.
     """
     core = state.core.value
     is_outline = rows_of is not None

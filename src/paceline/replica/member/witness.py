@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
 from paceline.model.past import SIGN_MS
 from paceline.model.plan import PlannedAction
@@ -20,6 +21,8 @@ from paceline.replica.steps import in_portions
 
 PORTION = 200
 """Rows, flights or actions of one sight: less than a millisecond to gather, or to encode."""
+Records = tuple[tuple[str, tuple[Activation, ...]], ...]
+"""Activation records without their parameters, by configured resource; none where they ended."""
 
 
 class RowsSeen(Struct, frozen=True, gc=False, kw_only=True, tag=True):
@@ -62,6 +65,7 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag=True):
     outline: Outline | None = None
     configuration: bytes | None = None
     based_position: int | None = None
+    records: Records = ()
 
 
 Sight = RowsSeen | FlightsSeen | ActionsSeen | Glance
@@ -106,10 +110,12 @@ class Witness:
             self._plan, based = (run.view, run.number), log.plans.based.value
             for portion in in_portions(tuple(run.actions.values()), PORTION):
                 yield ActionsSeen(actions=tuple(portion))
+        records = self._find_new_records()
         outline, configuration = self._find_new_outline(), self._find_new_configuration()
         wanted = core.wanted_why if log.plans.is_wanted else ""
         if (
             has_changed
+            or records
             or (based, outline, configuration) != (None, None, None)
             or (view, wanted, is_at_rest) != self._standing
             or is_sign_due
@@ -124,6 +130,7 @@ class Witness:
                 outline=outline,
                 configuration=configuration,
                 based_position=based,
+                records=records,
             )
 
     def _tables(self) -> Iterator[Sight]:
@@ -134,6 +141,13 @@ class Witness:
         flights = state.flights
         for refs in in_portions(flights.take_touched(is_first=is_first), PORTION):
             yield FlightsSeen(flights=tuple([(ref, flights.get(ref)) for ref in refs]))
+
+    def _find_new_records(self) -> Records:
+        table = self._log.state.activations
+        return tuple(
+            (name, tuple([replace(each, parameters=None) for each in table.get(name) or ()]))
+            for name in table.take_touched(is_first=self._outline is None)
+        )
 
     def _find_new_outline(self) -> Outline | None:
         asked: list[NodeName] = []
