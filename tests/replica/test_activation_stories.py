@@ -339,6 +339,20 @@ def test_a_live_migration_moves_the_record(make):
     assert cluster.records() == [("R", "worker3", "Started")]
 
 
+def test_a_migration_in_flight_is_not_taken_for_one_to_another_node(make):
+    migrating = primitive("R", allow_migrate="true")
+    cluster = make(migrating)
+    run = cluster.bus.agent
+    cluster.bus.agent = lambda each: None if each.action.task == "migrate_to" else run(each)
+    cluster.configure(migrating, prefers("R", "worker3"))
+    leaving = cluster.bus["worker2"].executed[-1]
+    cluster.configure(migrating, prefers("R", "worker1"))
+    cluster.bus.agent = run
+    cluster.bus.finish("worker2", leaving, run(leaving))
+    cluster.bus.settle()
+    assert (cluster.where(), cluster.most) == (["worker1"], 1)
+
+
 def test_a_failed_stop_counts_as_done_with_on_fail_ignore(make):
     ignoring = primitive("R", operations='<op id="s" name="stop" interval="0" on-fail="ignore"/>')
     cluster = make(ignoring)
@@ -426,6 +440,15 @@ def test_a_late_daemon_is_pending_and_what_may_run_there_waits_for_it(make):
     assert (cluster.fenced, cluster.where()) == ([], [])
     cluster.start("worker3")
     assert cluster.where() == ["worker3"]
+
+
+def test_a_failed_probe_is_no_reason_to_start_what_may_run_beside_a_late_daemon(make):
+    cluster = with_late_daemon(make)
+    cluster.copies["worker3", "R", "Svc", "one"] = "started"
+    cluster.failing = {("monitor", "worker1"): 1}
+    cluster.ask(REFRESH)
+    assert "stop R" in cluster.bus["worker1"].tasks()
+    assert (cluster.where(), cluster.most) == (["worker3"], 1)
 
 
 def test_a_late_daemon_is_fenced_after_node_pending_timeout(make):

@@ -123,7 +123,9 @@ def _wait_for_daemon(rsc: Resource) -> None:
     """Probes hold most starts back by themselves, but not with discovery off, and no promotion."""
     clone = rsc.clone
     is_single = clone is None or clone.is_unique
-    held = rsc.actions_of("start") if is_single and not rsc.running_on else []
+    # What has a record here may restart. A failed probe alone does not show that it runs here.
+    is_here = any(one.resource == rsc.agent_id for node in rsc.running_on for one in _records(node))
+    held = rsc.actions_of("start") if is_single and not is_here else []
     promotions = rsc.actions_of("promote")
     if promotions and all(each.role < Role.PROMOTED for each in (clone or rsc).primitives()):
         held = [*held, *promotions]

@@ -35,6 +35,8 @@ WITH_CARRIED_NOTICES = 2
 """From this feature level on a notification that a plan carries over holds nothing of it."""
 WITH_NOTICES_AFTER_CARRIED = 4
 """From this level on, work that a plan carries over does not hold the notification that follows."""
+WITH_MIGRATION_TARGETS = 4
+"""From this level on, a migration in flight is carried over only by one to the same node."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
 """Tasks after which a resource stands elsewhere than before."""
@@ -165,7 +167,8 @@ class PlanRun:
         was until late, stands elsewhere than the plan takes it to. Nothing is started then, as it
         might be on top of it, and its result brings another plan.
         """
-        flights = _Flights(self._state.flights.values())
+        compares_targets = self._state.core.value.level >= WITH_MIGRATION_TARGETS
+        flights = _Flights(self._state.flights.values(), compares_targets=compares_targets)
         if self._state.core.value.level >= WITH_CARRIED_NOTICES:
             flights.note_carried(self._told_before)
         unhindered = self._told_after_carried(flights)
@@ -431,7 +434,8 @@ class PlanRun:
 class _Flights:
     """What is in flight when a plan begins, by the resource or the target that it is about."""
 
-    def __init__(self, flights: Sequence[Flight]) -> None:
+    def __init__(self, flights: Sequence[Flight], *, compares_targets: bool) -> None:
+        self._compares_targets = compares_targets
         self._about: dict[tuple[bool, str], list[Flight]] = {}
         self._at: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
         """And by node; a migration at both its ends."""
@@ -467,7 +471,9 @@ class _Flights:
         """Return the flight that is what the plan asks for, if there is one."""
         if not self._about or action.kind not in (ActionKind.RESOURCE, ActionKind.FENCE):
             return None
-        about = self._at.get((_subject(action), action.node), ())
+        about = self._at.get((_subject(action), action.node), [])
+        if self._compares_targets:
+            about = [each for each in about if each.action.migrate_target == action.migrate_target]
         return next((each for each in about if is_same_work(each.action, action)), None)
 
     def is_busy(self, action: PlannedAction) -> bool:
