@@ -76,6 +76,10 @@ READERS = (
     "pcs -f {} constraint config --output-format=cmd",
 )
 """What programs read of a cluster's state; `{}` is the file."""
+CORRECTED_PLANS = {
+    "bundle-with-notifications-before-other": "a resource started before the bundle that it needs",
+}
+"""Cases whose plan is different on purpose, each with what was wrong. All else is compared."""
 
 
 @pytest.mark.parametrize(
@@ -94,4 +98,6 @@ def test_programs_read_the_same_of_a_cluster(old: Release, tmp_path: Path, step:
         before, now = both.map(lambda one: one.type_lines(lines, tmp_path), (old, TODAY))
     for line, was, is_now in zip(lines, before, now, strict=True):
         assert is_now.status == was.status, f"{line}\n{was}\n{is_now}"
-        assert comparable(is_now.out) == comparable(was.out), line
+        case = Path(dict(line.environment)["CIB_file"]).parent.name
+        if line.program != "crm_simulate" or case not in CORRECTED_PLANS:
+            assert comparable(is_now.out) == comparable(was.out), line
