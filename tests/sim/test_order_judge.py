@@ -1,7 +1,11 @@
 """The judge notices agents that run in an order which the configuration forbids."""
 
 import pytest
-from judged import N1, N2, Judged, cib, clone, primitive
+from judged import N1, N2, N3, Judged, action, cib, clone, primitive
+
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import Plan
+from paceline.model.status import ClusterStatus
 
 BOTH = primitive("A") + primitive("B")
 SET = '<resource_set id="s"><resource_ref id="A"/><resource_ref id="B"/></resource_set>'
@@ -85,3 +89,25 @@ def test_nobody_waits_for_a_node_that_is_out_of_contact() -> None:
     world.away = {N2}
     world.stop("A", N1)
     assert not world.broken
+
+
+@pytest.mark.parametrize(
+    ("successors", "expected"),
+    [([N2], []), ([], ["demote A begins although B on n3 has yet to stop"])],
+)
+def test_dependent_may_run_on_only_when_the_plan_promotes_again(
+    successors: list[NodeName], expected: list[str]
+) -> None:
+    order = (
+        '<rsc_order id="o" first="A-clone" first-action="promote" then="B" then-action="start"/>'
+    )
+    configuration = cib(clone("A", "promotable=true") + primitive("B"), order)
+    world = Judged(configuration)
+    world.start("A", N1, N2)
+    world.promote("A", N1)
+    world.start("B", N3)
+    actions = (action("demote", "A", N1), *(action("promote", "A", node) for node in successors))
+    status = ClusterStatus(now_ms=0, is_quorate=True)
+    world.ledger.saw_plan(configuration, status, Plan(actions=actions))
+    world.begin("demote", "A", N1)
+    assert problems(world) == expected

@@ -105,19 +105,21 @@ class OrderJudge:
             )
             if can_rise and not is_up:
                 yield f"{pair.first.name} has yet to {pair.first_task}"
-        elif self._takes_last_copy(pair, action):
+        elif self._takes_last_copy(pair, action, terms):
             for copy in self._services.copies_of(pair.first.name):
                 if concerns((copy.resource, copy.node)) and self._is_left(
                     pair, copy, action, terms
                 ):
                     yield f"{copy.resource} on {copy.node} has yet to {pair.first_task}"
 
-    def _takes_last_copy(self, pair: Pair, action: PlannedAction) -> bool:
+    def _takes_last_copy(self, pair: Pair, action: PlannedAction, terms: Terms) -> bool:
         """Say whether a stop or demotion takes away the only copy that dependents can rely on.
 
-        Dependents of a whole clone may run on while its instances are replaced.
+        Dependents of a whole clone may run on while its instances are replaced, and while one
+        plan hands the promoted role over, as in Pacemaker.
         """
-        if pair.then.cloning is not None and not pair.is_per_node and action.task == "stop":
+        is_replaced = action.task == "stop" or pair.then.name in terms.promoted
+        if pair.then.cloning is not None and not pair.is_per_node and is_replaced:
             return False
         copies = [
             copy

@@ -15,6 +15,7 @@ from paceline.sim.clock import Clock
 from paceline.sim.machine import WALL_BASE_MS
 from paceline.sim.planner import Planner
 from paceline.sim.rulebook import Rulebook
+from paceline.sim.services import primitive_of
 
 ActionKey = tuple[int, str, str, NodeName]
 
@@ -30,6 +31,8 @@ class Terms:
     """The nodes that its plan had lost or wanted to fence."""
     has_order_cycle: bool = False
     """Its plan reported orders that contradict each other, so that one had to be broken."""
+    promoted: frozenset[str] = frozenset()
+    """The resources of which its plan promotes an instance."""
 
 
 class TermsLedger:
@@ -73,6 +76,9 @@ class TermsLedger:
             planned_us=self._clock.now_us,
             unclean=frozenset(fenced | lost),
             has_order_cycle=any(each.code == "order-loop" for each in plan.findings),
+            promoted=frozenset(
+                primitive_of(each.resource) for each in plan.actions if each.task == "promote"
+            ),
         )
         self._planned.update((_key(action), terms) for action in plan.actions)
 
