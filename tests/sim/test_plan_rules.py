@@ -178,3 +178,16 @@ def test_reported_loop_excuses_only_the_orders_that_contradict_each_other() -> N
     assert broken_rules(contradictory, reported) == set()
     assert broken_rules(contradictory, plan) == {Rule.ORDERED}
     assert broken_rules(ordered, reported) == {Rule.ORDERED}
+
+
+def test_reported_loop_excuses_contradictory_orders_when_one_side_migrates() -> None:
+    def each_starts_before_the_other_stops(scene: Scene) -> None:
+        for name in ("a", "b"):
+            scene.primitive(name)
+            scene.ran(name, "n1", "start")
+        scene.constraint("order", first="a", then="b", then_action="stop")
+
+    plan = plan_of(MIGRATION, "stop b n1 > start b n2 > stop a n1")
+    reported = replace(plan, findings=(Finding(severity="warning", code="order-loop", message=""),))
+    assert broken_rules(each_starts_before_the_other_stops, reported) == set()
+    assert broken_rules(each_starts_before_the_other_stops, plan) == {Rule.ORDERED}

@@ -178,7 +178,18 @@ def _contradictory(facts: Facts, pairs: list[tuple[Pair, PlannedAction]]) -> set
     if not any(each.code == "order-loop" for each in facts.plan.findings):
         return set()
     waits: dict[ActionId, set[ActionId]] = {each.id: set(each.after) for each in facts.plan.actions}
-    wanted = [(pair, first, then) for pair, then in pairs for first in _firsts(facts, pair, then)]
+    wanted = [
+        (pair, step, then)
+        for pair, then in pairs
+        for first in _firsts(facts, pair, then)
+        for step in (first, *_stops_at_source(facts, first))
+    ]
     for _, first, then in wanted:
         waits[then.id].add(first.id)
     return {pair.source for pair, first, then in wanted if then.id in reachable(waits, first.id)}
+
+
+def _stops_at_source(facts: Facts, action: PlannedAction) -> list[PlannedAction]:
+    """Return the stop that completes a live migration. A start would come after it, too."""
+    stops = facts.operations(facts.resources.get(action.resource), "stop")
+    return [each for each in stops if each.node == action.migrate_source]
