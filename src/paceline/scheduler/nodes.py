@@ -90,8 +90,9 @@ def make_nodes(work: Work) -> None:
 
 
 def _may_run_something(state: NodeStatus) -> bool:
-    """Say whether the node has records, or is a member that was in the cluster and never left."""
-    return bool(state.activations) or (state.kind is NodeKind.MEMBER and state.is_expected)
+    """Say whether the node has records, or is a member that never left or has yet to be fenced."""
+    is_unsure = state.is_expected or state.is_unclean
+    return bool(state.activations) or (state.kind is NodeKind.MEMBER and is_unsure)
 
 
 def _removed_remote_names(status: ClusterStatus) -> list[tuple[str, str]]:
