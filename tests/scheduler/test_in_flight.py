@@ -117,3 +117,32 @@ def test_cloned_group_stays_one_instance_when_it_is_half_migrated() -> None:
     scene.ran("a", "n1", "migrate_from", migration=("n2", "n1"))
     scene.constraint("location", rsc="all", node="n1", score="INFINITY")
     assert "migrate_from b on n1" in plan_with_pending(scene, "b", "migrate_from", ("n2", "n1"))
+
+
+def test_dependency_waits_for_the_stop_after_a_migration_when_that_has_become_unmanaged() -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    scene.primitive("disk", meta={"target-role": "Stopped"})
+    scene.primitive("vm", parent=scene.collective("group", "all", is_managed="false"))
+    scene.constraint("order", first="disk", then="all")
+    scene.ran("disk", "n1", "start")
+    scene.absent("disk", "n2")
+    scene.keeps_all = True
+    scene.ran("vm", "n1", "migrate_to", migration=("n1", "n2"))
+    scene.ran("vm", "n2", "migrate_from", migration=("n1", "n2"))
+    lines = plan_with_pending(scene, "vm", "stop", migration=("n1", "n2"))
+    assert "stop disk on n1  <- stop vm on n1" in lines
+
+
+def test_dependant_waits_for_a_start_when_the_rest_of_that_cloned_group_cannot_start() -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    clone = scene.collective("clone", "all", is_managed="false")
+    group = etree.SubElement(clone, "group", id="both")
+    for name in ("a", "b"):
+        scene.primitive(name, parent=group)
+        scene.ran(name, "n2", "start")
+    scene.primitive("app")
+    scene.absent("b", "n1")
+    scene.absent("app", "n1", "n2")
+    scene.constraint("order", first="all", then="app")
+    (line,) = (each for each in plan_with_pending(scene, "a", "start") if "start app" in each)
+    assert line.endswith("<- start a on n1")

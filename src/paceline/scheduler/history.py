@@ -117,7 +117,8 @@ class HistoryReader:
             if rc in (RUNNING_PROMOTED, FAILED_PROMOTED):
                 # Old as it is, it says in which role the resource is.
                 found.role, found.is_known = Role.PROMOTED, True
-            elif task in CHANGES:
+            elif task in CHANGES or (rc == NOT_RUNNING and entry.position):
+                # A running cluster has ended its record: it is down, however long ago it said so.
                 self._expired_change(found, rsc, node, entry)
             if entry.interval_ms and node.is_online and not node.is_unclean:
                 self.expired_monitors.add((rsc.id, node.name, entry.entry_id))

@@ -13,6 +13,8 @@ from paceline.scheduler.failures import reconnect_interval_ms
 from paceline.scheduler.remote import want_fencing
 from paceline.scheduler.work import Kind, Node, OnFail, Resource, Role, Work
 
+NOT_RUNNING = 7
+
 
 class Found(Struct):
     """What the entries of one resource on one node say."""
@@ -50,6 +52,8 @@ def settle(work: Work, found: Found, rsc: Resource, node: Node) -> None:
         rsc.failure_ignored = True
     if found.is_dangling:
         rsc.dangling_on.append(node)
+    if found.in_flight and (role > Role.STOPPED or found.in_flight == "stop"):
+        rsc.in_flight[node.name] = found.in_flight
     if role > Role.STOPPED:
         _active(work, found, rsc, node)
     elif found.on_fail is not OnFail.IGNORE:
@@ -102,8 +106,9 @@ def _active(work: Work, found: Found, rsc: Resource, node: Node) -> None:
     rsc.promotion_failed = rsc.promotion_failed or found.has_promotion_failed
     if found.has_demotion_failed:
         rsc.failed_demotions.add(node.name)
-    if found.in_flight:
-        rsc.in_flight[node.name] = found.in_flight
+    failure = found.last_failure if found.is_failed and not found.in_flight else None
+    if failure is not None and (failure.task, failure.rc) == ("monitor", NOT_RUNNING):
+        rsc.dead_on.add(node.name)
     if found.has_stop_failed:
         rsc.stop_failed = True
     if found.is_failed and found.on_fail is not OnFail.IGNORE:

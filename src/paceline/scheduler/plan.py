@@ -128,7 +128,9 @@ def _inputs(action: Action) -> list[int]:
             continue
         if first.in_graph:
             numbers.add(first.number)
-        elif kind & Tie.MANDATORY or first.task in ("stopped", "demoted"):
+        elif (
+            kind & Tie.MANDATORY or first.task in ("stopped", "demoted") or action in first.parents
+        ):
             # A collective that cannot act as a whole is still waited for, as far as it does act.
             numbers.update(leaf.number for leaf in leaves(first) if leaf.in_graph)
     return sorted(numbers)

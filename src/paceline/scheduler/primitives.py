@@ -141,7 +141,7 @@ def _down(
             stop.require(reason or "stopping")
         stops.append(stop)
     for node in rsc.dangling_on:
-        if node not in rsc.running_on and rsc.is_managed:
+        if node not in rsc.running_on and (rsc.is_managed or node.name in rsc.in_flight):
             stop = get_action(work, rsc, "stop", node)
             stop.require("dangling migration")
             stop.is_dangle = True
@@ -166,6 +166,9 @@ def _up(
         elif rsc.start_pending and is_here:
             start.require("start pending")
             start.is_repeated = True
+    elif chosen.name in rsc.dead_on and not rsc.blocked:
+        # Nothing will recover it, so others must not count on it.
+        start.block(f"{rsc.id} is not managed")
     if rsc.next_role is Role.PROMOTED:
         promote = get_action(work, rsc, "promote", chosen)
         if rsc.is_managed:

@@ -292,10 +292,11 @@ def _is_harmless(first: Action) -> bool:
     """An optional stop that cannot be done hinders nobody, nor a start of what runs unmanaged."""
     if first.task in ("start", "promote") and not first.is_summary:
         rsc = first.resource
-        if rsc is None or rsc.is_managed or rsc.blocked:
+        if rsc is None or rsc.is_managed or rsc.blocked or first.node is None:
             return False
-        is_going_down = INVERSE[first.task] in rsc.in_flight.values()
-        return first.node in rsc.running_on and not is_going_down
+        name = first.node.name
+        is_down = name in rsc.dead_on or rsc.in_flight.get(name) == INVERSE[first.task]
+        return first.node in rsc.running_on and not is_down
     return first.task in ("stop", "demote") and not is_required(first)
 
 

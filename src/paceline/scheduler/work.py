@@ -312,7 +312,7 @@ class ResourceAsItIs(ResourceAsConfigured):
     """And what is so now: where it runs, in which role, what failed; `history` fills it."""
 
     __slots__ = (
-        "dangling_on", "failed", "failed_demotions", "failed_nodes", "failed_promotions",
+        "dangling_on", "dead_on", "failed", "failed_demotions", "failed_nodes", "failed_promotions",
         "failure_ignored", "failures", "history", "in_flight",
         "is_removed", "is_removed_filler", "known_on", "lock_ms",
         "lock_node", "must_restart", "on_fail", "partial_source", "partial_target", "pending_node",
@@ -327,6 +327,8 @@ class ResourceAsItIs(ResourceAsConfigured):
         self.is_removed_filler = False
         self.running_on: list[Node] = []
         self.dangling_on: list[Node] = []
+        self.dead_on: set[str] = set()
+        """The nodes where a monitor found it not running. It counts as active until its stop."""
         self.role_on: dict[str, Role] = {}
         self.known_on: dict[str, Node] = {}
         self.role = Role.STOPPED
@@ -345,7 +347,7 @@ class ResourceAsItIs(ResourceAsConfigured):
         self.failed_demotions: set[str] = set()
         """The nodes where its demotion failed: it may be promoted there until it is stopped."""
         self.in_flight: dict[str, str] = {}
-        """By node: the task of the operation that is under way where it is active."""
+        """By node: the task of the operation that is under way where it is active, or dangles."""
         self.start_pending = False
         self.pending_task = ""
         self.pending_node: Node | None = None

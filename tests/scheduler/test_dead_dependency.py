@@ -1,0 +1,47 @@
+"""Nothing starts on top of a resource whose monitor has reported that it is not running."""
+
+import random
+
+from checked import schedule
+from lxml import etree
+from msgspec.structs import replace
+
+from paceline.cib.read import snapshot_of_file
+from paceline.model.snapshot import Snapshot
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import NOT_RUNNING, Scene
+
+
+def app_after_dead_db(meta: dict[str, str], *, in_maintenance: bool = False) -> Snapshot:
+    """Return the snapshot of a running cluster, whose rows have log positions."""
+    scene = Scene(random.Random(0), nodes=2)
+    scene.primitive("db", meta=meta, monitors=["10s"])
+    scene.primitive("app")
+    scene.constraint("order", first="db", then="app")
+    scene.absent("app", "n1", "n2")
+    scene.absent("db", "n1")
+    scene.ran("db", "n2", "start")
+    scene.ran("db", "n2", "monitor", interval_ms=10_000, rc=NOT_RUNNING)
+    scene.failed("db", "n2", "monitor", "1", 10_000)
+    if in_maintenance:
+        scene.attribute("n2", "maintenance", "true")
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    nodes = tuple(
+        replace(node, history=tuple(replace(row, position=row.call_id) for row in node.history))
+        for node in snapshot.status.nodes
+    )
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
+def changes(snapshot: Snapshot) -> list[str]:
+    actions = schedule(snapshot).actions
+    return [f"{each.task} {each.resource}" for each in actions if each.task in ("start", "stop")]
+
+
+def test_dependency_is_recovered_first_when_its_failure_has_expired() -> None:
+    snapshot = app_after_dead_db({"failure-timeout": "30s"})
+    assert changes(snapshot) == ["stop db", "start db", "start app"]
+
+
+def test_dependant_stays_stopped_when_the_dead_dependency_is_on_a_node_in_maintenance() -> None:
+    assert changes(app_after_dead_db({}, in_maintenance=True)) == []
