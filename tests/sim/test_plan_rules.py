@@ -8,8 +8,9 @@ from lxml import etree
 from msgspec.structs import replace
 
 from paceline.cib.read import snapshot_of_file
+from paceline.model.activation import Activation
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
-from paceline.model.plan import ActionKind, Finding, Plan, PlannedAction
+from paceline.model.plan import ActionKind, Agent, Finding, Plan, PlannedAction
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import ERROR, STATEFUL, Scene
 from paceline.sim.plan_rules import Rule, check_plan
@@ -191,3 +192,30 @@ def test_reported_loop_excuses_contradictory_orders_when_one_side_migrates() -> 
     reported = replace(plan, findings=(Finding(severity="warning", code="order-loop", message=""),))
     assert broken_rules(each_starts_before_the_other_stops, reported) == set()
     assert broken_rules(each_starts_before_the_other_stops, plan) == {Rule.ORDERED}
+
+
+def test_container_may_stop_under_a_dependant_only_when_that_fences_its_guest() -> None:
+    def ordered_in_guest(scene: Scene) -> None:
+        in_guest(scene)
+        scene.constraint("order", first="vm", then="a")
+
+    stop, fenced = plan_of("stop vm n1 > guest-fenced guest").actions
+    fencing = Plan(actions=(stop, replace(fenced, kind=ActionKind.PSEUDO)))
+    assert broken_rules(ordered_in_guest, fencing) == set()
+    assert broken_rules(ordered_in_guest, Plan(actions=(stop,))) == {Rule.ORDERED}
+
+
+@pytest.mark.parametrize("fencing", ["true", "false"])
+@pytest.mark.parametrize(("step", "expected"), [("start a n1", {Rule.ONCE}), ("start b n1", set())])
+def test_copy_counts_when_only_the_record_of_a_node_that_left_shows_it(
+    fencing: str, step: str, expected: set[Rule]
+) -> None:
+    scene = Scene(random.Random(0), nodes=2, stonith_enabled=fencing)
+    ordered(scene)
+    scene.is_now("n2", "down")
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    agent = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
+    stays, left = snapshot.status.nodes
+    left = replace(left, activations=(Activation(resource=ResourceId("a"), agent=agent),))
+    snapshot = replace(snapshot, status=replace(snapshot.status, nodes=(stays, left)))
+    assert {each.rule for each in check_plan(snapshot, plan_of(step))} == expected

@@ -1,9 +1,10 @@
-"""The copies of resources that may be running, according to the nodes' operation histories."""
+"""The copies of resources that may be running, according to histories and activation records."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
+from paceline.model.activation import ActiveRole
 from paceline.model.status import ClusterStatus, HistoryEntry, OperationOutcome
 from paceline.sim.plan_rules.resources import Resource, Resources
 
@@ -67,6 +68,19 @@ def find_copies(status: ClusterStatus, resources: Resources) -> Iterator[Copy]:
                 has_failed_demotion=rows[-1].task == "demote"
                 and not in_flight
                 and state is State.PROMOTED,
+            )
+
+
+def find_recorded(status: ClusterStatus, nodes: Collection[str]) -> Iterator[Copy]:
+    """Yield the copies that activation records show on nodes that cannot be probed."""
+    for node in (each for each in status.nodes if each.name in nodes):
+        for record in node.activations:
+            yield Copy(
+                name=record.resource,
+                node=node.name,
+                is_promoted=record.role is ActiveRole.PROMOTED,
+                has_failed_demotion=False,
+                in_flight="",
             )
 
 

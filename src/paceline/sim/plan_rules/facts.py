@@ -4,7 +4,7 @@ from collections import defaultdict
 
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
-from paceline.sim.plan_rules.copies import Copy, find_copies
+from paceline.sim.plan_rules.copies import Copy, find_copies, find_recorded
 from paceline.sim.plan_rules.graph import Graph
 from paceline.sim.plan_rules.nodes import Members
 from paceline.sim.plan_rules.resources import Resource, Resources
@@ -31,7 +31,13 @@ class Facts:
             if action.kind is ActionKind.RESOURCE and not action.interval_ms:
                 self._operations[self.resources.get(action.resource).name].append(action)
         self._copies: defaultdict[str, list[Copy]] = defaultdict(list)
-        for copy in find_copies(snapshot.status, self.resources):
+        recorded = find_recorded(snapshot.status, self.members.down | self.members.silent)
+        found = {(each.name, each.node): each for each in recorded}
+        self._recorded = set(found)
+        found |= {
+            (each.name, each.node): each for each in find_copies(snapshot.status, self.resources)
+        }
+        for copy in found.values():
             self._copies[self.resources.get(copy.name).name].append(copy)
         self._in_flight = {
             action.id
@@ -86,7 +92,8 @@ class Facts:
             return bool(self.copies(self.resources.get(container)))
         if not self.options.has_fencing:
             # Exemption: with fencing off the user accepts that a lost node counts as stopped.
-            return not self._is_unreachable(copy.node)
+            # The status has no records of a lost node then, only of one that left.
+            return not self._is_unreachable(copy.node) or (copy.name, copy.node) in self._recorded
         # Exemption: requires=quorum or nothing asks for recovery without waiting for fencing.
         is_lost = copy.node in self.fencings or self._is_unreachable(copy.node)
         return resource.requires_fencing or not is_lost
@@ -114,6 +121,13 @@ class Facts:
             return True
         return self._is_emptied(self.resources.containers.get(node, ""), action)
 
+    def is_guest_fenced_by(self, node: str, action: PlannedAction) -> bool:
+        """Say whether the action is the container's stop with which the plan fences a guest."""
+        return self.resources.containers.get(node) == action.resource and any(
+            (each.task, each.node) == ("guest-fenced", node) and self.graph.is_before(action, each)
+            for each in self.plan.actions
+        )
+
     def _is_emptied(self, container: str, action: PlannedAction) -> bool:
         """Say whether a container, if one is named, has been stopped when the action begins."""
         return bool(container) and all(
@@ -123,9 +137,11 @@ class Facts:
         )
 
     def is_managed(self, copy: Copy) -> bool:
-        """Say whether the configuration lets the cluster stop the copy."""
+        """Say whether the cluster may stop the copy, and it was not left behind by its node."""
+        is_unfenced = copy.node not in self.members.unclean and copy.node not in self.fencings
         return (
             self.resources.get(copy.name).is_managed
+            and not (is_unfenced and (copy.name, copy.node) in self._recorded)
             and not self.options.in_maintenance
             and copy.node not in self.members.in_maintenance
         )

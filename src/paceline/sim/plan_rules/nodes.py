@@ -26,6 +26,7 @@ class Members:
         self.names.difference_update(guests, connected)
         self.down: set[str] = set()
         self.unclean: set[str] = set()
+        self.silent = {str(name) for name, each in states.items() if each.is_silent}
         self.in_maintenance: set[str] = set()
         for name, state in states.items():
             sets = configured[name].attributes if name in configured else ()

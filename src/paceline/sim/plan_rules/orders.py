@@ -140,6 +140,9 @@ def _is_left_up(facts: Facts, pair: Pair, copy: Copy, then: PlannedAction) -> bo
     """Say whether a copy that had to stop, or be demoted, first loses what it depends on."""
     if facts.operations_on(copy, pair.first_task) or facts.has_ended(copy, then):
         return False
+    if facts.is_guest_fenced_by(copy.node, then):
+        # Exemption: this stop is how the copy ends, because its guest cannot be asked.
+        return False
     # Exemption: a failed demotion is recovered by a stop, which follows the clone's demotions.
     if pair.first_task == "demote" and (not copy.is_promoted or copy.has_failed_demotion):
         return False
