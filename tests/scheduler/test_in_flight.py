@@ -146,3 +146,18 @@ def test_dependant_waits_for_a_start_when_the_rest_of_that_cloned_group_cannot_s
     scene.constraint("order", first="all", then="app")
     (line,) = (each for each in plan_with_pending(scene, "a", "start") if "start app" in each)
     assert line.endswith("<- start a on n1")
+
+
+def test_resource_stays_in_a_failed_guest_when_its_container_cannot_stop() -> None:
+    scene = Scene(random.Random(0), nodes=2, stonith_enabled="false")
+    monitor = {"name": "monitor", "interval": "10s", "on-fail": "block"}
+    scene.primitive("vm", meta={"remote-node": "guest"}, operations=[monitor])
+    scene.primitive("app")
+    scene.constraint("location", rsc="app", node="n2", score="INFINITY")
+    scene.absent("app", "n1", "n2")
+    scene.seen("guest")
+    scene.ran("app", "guest", "start")
+    scene.ran("vm", "n1", "start")
+    scene.ran("vm", "n1", "monitor", interval_ms=10_000, rc=1)
+    scene.ran("guest", "n1", "monitor", interval_ms=30_000, rc=1)
+    assert not any("start app" in each for each in plan_with_pending(scene, "guest", "stop"))

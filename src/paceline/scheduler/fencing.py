@@ -147,13 +147,16 @@ def _fence_guest(work: Work, node: Node) -> None:
     for stop in stops:
         # A fencing of its host, where that was looked at before, stands for the container's stop.
         fence = work.fences.get(stop.node.name) if stop.node is not None else None
-        tie(fence or stop, point, Tie.ORDER)
+        tie(fence or stop, point, Tie.ORDER | Tie.BLOCKS)
     if is_in_use(node):
         _make_sure(work, container, point)
     for rsc in work.primitives():
         for action in rsc.actions:
             if action.node is node and action.task in ("stop", "demote"):
                 _imply(action, point)
+                if action.task == "stop":
+                    # Unlike a fencing, the container's stop may turn out to be impossible.
+                    tie(point, action, Tie.ORDER | Tie.BLOCKS)
             elif action.task in ("start", "promote") and action.node is not None:
                 _wait_for_fence(work, rsc, action, node, point)
 
