@@ -66,7 +66,7 @@ class Run:
         with self.log.open("wb") as log:
             # In a session of its own: Ctrl-C reaches it once, from `stop`, and it removes its labs.
             self.process = subprocess.Popen(
-                [*PYTEST, f"--reports-to={self._reports}", f"@{tests}"],
+                [*PYTEST, f"--reports-to={self._reports.resolve()}", f"@{tests}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
             )  # fmt: skip
 

@@ -21,7 +21,7 @@ OLD, NEW = (("ip", "10.0.0.1"),), (("ip", "10.0.0.2"),)
         ("monitor", OperationOutcome.DONE, 7, False),
         ("monitor", OperationOutcome.DONE, 0, True),
         ("start", OperationOutcome.DONE, 1, True),
-        ("start", OperationOutcome.DONE, 7, False),
+        ("start", OperationOutcome.DONE, 7, True),
     ],
 )
 def test_resource_runs_until_it_is_certain_that_it_does_not(
@@ -30,14 +30,14 @@ def test_resource_runs_until_it_is_certain_that_it_does_not(
 ) -> None:  # fmt: skip
     book = StartedBook(tmp_path)
     book.begins(make_operation("start", parameters=OLD).action)
-    book.ended(make_operation(task, parameters=NEW).action, outcome, rc)
+    book.ended(book.as_started(make_operation(task, parameters=NEW)).action, outcome, rc)
     for each in (book, StartedBook(tmp_path)):
         assert [one.resource for one in each.started()] == (["R"] if runs else [])
 
 
 @pytest.mark.parametrize(
     ("task", "expected"),
-    [("stop", OLD), ("demote", OLD), ("migrate_to", OLD), ("monitor", NEW), ("start", NEW)],
+    [("stop", OLD), ("demote", OLD), ("migrate_to", OLD), ("monitor", OLD), ("start", NEW)],
 )
 def test_what_runs_is_ended_as_it_was_started(
     tmp_path: Path, make_operation: OperationMaker, task: str, expected: tuple[tuple[str, str], ...]
@@ -50,6 +50,15 @@ def test_what_runs_is_ended_as_it_was_started(
     assert book.as_started(wanted).action.parameters == expected, "it has not taken them over"
     book.ended(make_operation("reload-agent", parameters=NEW).action, OperationOutcome.DONE, 0)
     assert book.as_started(wanted).action.parameters == NEW
+
+
+def test_a_check_with_other_parameters_does_not_end_the_record(
+    tmp_path: Path, make_operation: OperationMaker
+) -> None:
+    book = StartedBook(tmp_path)
+    book.begins(make_operation("start", parameters=OLD).action)
+    book.ended(make_operation("monitor", parameters=NEW).action, OperationOutcome.DONE, 7)
+    assert [one.parameters for one in StartedBook(tmp_path).started()] == [OLD]
 
 
 def test_note_that_was_torn_is_of_nothing_that_runs(
