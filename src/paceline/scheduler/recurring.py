@@ -242,6 +242,10 @@ def check_history(work: Work, rsc: Resource, counts: FailCounts) -> None:
     for node in rsc.running_on:
         if rsc.is_removed or node.can_run() or (node.in_maintenance and node.is_online):
             _check_on(work, rsc, node, counts)
+        elif any(action.is_migratable for action in rsc.actions):
+            # It leaves this node anyway, but with new parameters it must not leave live.
+            for entry in _activating_entries(rsc, node):
+                _check_once(work, rsc, node, entry)
 
 
 def _replace_other_agent(work: Work, rsc: Resource) -> None:
@@ -276,22 +280,35 @@ def _interchangeable(rsc: Resource) -> list[Resource]:
     return [each for each in clone.primitives() if each.agent_id == rsc.agent_id]
 
 
-def _check_on(work: Work, rsc: Resource, node: Node, counts: FailCounts) -> None:
+def _activating_entries(rsc: Resource, node: Node) -> list[HistoryEntry]:
+    """Return the entries that show which parameters the running copy has."""
     entries = rsc.history.get(node.name, ())
     started = -1
     for each in entries:
         if each.task in ("start", "migrate_from") and each.rc == 0:
             started = each.call_id
+    return [
+        each
+        for each in entries[_first_of_this_life(entries) :]
+        if each.task in ("start", "promote", "migrate_from")
+        or (
+            each.task == "monitor"
+            and not each.interval_ms
+            and each.rc in (0, 8)
+            and started < each.call_id
+            and each.rc != each.target_rc
+        )
+    ]
+
+
+def _check_on(work: Work, rsc: Resource, node: Node, counts: FailCounts) -> None:
+    entries = rsc.history.get(node.name, ())
+    activating = _activating_entries(rsc, node)
     for each in entries[_first_of_this_life(entries) :]:
         is_changed_now = False
         if each.interval_ms > 0:
             is_changed_now = _check_recurring(work, rsc, node, each)
-        elif each.task in ("start", "promote", "migrate_from") or (
-            each.task == "monitor"
-            and each.rc in (0, 8)
-            and started < each.call_id
-            and each.rc != each.target_rc
-        ):
+        elif each in activating:
             is_changed_now = _check_once(work, rsc, node, each)
         if is_changed_now and effective_count(work, counts, rsc, node):
             # What failed was another definition: the new one begins with a clean record.

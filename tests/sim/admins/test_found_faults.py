@@ -61,14 +61,15 @@ def test_migrated_copy_is_stopped_when_its_definition_changes_during_the_migrati
 
 
 @NEW_DEFINITIONS
+@pytest.mark.parametrize("move", ["pcs resource ban m", "pcs node standby"])
 def test_resource_restarts_when_it_is_to_move_with_a_new_definition(
-    change: str, identity: str
+    move: str, change: str, identity: str
 ) -> None:
     with calm_cluster() as cluster:
         (source,) = cluster.world.services.nodes_of("m")
         cluster.do(
             "pcs property set maintenance-mode=true",
-            f"pcs resource ban m {source}",
+            f"{move} {source}",
             change,
             "pcs property unset maintenance-mode",
         )
