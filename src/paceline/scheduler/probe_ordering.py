@@ -36,6 +36,7 @@ def order_probes_of_firsts(work: Work) -> None:
                 _probes_before_stops_of_instances(rsc)
             if rsc.kind is Kind.CLONE and rsc.is_promotable:
                 _probes_before_promotions(rsc)
+                _probes_before_demotions(rsc)
     for action in list(work.actions):
         if action.task != "monitor" or action.interval_ms or action.is_optional:
             continue
@@ -70,6 +71,24 @@ def _probes_before_promotions(clone: Resource) -> None:
         for promote in each.actions_of("promote"):
             for probe in probes:
                 tie(probe, promote, Tie.ORDER | Tie.PROBE)
+
+
+def _probes_before_demotions(clone: Resource) -> None:
+    """A group member is demoted after those behind it, which the probes may find promoted."""
+    probes = _probes(clone)
+    for group in clone.children if probes else ():
+        if group.kind is not Kind.GROUP or not group.is_ordered:
+            continue
+        later: set[str] = set()
+        for member in reversed(group.children):
+            for demote, probe in itertools.product(member.actions_of("demote"), probes):
+                if (
+                    probe.node is demote.node
+                    and probe.resource
+                    and probe.resource.agent_id in later
+                ):
+                    tie(probe, demote, Tie.ORDER | Tie.PROBE)
+            later.add(member.agent_id)
 
 
 def _probes(rsc: Resource) -> list[Action]:
