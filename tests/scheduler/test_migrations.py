@@ -1,10 +1,15 @@
-"""Migrations told apart by the cluster's order of events, which files do not have."""
+"""Migrations told apart by the cluster's order of events, and moves that must not be live."""
+
+import random
 
 from checked import schedule
+from lxml import etree
 from msgspec.structs import replace
 from plan_lines import render_plan
 
 from paceline.cib.read import snapshot_of_file
+from paceline.sim.generators.mixed import NOW_S
+from paceline.sim.generators.scene import Scene
 
 CIB = """<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config><cluster_property_set id="o">
@@ -57,3 +62,17 @@ def test_earlier_arrival_does_not_tell_where_a_failed_migration_left_the_resourc
     left = [row(5, "start"), failed.replace('rc-code="0"', 'rc-code="1"')]
     right = [row(2, "migrate_from", TO_N2), row(4, "stop")]
     assert "start vm on n1  <- stop vm on n1, stop vm on n2" in planned(left, right)
+
+
+def test_instance_restarts_instead_of_migrating_while_surplus_instances_run() -> None:
+    scene = Scene(random.Random(0), nodes=3)
+    clone = scene.collective("clone", "vm-clone", clone_max="1")
+    scene.primitive("vm", parent=clone, meta={"allow-migrate": "true"})
+    scene.constraint("location", rsc="vm-clone", node="n3", score="INFINITY")
+    scene.absent("vm", "n3")
+    for node in ("n1", "n2"):
+        scene.ran("vm", node, "start")
+    plan = schedule(snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000))
+    changes = [each for each in plan.actions if each.kind == "resource" and each.task != "monitor"]
+    done = sorted((each.task, each.node) for each in changes)
+    assert done == [("start", "n3"), ("stop", "n1"), ("stop", "n2")]

@@ -20,6 +20,8 @@ def mark_migratable(work: Work, rsc: Resource) -> None:
     source, target = rsc.partial_source, rsc.assigned
     is_partial = rsc.partial_target is not None and rsc.partial_target is target
     if not is_partial:
+        if _has_active_surplus(rsc):
+            return
         source = rsc.running_on[0] if len(rsc.running_on) == 1 else None
     if source is None or target is None or source is target or not can_migrate(rsc, source):
         return
@@ -29,6 +31,14 @@ def mark_migratable(work: Work, rsc: Resource) -> None:
         return
     start.is_migratable = stop.is_migratable = True
     start.migrate_source = source
+
+
+def _has_active_surplus(rsc: Resource) -> bool:
+    """Say whether its clone has too many instances: a start waits for their stops, a move not."""
+    clone = rsc.clone if rsc.allow_migrate else None
+    return clone is not None and any(
+        each.is_removed and each.is_active() for each in clone.primitives()
+    )
 
 
 def can_migrate(rsc: Resource, source: Node) -> bool:
