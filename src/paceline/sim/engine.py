@@ -140,7 +140,7 @@ class SimulatedEngine:
     # What the world does to it.
 
     def configure(self, node_ids: tuple[NodeId, ...]) -> None:
-        """Let every node read another node list; votequorum judges anew by it.
+        """Give every node a new node list, from which votequorum recalculates quorum.
 
         A node that is not in the list keeps the old one, and the others no longer listen to it.
         """

@@ -201,7 +201,7 @@ class Campaign:
         )
 
     def _disturb(self, faults: Round, commands: int) -> int:
-        """Strike and mend while the administrator works; return when the first fault began."""
+        """Inject and repair faults while commands run; return the time of the first fault."""
         time.sleep(_STEADY_SECONDS)
         with ThreadPoolExecutor(1) as beside:
             working = beside.submit(self._administrator.work, commands)
