@@ -5,6 +5,9 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.problem import Kind as Kind
+from paceline.model.problem import Subject as Subject
+
 MOVE, STOP, START, CLEAN_UP, FENCE = "Move", "Stop", "Start", "Clean up", "Fence"
 STANDBY, END_STANDBY = "Standby", "End standby"
 MAINTENANCE, END_MAINTENANCE = "Maintenance", "End maintenance"
@@ -29,22 +32,6 @@ class Level(StrEnum):
 def worst(levels: Iterable[Level]) -> Level:
     """Return the worst of some levels; of none, well."""
     return min(levels, key=lambda level: level.rank, default=Level.WELL)
-
-
-class Kind(StrEnum):
-    """What can be looked at closer. An episode is one line of `paceline history`."""
-
-    CLUSTER = "cluster"
-    NODE = "node"
-    RESOURCE = "resource"
-    EPISODE = "episode"
-
-
-class Subject(Struct, frozen=True):
-    """One thing that can be looked at closer."""
-
-    kind: Kind
-    name: str = ""
 
 
 class Choice(Struct, frozen=True):

@@ -1,0 +1,1 @@
+"""Problems, for every command that shows them. Begin with `gather`."""

@@ -1,0 +1,11 @@
+"""Find what is wrong with a cluster. Pure: `commands.problems.gather` collects the input.
+
+Begin with `finder`. The result is a list of `model.problem.Problem`, one for each root cause.
+
+    known        the input: everything that is known about the cluster
+    finder       `find_problems`, and the list of checks
+    incidents    group problems by root cause, the worst first
+
+To add problems, write a function from `Known` to problems in a module of its own, list it in
+`finder.CHECKS`, and describe its codes in docs/reference/problems.md.
+"""

@@ -1,0 +1,23 @@
+"""The one function that says what is wrong."""
+
+from paceline.display.overview.situation import situation_of
+from paceline.model.problem import Problem
+from paceline.model.snapshot import Snapshot
+from paceline.problems.incidents import group_by_cause
+from paceline.problems.known import Check, Known
+
+CHECKS: tuple[Check, ...] = (
+)  # fmt: skip
+"""Of two problems with one id, the one from the earlier check is kept."""
+
+
+def find_problems(known: Known) -> tuple[Problem, ...]:
+    """Return one problem for each root cause, the worst first, with its consequences inside."""
+    found = (problem for check in CHECKS for problem in check(known))
+    return group_by_cause(found, known.acknowledgements, known.now_ms)
+
+
+def known_from(snapshot: Snapshot) -> Known:
+    """Return what a configuration and its status tell by themselves, without any I/O."""
+    situation = situation_of(snapshot)
+    return Known(snapshot=snapshot, view=situation.view, situation=situation)

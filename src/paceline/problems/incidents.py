@@ -1,0 +1,77 @@
+"""Group problems into incidents: a root cause, with its consequences and their impact."""
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from paceline.model.problem import Acknowledgement, Impact, Problem, ServiceState, Severity
+
+_STATES = tuple(ServiceState)
+
+
+def group_by_cause(
+    problems: Iterable[Problem], acknowledgements: Mapping[str, Acknowledgement], now_ms: int
+) -> tuple[Problem, ...]:
+    """Return the root causes, the worst first and the acknowledged ones last.
+
+    A root takes the severity and the affected services of its consequences, which it lists flat.
+    """
+    by_id: dict[str, Problem] = {}
+    for each in problems:
+        by_id.setdefault(each.id, each)
+    consequences: dict[str, list[Problem]] = {}
+    for each in by_id.values():
+        root = _root_of(each, by_id)
+        consequences.setdefault(root.id, []).extend(() if root is each else (each,))
+    incidents = (_incident(by_id[name], found) for name, found in consequences.items())
+    marked = (_marked(each, acknowledgements.get(each.id), now_ms) for each in incidents)
+    return tuple(sorted(marked, key=_order))
+
+
+def _root_of(problem: Problem, by_id: Mapping[str, Problem]) -> Problem:
+    """Follow the causes. Of problems that cause each other, the one with the least id is root."""
+    path = [problem.id]
+    while cause := next((each for each in by_id[path[-1]].caused_by if each in by_id), None):
+        if cause in path:
+            return by_id[min(path[path.index(cause) :])]
+        path.append(cause)
+    return by_id[path[-1]]
+
+
+def _incident(root: Problem, consequences: Sequence[Problem]) -> Problem:
+    ordered = sorted(map(_safe_first, consequences), key=_order)
+    every = (root, *ordered)
+    return replace(
+        _safe_first(root),
+        severity=min((each.severity for each in every), key=lambda each: each.rank),
+        affected=_worst_impacts(impact for each in every for impact in each.affected),
+        consequences=tuple(ordered),
+    )
+
+
+def _safe_first(problem: Problem) -> Problem:
+    remedies = sorted(dict.fromkeys(problem.remedies), key=lambda each: bool(each.warning))
+    return replace(problem, remedies=tuple(remedies))
+
+
+def _worst_impacts(impacts: Iterable[Impact]) -> tuple[Impact, ...]:
+    """Return one impact for each service: its worst state, with the earliest known beginning."""
+    found: dict[str, Impact] = {}
+    for each in sorted(impacts, key=lambda e: (_STATES.index(e.state), not e.since_ms, e.since_ms)):
+        found.setdefault(each.service, each)
+    return tuple(found.values())
+
+
+def _marked(incident: Problem, acknowledgement: Acknowledgement | None, now_ms: int) -> Problem:
+    """An acknowledgement never hides an outage."""
+    if acknowledgement is None or acknowledgement.until_ms <= now_ms:
+        return incident
+    if incident.severity is Severity.OUTAGE:
+        return incident
+    return replace(incident, acknowledged=acknowledgement)
+
+
+def _order(problem: Problem) -> tuple[bool, int, int]:
+    """Problems of equal weight keep the order of the checks."""
+    down = sum(each.state is not ServiceState.AT_RISK for each in problem.affected)
+    return problem.acknowledged is not None, problem.severity.rank, -down

@@ -1,0 +1,36 @@
+"""The finder's input. A field keeps its default where that knowledge was not gathered."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from paceline.display.overview.situation import Situation
+from paceline.display.status.view import StatusView
+from paceline.model.history import Episode
+from paceline.model.problem import Acknowledgement, Problem
+from paceline.model.snapshot import Snapshot
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Known:
+    """Everything that is known about a cluster at one moment."""
+
+    snapshot: Snapshot
+    view: StatusView
+    situation: Situation | None = None
+    """The scheduler's reasons. They cost one decision, so `pcs status` does without them."""
+    is_live: bool = True
+    """False for a file."""
+    sees_configuration: bool = True
+    """False if ACLs hide some of it from the user: then nothing may be reported as missing."""
+    episodes: Sequence[Episode] = ()
+    """This node's recent history, the newest last."""
+    acknowledgements: Mapping[str, Acknowledgement] = field(default_factory=dict)
+    """By problem id."""
+
+    @property
+    def now_ms(self) -> int:
+        """The moment at which this was gathered."""
+        return self.view.updated_ms
+
+
+Check = Callable[[Known], Iterable[Problem]]
