@@ -56,6 +56,9 @@ To add a command:
    registered by import: the row alone says which module is loaded. Tests compare both.
 4. Add an example to `dispatch/examples.txt`. Help shows it, and a test runs it.
 
+A command that is made of other commands (`init`, `service add`) runs them with `request/steps.py`,
+and asks with `request/questions.py`.
+
 To add an option: name it in the command's `options` as help is to show it, `force` or
 `group=<group id>`, and ask for it: `request.has("force")`, `request.value("group")`.
 

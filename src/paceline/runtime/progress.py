@@ -20,7 +20,7 @@ from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
 from paceline.ports.waits import PREFIX, Look, Reasons, Waits
 
 if TYPE_CHECKING:  # slow to load for the small tools
-    from paceline.commands.dispatch.run import Terminal
+    from paceline.commands.request.contract import Terminal
 
 QUIET_S = 1.0
 """A shorter wait is not worth a word."""

@@ -12,7 +12,7 @@ from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.live_cib import LiveCib
 from paceline.adapters.process.interrupts import SignalInterrupts
-from paceline.commands.dispatch.run import Terminal
+from paceline.commands.request.contract import Terminal
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import TOOLS, Runs, load_tool, tells_waits

@@ -4,7 +4,6 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Protocol
 
 from paceline import PCS_RELEASE, __version__
 from paceline.commands.dispatch.reading import own_options, read_words
@@ -12,7 +11,15 @@ from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, wi
 from paceline.commands.dispatch.routing import Route, known_prefix, next_words, suggest
 from paceline.commands.dispatch.table import AREAS, SUMMARIES, commands_of
 from paceline.commands.dispatch.usage import overview, usage_of
-from paceline.commands.request.contract import Command, Outcome, Ports, Request, Style, UsageError
+from paceline.commands.request.contract import (
+    Command,
+    Outcome,
+    Ports,
+    Request,
+    Style,
+    Terminal,
+    UsageError,
+)
 from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.options import ParsedWords
@@ -23,23 +30,8 @@ from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
 from paceline.model.safe_output import safe_output
+from paceline.ports.cib_store import CibStore
 from paceline.ports.waits import SILENT, Waits
-
-
-class Terminal(Protocol):
-    """The user's end: two outputs and a question."""
-
-    def out(self, text: str) -> None:
-        """Show text on standard output, as it is."""
-        ...
-
-    def err(self, text: str) -> None:
-        """Show text on standard error, as it is."""
-        ...
-
-    def ask(self, prompt: str, *, is_secret: bool) -> str:
-        """Ask the user. Raises UsageError where nobody can answer."""
-        ...
 
 
 class _SafeTerminal:
@@ -214,6 +206,7 @@ def _run_command(
     try:
         _check_options(route.command, given)
         ports = make_ports(_places(route.command, request, session))
+        ports = replace(ports, run_command=partial(_run_step, session, make_ports))
         outcome = _carry_out(route.command, request, ports)
     except ErrorsHaveOccurredError:
         last_words = [CLOSING_LINE.format(program=session.program)]
@@ -241,6 +234,23 @@ def _run_command(
     if outcome.status is not None:
         return outcome.status
     return 1 if has_error or findings.has_errors() else 0
+
+
+def _run_step(
+    session: Session,
+    make_ports: PortsMaker,
+    words: Sequence[str],
+    terminal: Terminal,
+    cib: CibStore | None,
+) -> int:
+    """Run a command for another command. It passes the same access check as if it were typed."""
+
+    def ports_for(places: Places) -> Ports:
+        # A front end ends the whole process at `limit_ms`, but --wait=N limits only this step.
+        ports = make_ports(replace(places, limit_ms=None))
+        return ports if cib is None else replace(ports, cib=cib)
+
+    return run_words(words, session=session, terminal=terminal, make_ports=ports_for)
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:

@@ -1,10 +1,10 @@
 """What a command is: its declaration, what it is given, what it gives back."""
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum
-from typing import TYPE_CHECKING, NoReturn
+from typing import TYPE_CHECKING, NoReturn, Protocol
 
 from paceline.model.errors import InvariantError, PacelineError, refusal
 from paceline.model.findings import Findings
@@ -65,6 +65,22 @@ class UsageError(PacelineError):
         self.message = message
         self.hint = hint
         self.shows_usage = not message if shows_usage is None else shows_usage
+
+
+class Terminal(Protocol):
+    """The user's end: two outputs and a question."""
+
+    def out(self, text: str) -> None:
+        """Show text on standard output, as it is."""
+        ...
+
+    def err(self, text: str) -> None:
+        """Show text on standard error, as it is."""
+        ...
+
+    def ask(self, prompt: str, *, is_secret: bool) -> str:
+        """Ask the user. Raises UsageError where nobody can answer."""
+        ...
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -128,6 +144,10 @@ def _no_machine() -> NoReturn:
     raise InvariantError("there is no machine behind these ports")
 
 
+def _no_commands(_words: Sequence[str], _terminal: Terminal, _cib: CibStore | None) -> int:
+    raise InvariantError("only the dispatcher can run commands")
+
+
 def _no_agents() -> "AgentRunner":
     raise InvariantError("no agents can be run here")
 
@@ -170,6 +190,8 @@ class Ports:
     interrupts: Interrupts = NO_INTERRUPTS
     read_before_change: Callable[[], CibSnapshot | None] = lambda: None
     """The running cluster as it was before this command first changed it; None until then."""
+    run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands
+    """Runs another command, optionally on another CIB, and returns its status. See `steps`."""
     open_node: Callable[[], "Node"]
     open_peers: Callable[[], "Peers"]
     open_engine_tools: Callable[[], "EngineTools"]

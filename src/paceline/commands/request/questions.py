@@ -1,0 +1,103 @@
+"""Ask questions whose answers can also be given as options.
+
+An option always wins. Without it the user is asked on a terminal, again after an invalid answer.
+Without a terminal the default is taken, and if there is none the error names the option.
+"""
+
+from collections.abc import Callable, Sequence
+
+from paceline.commands.request.contract import Ports, Request
+from paceline.model.errors import InvalidRequestError, refusal
+
+ATTEMPTS_MAX = 3
+_YES, _NO = ("yes", "y"), ("no", "n")
+
+
+def ask_value(
+    request: Request,
+    option: str,
+    question: str,
+    *,
+    default: str | None = None,
+    choices: Sequence[str] = (),
+    find_problem: Callable[[str], str] = lambda _answer: "",
+) -> str:
+    """Return the value of `--OPTION VALUE`, or ask for it. Raises InvalidRequestError.
+
+    `find_problem` returns why an answer is invalid, or "".
+    """
+
+    def problem_of(answer: str) -> str:
+        if choices and answer not in choices:
+            return f"'{answer}' is not one of: {', '.join(choices)}"
+        return find_problem(answer) if answer or default == "" else "a value is required"
+
+    given = request.value(option)
+    if given is None and not request.is_terminal:
+        if default is None:
+            raise _unanswered(question, f"--{option} {'|'.join(choices) or 'VALUE'}")
+        given = default
+    if given is not None:
+        if problem := problem_of(given):
+            raise refusal("invalid-answer", f"--{option}: {problem}")
+        return given
+    prompt = question + (f" ({', '.join(choices)})" if choices else "")
+    prompt += f" [{default}]: " if default else ": "
+    return _ask_until_valid(request, prompt, default or "", problem_of)
+
+
+def ask_yes_no(request: Request, option: str, question: str, *, default: bool) -> bool:
+    """Return the answer of an option declared as `OPTION[=yes|no]`, or ask for it.
+
+    `default` is what Enter means. Without a terminal and without the option the answer is no: a
+    script never agrees to something that it did not name.
+    """
+
+    def problem_of(answer: str) -> str:
+        return "" if answer.lower() in (*_YES, *_NO) else f"'{answer}' is neither yes nor no"
+
+    answer = request.value(option)
+    if answer is None and not request.is_terminal:
+        return False
+    if answer is None:
+        prompt = f"{question} [{'Y/n' if default else 'y/N'}] "
+        answer = _ask_until_valid(request, prompt, "yes" if default else "no", problem_of)
+    elif problem := problem_of(answer or "yes"):
+        raise refusal("invalid-answer", f"--{option}: {problem}")
+    return answer.lower() not in _NO
+
+
+def ask_secret(request: Request, ports: Ports, option: str, question: str) -> str:
+    """Return the first line of the file of `--OPTION FILE`, or ask without echo.
+
+    The secret itself is never an option, because all users can read the process list.
+    """
+    path = request.value(option)
+    if path is None and not request.is_terminal:
+        raise _unanswered(question, f"--{option} FILE")
+    secret = request.ask(f"{question}: ", True) if path is None else ports.files.read(path)
+    if not (line := secret.partition("\n")[0].removesuffix("\r")):
+        raise refusal("invalid-answer", f"{path or question}: the password is empty")
+    return line
+
+
+def _ask_until_valid(
+    request: Request, prompt: str, default: str, problem_of: Callable[[str], str]
+) -> str:
+    request.progress("")
+    problem = ""
+    for _attempt in range(ATTEMPTS_MAX):
+        if problem:
+            request.progress(f"Invalid answer: {problem}")
+        answer = request.ask(prompt, False).strip() or default
+        if not (problem := problem_of(answer)):
+            return answer
+    raise refusal("invalid-answer", problem)
+
+
+def _unanswered(question: str, usage: str) -> InvalidRequestError:
+    return refusal(
+        "answer-missing",
+        f"cannot ask for '{question}' without a terminal",
+        advice=f"Give the answer as an option: {usage}",
+    )

@@ -1,0 +1,177 @@
+"""Run existing commands as the steps of a composite command, such as `init` or `service add`.
+
+Each step is printed as `+ pcs ...` with its secrets masked, and passes the same access check as a
+typed command. With `--dry-run` the steps are printed and nothing is changed. A step runs in this
+process, so its arguments never appear in the process list. It must not be `is_in_place`, unless
+the composite command is too.
+"""
+
+import shlex
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from paceline.cib.tree import Element, parse_cib, serialize
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.edit import edit_cib
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.secret_names import MASK, is_password
+from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
+
+DRY_RUN_NOTICE = "Dry run: nothing was changed."
+_CLOSING_LINE = "Error: Errors have occurred"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StepResult:
+    """The exit status and the output of a command."""
+
+    status: int = 0
+    out: str = ""
+    err: str = ""
+
+    @property
+    def is_ok(self) -> bool:
+        """Say whether the command succeeded."""
+        return self.status == 0
+
+
+@dataclass(slots=True)
+class CibInMemory:
+    """A copy of the configuration, on which commands can be tried."""
+
+    document: bytes
+    is_live: bool = False
+
+    def read(self) -> CibSnapshot:
+        """Return the copy."""
+        return CibSnapshot(document=self.document, version="")
+
+    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
+        """Replace the copy."""
+        self.document = document
+        return PushOutcome()
+
+
+@dataclass(slots=True, kw_only=True)
+class _StepTerminal:
+    """Keeps a step's output, shows its standard output if wanted, and answers its questions."""
+
+    request: Request
+    is_shown: bool
+    answers: list[str] = field(default_factory=list)
+    out_text: str = ""
+    err_text: str = ""
+
+    def out(self, text: str) -> None:
+        self.out_text += text
+        if self.is_shown:
+            for line in text.splitlines():
+                self.request.progress(f"  {line}")
+
+    def err(self, text: str) -> None:
+        self.err_text += text
+
+    def ask(self, prompt: str, *, is_secret: bool) -> str:
+        return self.answers.pop(0) if self.answers else self.request.ask(prompt, is_secret)
+
+
+def command_line(words: Sequence[str], program: str = "pcs") -> str:
+    """Return a command as it can be typed, with the values of passwords masked."""
+
+    def shown(word: str) -> str:
+        name, _, value = word.partition("=")
+        return f"{name}={MASK}" if is_password(name, value) else shlex.quote(word)
+
+    return " ".join((program, *map(shown, words)))
+
+
+class Steps:
+    """The steps of one composite command. It declares the option `dry-run`."""
+
+    def __init__(self, request: Request, ports: Ports) -> None:
+        """Run steps for this request."""
+        self._request, self._ports = request, ports
+        self.is_dry_run = request.has("dry-run")
+        self._dry_document: bytes | None = None
+
+    def run(self, *words: str, answers: Sequence[str] = ()) -> StepResult:
+        """Print and run a command. Raises InvalidRequestError with its errors if it fails.
+
+        `answers` answer its first questions, such as a password; the user answers the rest.
+        """
+        result = self.attempt(*words, answers=answers)
+        if not result.is_ok:
+            raise step_failure(words, result)
+        return result
+
+    def attempt(self, *words: str, answers: Sequence[str] = ()) -> StepResult:
+        """Like `run`, but return a failure instead of raising it. Its errors are not shown."""
+        self._request.progress(f"+ {command_line(words)}")
+        if self.is_dry_run:
+            return StepResult()
+        terminal = _StepTerminal(request=self._request, is_shown=True, answers=list(answers))
+        result = self._call(words, terminal, None)
+        if result.is_ok:
+            self._warn(result)
+        return result
+
+    def read(self, *words: str) -> StepResult:
+        """Run a command that changes nothing, also in a dry run. Nothing is printed."""
+        return self._call(words, _StepTerminal(request=self._request, is_shown=False), None)
+
+    def configure(self, commands: Sequence[Sequence[str]]) -> None:
+        """Print commands that edit the CIB, and apply all of them as one change, or none.
+
+        They run on a copy, as with `-f FILE`, so they cannot use `--wait`. A dry run checks them on
+        a copy that has its earlier changes. Raises InvalidRequestError, UnreachableError.
+        """
+        for words in commands:
+            self._request.progress(f"+ {command_line(words)}")
+        if self.is_dry_run:
+            before = self._dry_document or self._ports.cib.read().document
+            self._dry_document = self._play(commands, before)
+            return
+
+        def change(root: Element) -> str:
+            played = parse_cib(self._play(commands, serialize(root)))
+            root[:] = list(played)
+            return ""
+
+        edit_cib(self._request, self._ports, change)
+        self._request.progress("")
+
+    def do(self, description: str, action: Callable[[], object]) -> None:
+        """Print and do a step that is no pcs command: `worker2: systemctl disable apache2`."""
+        self._request.progress(f"+ {description}")
+        if not self.is_dry_run:
+            action()
+
+    def _play(self, commands: Sequence[Sequence[str]], document: bytes) -> bytes:
+        copy = CibInMemory(document)
+        for words in commands:
+            result = self._call(words, _StepTerminal(request=self._request, is_shown=False), copy)
+            if not result.is_ok:
+                raise step_failure(words, result)
+            self._warn(result)
+        return copy.document
+
+    def _call(
+        self, words: Sequence[str], terminal: _StepTerminal, cib: CibStore | None
+    ) -> StepResult:
+        status = self._ports.run_command(words, terminal, cib)
+        return StepResult(status=status, out=terminal.out_text, err=terminal.err_text)
+
+    def _warn(self, result: StepResult) -> None:
+        if text := result.err.strip():
+            self._request.findings.inform("step-output", _indented(text))
+
+
+def step_failure(words: Sequence[str], result: StepResult, advice: str = "") -> InvalidRequestError:
+    """Return the error for a failed step: the command, and the errors that it printed."""
+    lines = [line for line in result.err.splitlines() if not line.startswith(_CLOSING_LINE)]
+    said = _indented("\n".join(lines).strip() or f"exit status {result.status}")
+    return refusal("step-failed", f"'{command_line(words)}' failed:\n{said}", advice=advice)
+
+
+def _indented(text: str) -> str:
+    return "\n".join(f"  {line}" for line in text.splitlines())
