@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 
 import msgspec
+from tests.commands.system_in_memory import MemorySystem
 
 from paceline.adapters.clients.peer_https import LinkError, decode_answer
 from paceline.adapters.history.reader import HistoryFileReader
@@ -95,6 +96,7 @@ class MemoryNode:
     watchdog_fencing_ms: int = 0
     resolves: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """Names that lead elsewhere on this node than the network has them."""
+    system: MemorySystem = field(default_factory=MemorySystem)
 
     # ---- services ----
 
@@ -477,6 +479,7 @@ class MemoryNetwork:
             cluster_text=found,
             booth=found,
             rights=found,
+            system=found.system,
         )
 
 

@@ -10,6 +10,7 @@ from paceline.model.rights import Right
 from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
 from paceline.ports.history import HistoryStore
+from paceline.ports.host_calls import HostSystem
 from paceline.ports.node_calls import (
     DatagramsTried,
     FileName,
@@ -283,3 +284,4 @@ class Node:
     booth: BoothTools
     rights: Rights
     past: HistoryStore
+    system: HostSystem

@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from paceline.model.rights import Right
 from paceline.model.ring_record import Seen
+from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
 
 INSTANCE_LENGTH_MAX = 128
 """The name of one file among several of a kind."""
@@ -553,6 +554,8 @@ NodeRequest = (
     | ReadStatus
     | MeasureStandstill
     | ReadRing
+    | InspectHost
+    | ChangeHost
 )
 NodeAnswer = (
     Hello
@@ -571,6 +574,8 @@ NodeAnswer = (
     | StatusRead
     | StandstillMeasured
     | RingRead
+    | HostInspected
+    | HostChanged
 )
 
 KEYS = frozenset({
@@ -602,6 +607,8 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("status", ReadStatus, StatusRead, Right.EVERYTHING),
     ("standstill", MeasureStandstill, StandstillMeasured, Right.READ),
     ("ring", ReadRing, RingRead, Right.READ),
+    ("inspect-host", InspectHost, HostInspected, Right.READ),
+    ("change-host", ChangeHost, HostChanged, Right.MEMBER),
 )
 """Name on the wire, request, answer, and what who asks needs: more than nothing is a token."""
 
@@ -618,4 +625,17 @@ def right_of(request: NodeRequest) -> Right:
         FileName.BOOTH_KEY in request.names or FileName.DAEMON_SETTINGS in request.names
     ):
         return Right.EVERYTHING
+    if isinstance(request, InspectHost) and request.is_privileged:
+        return Right.MEMBER
     return _RIGHTS[type(request)]
+
+
+def user_right_of(request: NodeRequest) -> Right:
+    """Return what the user of a command needs for this node to make the call.
+
+    A token alone never reads files or runs programs. A member does that for its commands, which
+    choose the files and programs, if their user has the right to everything.
+    """
+    right = right_of(request)
+    is_host_call = isinstance(request, InspectHost | ChangeHost)
+    return Right.EVERYTHING if is_host_call and right is Right.MEMBER else right

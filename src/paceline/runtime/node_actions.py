@@ -11,6 +11,7 @@ from paceline.model.corosync_conf import parse_corosync_conf, read_names
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
 from paceline.model.sbd_devices import devices_in, parse
+from paceline.ports.host_calls import ChangeHost, InspectHost
 from paceline.ports.node import LoginVerdict, Node
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -122,6 +123,10 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return node.look.measure_standstill(request.for_ms)
         case ReadRing():
             return _read_ring(request, node)
+        case InspectHost():
+            return node.system.inspect(request)
+        case ChangeHost():
+            return node.system.change(request.change)
         case ProbePeers():
             _check_count(len(request.targets))
             _check_ports(port for _, _, port in request.targets)

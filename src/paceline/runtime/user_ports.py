@@ -12,7 +12,7 @@ from paceline.model.rights import Right
 from paceline.ports.agents import AgentRunner
 from paceline.ports.checkpoints import Checkpoint, Checkpoints
 from paceline.ports.node import Rights
-from paceline.ports.node_calls import KnownHost, NodeRequest, right_of
+from paceline.ports.node_calls import KnownHost, NodeRequest, user_right_of
 from paceline.ports.peers import CALL_MS_MAX, AnswerT, Greeting, PeerProblem, Peers, Place
 from paceline.runtime.history_ports import ReadableEpisodes, ReadableHistory
 from paceline.runtime.wiring import make_ports
@@ -123,7 +123,7 @@ class CheckedPeers:
         wait_ms_max: int = CALL_MS_MAX,
         meanwhile: Callable[[], None] | None = None,
     ) -> Iterator[tuple[str, AnswerT | PeerProblem]]:
-        for right in {right_of(request): None for _, request in requests}:
+        for right in {user_right_of(request): None for _, request in requests}:
             self._check(right)
         return self._peers.ask(
             requests, answer, hosts=hosts, wait_ms_max=wait_ms_max, meanwhile=meanwhile

@@ -85,6 +85,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
     from paceline.adapters.host.facts import LocalHostLook
     from paceline.adapters.host.node_files import LocalNodeFiles
     from paceline.adapters.host.status_text import StatusProgram
+    from paceline.adapters.host.system import LocalSystem
     from paceline.adapters.host.systemctl import SystemctlServices
     from paceline.adapters.node_paths import node_paths
     from paceline.adapters.programs.booth import BoothProgram
@@ -108,6 +109,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         cluster_text=StatusProgram(environment),
         booth=BoothProgram(environment, waits),
         past=make_history(environment),
+        system=LocalSystem(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
 

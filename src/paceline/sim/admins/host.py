@@ -76,6 +76,7 @@ class Host:
             booth=absent,
             rights=absent,
             past=absent,
+            system=absent,
         )
 
     # The port `TextFiles`.

@@ -1,0 +1,300 @@
+"""Inspect and change this node's operating system, for the calls of `ports.host_calls`."""
+
+import contextlib
+import glob
+import json
+import os
+import pwd
+import re
+import shutil
+import stat
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import assert_never
+
+from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
+from paceline.adapters.host.systemctl import SEARCH_PATH
+from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
+from paceline.adapters.storage.durable_files import sync_folder
+from paceline.model.errors import refusal
+from paceline.ports.host_calls import (
+    ITEMS_MAX,
+    TEXT_BYTES_MAX,
+    DiskState,
+    HostChange,
+    HostChanged,
+    HostInspected,
+    InspectHost,
+    Listener,
+    MakeDirectory,
+    PathKind,
+    PathState,
+    RemoveFile,
+    RunProgram,
+    UnitState,
+    WriteFile,
+)
+
+ASK_MS_MAX = 20_000
+_FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
+_BLKID_NOTHING_FOUND = 2
+_UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
+
+
+class LocalSystem:
+    """This machine."""
+
+    def __init__(self, environment: Mapping[str, str]) -> None:
+        """Programs get only PATH and Paceline's own variables."""
+        self._path = ":".join(filter(None, (environment.get("PATH"), SEARCH_PATH)))
+        self._environment = {
+            "PATH": self._path,
+            "LC_ALL": "C.UTF-8",
+            **{name: value for name, value in environment.items() if name.startswith("PACELINE_")},
+        }
+
+    def inspect(self, request: InspectHost) -> HostInspected:
+        """Look at what is named. Raises InvalidRequestError."""
+        paths = (*request.paths, *request.files, *request.disks)
+        if max(len(request.programs), len(request.units), len(paths)) > ITEMS_MAX:
+            raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
+        for path in paths:
+            _check_path(path)
+        return HostInspected(
+            family=_family(),
+            programs={name: found for name in request.programs if (found := self._which(name))},
+            units=self._units(request.units),
+            paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
+            disks={path: self._disk(path) for path in request.disks if _is_disk(path)},
+            addresses=self._addresses() if request.with_network else (),
+            listeners=self._listeners() if request.with_network else (),
+        )
+
+    def change(self, change: HostChange) -> HostChanged:
+        """Make a change. Raises InvalidRequestError."""
+        if isinstance(change, RunProgram):
+            return self._run_program(change)
+        _check_path(change.path)
+        try:
+            match change:
+                case WriteFile():
+                    _write(change)
+                case RemoveFile():
+                    Path(change.path).unlink(missing_ok=True)
+                case MakeDirectory():
+                    _make_directory(change)
+                case _:
+                    assert_never(change)
+        except OSError as error:
+            message = f"cannot change {change.path}: {error.strerror or error}"
+            raise refusal("file-not-written", message) from error
+        return HostChanged()
+
+    def _run_program(self, change: RunProgram) -> HostChanged:
+        if not change.argv or any("\0" in word for word in change.argv):
+            raise refusal("bad-request", "the command is empty or contains a NUL character")
+        program = self._which(change.argv[0])
+        if not program:
+            return HostChanged(status=RC_NOT_STARTED, err=f"{change.argv[0]}: command not found")
+        account = _account(change.user)
+        argv = ("env", "--chdir=/", f"HOME={account.pw_dir}", program, *change.argv[1:])
+        if account.pw_uid != os.geteuid():
+            ids = (f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", "--init-groups")
+            argv = ("setpriv", *ids, *argv)
+        try:
+            done = self._run(*argv, timeout_ms=change.timeout_ms, stdin=change.stdin.encode())
+        except ValueError as error:
+            raise refusal("too-large", str(error)) from error
+        return HostChanged(
+            status=done.rc,
+            out=done.out[-TEXT_BYTES_MAX:].decode(errors="replace"),
+            err=done.err[-TEXT_BYTES_MAX:].decode(errors="replace"),
+            has_timed_out=done.has_timed_out,
+        )
+
+    def _which(self, name: str) -> str:
+        if "\0" in name or ("/" in name and not name.startswith("/")):
+            return ""
+        return shutil.which(name, path=self._path) or ""
+
+    def _run(self, *argv: str, timeout_ms: int = ASK_MS_MAX, stdin: bytes = b"") -> Completed:
+        program = self._which(argv[0]) or argv[0]
+        return run_bounded((program, *argv[1:]), self._environment, timeout_ms, stdin)
+
+    def _units(self, names: Sequence[str]) -> dict[str, UnitState]:
+        states = dict.fromkeys(names, UnitState())
+        # systemd refuses the whole question if it has a template without an instance.
+        valid = [name for name in states if _UNIT.fullmatch(name) and "@." not in unit_name(name)]
+        if not valid:
+            return states
+        properties = "--property=LoadState,ActiveState,UnitFileState"
+        shown = self._run("systemctl", "show", properties, *map(unit_name, valid)).out.decode()
+        paragraphs = shown.split("\n\n")
+        for index, name in enumerate(valid):
+            lines = paragraphs[index].splitlines() if index < len(paragraphs) else []
+            found = dict(line.split("=", 1) for line in lines if "=" in line)
+            load = found.get("LoadState")
+            states[name] = UnitState(
+                is_installed=load == "loaded" if load else has_unit_file(name, UNIT_FOLDERS),
+                is_enabled=found.get("UnitFileState") == "enabled",
+                is_active=found.get("ActiveState") in ("active", "activating", "reloading"),
+            )
+        return states
+
+    def _disk(self, path: str) -> DiskState:
+        mounts = self._run("findmnt", "-nr", "-o", "TARGET", "--source", path).out
+        mounted_at = tuple(mounts.decode(errors="replace").split())
+        # blkid gives the same exit status for an empty device and for one that it cannot open.
+        try:
+            with open(path, "rb", buffering=0) as device:
+                device.read(512)
+                size = device.seek(0, os.SEEK_END)
+        except OSError as error:
+            return DiskState(mounted_at=mounted_at, problem=error.strerror or str(error))
+        done = self._run("blkid", "--probe", "--output", "export", path)
+        if done.rc not in (0, _BLKID_NOTHING_FOUND):
+            problem = done.err.decode(errors="replace").strip() or f"blkid exited with {done.rc}"
+            return DiskState(size_bytes=size, mounted_at=mounted_at, problem=problem)
+        lines = done.out.decode(errors="replace").splitlines()
+        found = dict(line.split("=", 1) for line in lines if "=" in line)
+        table = f"{found['PTTYPE']} partition table" if "PTTYPE" in found else ""
+        return DiskState(
+            content=found.get("TYPE") or table,
+            uuid=found.get("UUID", ""),
+            size_bytes=size,
+            mounted_at=mounted_at,
+        )
+
+    def _addresses(self) -> tuple[str, ...]:
+        try:
+            rows = json.loads(self._run("ip", "-json", "address", "show", "up").out or b"[]")
+        except ValueError:
+            return ()
+        return tuple(
+            f"{found['local']}/{found['prefixlen']}"
+            for row in rows
+            for found in row.get("addr_info", ())
+            if found.get("scope") == "global"
+        )
+
+    def _listeners(self) -> tuple[Listener, ...]:
+        return parse_listeners(self._run("ss", "-Hltnp").out.decode(errors="replace"))
+
+
+def parse_listeners(text: str) -> tuple[Listener, ...]:
+    """Read the output of `ss -Hltnp`."""
+    found = []
+    for words in (line.split() for line in text.splitlines()):
+        address, _, port = words[3].rpartition(":") if len(words) > 3 else ("", "", "")
+        if port.isdecimal():
+            address = address.partition("%")[0].strip("[]")
+            program = re.search(r'\("([^"]*)"', " ".join(words[5:]))
+            found.append(
+                Listener(
+                    address="*" if address in ("0.0.0.0", "::") else address,
+                    port=int(port),
+                    program=program[1] if program else "",
+                )
+            )
+    return tuple(dict.fromkeys(found))
+
+
+def _family() -> str:
+    with contextlib.suppress(OSError):
+        text = Path("/etc/os-release").read_text(encoding="utf-8")
+        names = " ".join(re.findall(r"^ID(?:_LIKE)?=(.*)", text, re.MULTILINE))
+        return next((family for name, family in _FAMILIES.items() if name in names), "")
+    return ""
+
+
+def _check_path(path: str) -> None:
+    if not path.startswith("/") or "\0" in path:
+        raise refusal("bad-path", f"{path!r} is not an absolute path")
+
+
+def _is_disk(path: str) -> bool:
+    with contextlib.suppress(OSError):
+        return stat.S_ISBLK(os.stat(path).st_mode)
+    return False
+
+
+def _paths(patterns: Sequence[str], *, with_text: bool) -> dict[str, PathState]:
+    found = {}
+    for pattern in patterns:
+        for path in sorted(glob.glob(pattern))[:ITEMS_MAX]:
+            try:
+                found[path] = _path_state(path, with_text=with_text)
+            except FileNotFoundError:
+                continue  # A dangling link.
+            except OSError as error:
+                raise refusal("file-not-read", f"cannot read {path}: {error.strerror}") from error
+    return found
+
+
+def _path_state(path: str, *, with_text: bool) -> PathState:
+    status, space = os.stat(path), os.statvfs(path)
+    kind, is_empty, text = PathKind.OTHER, False, ""
+    if stat.S_ISDIR(status.st_mode):
+        with os.scandir(path) as entries:
+            kind, is_empty = PathKind.DIRECTORY, next(entries, None) is None
+    elif stat.S_ISBLK(status.st_mode):
+        kind = PathKind.BLOCK_DEVICE
+    elif stat.S_ISREG(status.st_mode):
+        kind, is_empty = PathKind.FILE, status.st_size == 0
+        if with_text:
+            with open(path, "rb") as file:
+                content = file.read(TEXT_BYTES_MAX + 1)
+            if len(content) > TEXT_BYTES_MAX:
+                raise refusal("too-large", f"{path} is larger than {TEXT_BYTES_MAX} bytes")
+            text = content.decode(errors="replace")
+    try:
+        owner = pwd.getpwuid(status.st_uid).pw_name
+    except KeyError:
+        owner = str(status.st_uid)
+    return PathState(
+        kind=kind,
+        owner=owner,
+        is_empty=is_empty,
+        is_mount_point=os.path.ismount(path),
+        free_bytes=space.f_bavail * space.f_frsize,
+        text=text,
+    )
+
+
+def _account(user: str) -> pwd.struct_passwd:
+    try:
+        return pwd.getpwnam(user)
+    except (KeyError, ValueError) as error:
+        raise refusal("no-user", f"the user '{user}' does not exist") from error
+
+
+def _write(change: WriteFile) -> None:
+    """Replace the file atomically. Links are not followed: the directory may be a user's."""
+    account, path = _account(change.owner), Path(change.path)
+    new = path.with_name(f".{path.name}.{os.urandom(4).hex()}.new")
+    try:
+        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+            os.fchown(file.fileno(), account.pw_uid, account.pw_gid)
+            os.fchmod(file.fileno(), change.mode & 0o777)
+            file.write(change.text.encode())
+            file.flush()
+            os.fsync(file.fileno())
+        new.replace(path)
+    finally:
+        new.unlink(missing_ok=True)
+    sync_folder(path.parent)
+
+
+def _make_directory(change: MakeDirectory) -> None:
+    account, path = _account(change.owner), Path(change.path)
+    if path.is_dir():
+        return
+    if not path.parent.is_dir():
+        _make_directory(MakeDirectory(path=str(path.parent)))
+    path.mkdir(mode=0o700)
+    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+    try:
+        os.fchown(descriptor, account.pw_uid, account.pw_gid)
+        os.fchmod(descriptor, change.mode & 0o7777)
+    finally:
+        os.close(descriptor)

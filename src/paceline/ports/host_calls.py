@@ -1,0 +1,175 @@
+"""Calls that inspect and prepare a node's operating system: programs, units, ports and files.
+
+They are rows of `node_calls.CALLS`. Reading files and changing anything is reserved for members of
+the cluster, on behalf of users who have the right to everything.
+"""
+
+from enum import StrEnum
+from typing import Protocol
+
+from msgspec import Struct
+
+ITEMS_MAX = 512
+"""Names of one kind in a request."""
+TEXT_BYTES_MAX = 1 << 20
+"""A file that is read, or one output of a program."""
+
+
+class InspectHost(Struct, frozen=True, kw_only=True):
+    """Look at a node; nothing is changed. Only what is named is looked at.
+
+    `programs` are names to find in the system's PATH, or absolute paths. `paths` and `files` may
+    be glob patterns; of `files` the text is returned too. `disks` are block devices.
+    """
+
+    programs: tuple[str, ...] = ()
+    units: tuple[str, ...] = ()
+    paths: tuple[str, ...] = ()
+    files: tuple[str, ...] = ()
+    disks: tuple[str, ...] = ()
+    with_network: bool = False
+
+    @property
+    def is_privileged(self) -> bool:
+        """Say whether the answer can hold something that only root may see."""
+        return bool(self.paths or self.files or self.disks)
+
+
+class UnitState(Struct, frozen=True, kw_only=True):
+    """A systemd unit. `is_enabled` means that it starts at boot."""
+
+    is_installed: bool = False
+    is_enabled: bool = False
+    is_active: bool = False
+
+
+class PathKind(StrEnum):
+    """What a path leads to, after following links."""
+
+    FILE = "file"
+    DIRECTORY = "directory"
+    BLOCK_DEVICE = "block-device"
+    OTHER = "other"
+
+
+class PathState(Struct, frozen=True, kw_only=True):
+    """A path that exists. `text` is set for the `files` of the request."""
+
+    kind: PathKind
+    owner: str = ""
+    is_empty: bool = False
+    is_mount_point: bool = False
+    free_bytes: int = 0
+    text: str = ""
+
+    def __repr__(self) -> str:
+        """Leave the text out: it may hold a password."""
+        return f"PathState({self.kind.value})"
+
+
+class DiskState(Struct, frozen=True, kw_only=True):
+    """A block device that exists.
+
+    `content` is blkid's name for a file system, volume or partition table, and "" if it found no
+    signature. If the device cannot be read, as on a DRBD secondary, `problem` says why.
+    """
+
+    content: str = ""
+    uuid: str = ""
+    size_bytes: int = 0
+    mounted_at: tuple[str, ...] = ()
+    problem: str = ""
+
+
+class Listener(Struct, frozen=True, kw_only=True):
+    """A listening TCP socket. `address` is `*` for all; `program` is "" for the kernel."""
+
+    address: str
+    port: int
+    program: str = ""
+
+
+class HostInspected(Struct, frozen=True, kw_only=True):
+    """What was found. Programs, paths and disks that do not exist are left out.
+
+    `family` is `debian`, `redhat`, `suse` or "". `addresses` (`192.168.222.31/24`) and `listeners`
+    are set with `with_network`.
+    """
+
+    family: str = ""
+    programs: dict[str, str] = {}
+    units: dict[str, UnitState] = {}
+    paths: dict[str, PathState] = {}
+    disks: dict[str, DiskState] = {}
+    addresses: tuple[str, ...] = ()
+    listeners: tuple[Listener, ...] = ()
+
+
+class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):
+    """Create or replace a file in an existing directory. The group is the owner's."""
+
+    path: str
+    text: str
+    mode: int = 0o644
+    owner: str = "root"
+
+    def __repr__(self) -> str:
+        """Leave the text out: it may hold a password."""
+        return f"WriteFile({self.path!r})"
+
+
+class RemoveFile(Struct, frozen=True, kw_only=True, tag="remove-file"):
+    """Remove one file, if it exists."""
+
+    path: str
+
+
+class MakeDirectory(Struct, frozen=True, kw_only=True, tag="make-directory"):
+    """Create a directory and its parents. An existing one is left as it is."""
+
+    path: str
+    mode: int = 0o755
+    owner: str = "root"
+
+
+class RunProgram(Struct, frozen=True, kw_only=True, tag="run-program"):
+    """Run a program without a shell, in `/`. `stdin` is for secrets, and is never shown."""
+
+    argv: tuple[str, ...]
+    user: str = "root"
+    stdin: str = ""
+    timeout_ms: int = 120_000
+
+    def __repr__(self) -> str:
+        """Leave out all that may hold a password."""
+        return f"RunProgram({self.argv[:1]!r})"
+
+
+HostChange = WriteFile | RemoveFile | MakeDirectory | RunProgram
+
+
+class ChangeHost(Struct, frozen=True, kw_only=True):
+    """Make one change."""
+
+    change: HostChange
+
+
+class HostChanged(Struct, frozen=True, kw_only=True):
+    """The exit status and output of a program. A file that cannot be changed is a refusal."""
+
+    status: int = 0
+    out: str = ""
+    err: str = ""
+    has_timed_out: bool = False
+
+
+class HostSystem(Protocol):
+    """This node's operating system."""
+
+    def inspect(self, request: InspectHost) -> HostInspected:
+        """Look at what is named. Raises InvalidRequestError."""
+        ...
+
+    def change(self, change: HostChange) -> HostChanged:
+        """Make a change. Raises InvalidRequestError."""
+        ...

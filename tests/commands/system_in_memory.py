@@ -1,0 +1,78 @@
+"""A node's operating system in memory, for the calls of `ports.host_calls`."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+
+from msgspec.structs import replace
+
+from paceline.ports.host_calls import (
+    DiskState,
+    HostChange,
+    HostChanged,
+    HostInspected,
+    InspectHost,
+    Listener,
+    MakeDirectory,
+    PathKind,
+    PathState,
+    RemoveFile,
+    RunProgram,
+    UnitState,
+    WriteFile,
+)
+
+
+@dataclass(slots=True, kw_only=True)
+class MemorySystem:
+    """`changes` records all changes; `run` answers for programs."""
+
+    family: str = "debian"
+    programs: set[str] = field(default_factory=set)
+    units: dict[str, UnitState] = field(default_factory=dict)
+    paths: dict[str, PathState] = field(default_factory=dict)
+    disks: dict[str, DiskState] = field(default_factory=dict)
+    addresses: tuple[str, ...] = ()
+    listeners: tuple[Listener, ...] = ()
+    changes: list[HostChange] = field(default_factory=list)
+    run: Callable[[RunProgram], HostChanged] = lambda _program: HostChanged()
+
+    def inspect(self, request: InspectHost) -> HostInspected:
+        def matching(patterns: tuple[str, ...]) -> dict[str, PathState]:
+            found = sorted(self.paths.items())
+            return {
+                path: state for each in patterns for path, state in found if fnmatchcase(path, each)
+            }
+
+        paths = {path: replace(state, text="") for path, state in matching(request.paths).items()}
+        return HostInspected(
+            family=self.family,
+            programs={
+                name: name if "/" in name else f"/usr/sbin/{name}"
+                for name in request.programs
+                if name in self.programs
+            },
+            units={name: self.units.get(name, UnitState()) for name in request.units},
+            paths=paths | matching(request.files),
+            disks={path: self.disks[path] for path in request.disks if path in self.disks},
+            addresses=self.addresses if request.with_network else (),
+            listeners=self.listeners if request.with_network else (),
+        )
+
+    def change(self, change: HostChange) -> HostChanged:
+        self.changes.append(change)
+        match change:
+            case WriteFile():
+                self.write(change.path, change.text)
+            case RemoveFile():
+                self.paths.pop(change.path, None)
+            case MakeDirectory():
+                self.paths.setdefault(
+                    change.path, PathState(kind=PathKind.DIRECTORY, is_empty=True)
+                )
+            case RunProgram():
+                return self.run(change)
+        return HostChanged()
+
+    def write(self, path: str, text: str) -> None:
+        self.paths[path] = PathState(kind=PathKind.FILE, text=text, is_empty=not text)
