@@ -71,6 +71,7 @@ missing_large() {
     have ipmi_sim || have dnf || say openipmi - "the BMCs of the guide's cluster"
     have ipmitool || say ipmitool ipmitool "its fence agent calls it"
     have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
+    have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
     have redis-server || say redis-server redis "a replicated store as a resource"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
         say postgresql postgresql-server "a replicated database as a resource"
@@ -90,6 +91,7 @@ missing_machines() {
     [ -x ${agents%/*}/pacemaker/Stateful ] || say pacemaker-resource-agents - "the agents ocf:pacemaker:*"
     have redis-server || say redis-server - "a replicated store as a resource"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "a database as a resource"
+    have sshd || say openssh-server - "paceline init logs in with ssh"
     have sbd || say sbd - "fencing by a shared disk"
     have targetcli || say targetcli-fb - "a disk with reservations that a machine serves"
     have iscsiadm || say open-iscsi - "the nodes' end of it"
@@ -194,6 +196,7 @@ services() {
             crmsh | pacemaker | resource-agents-paf) say pacemaker corosync ;;
             booth-pacemaker) say booth booth-arbitrator pacemaker ;;
             openipmi | sbd) say "$package" ;;
+            openssh-server) say ssh ssh.socket ;;
             ipmitool) say ipmievd ;;
             uml-utilities) say uml-utilities ;;
             targetcli-fb) say rtslib-fb-targetctl targetclid targetclid.socket ;;
