@@ -171,6 +171,8 @@ class Prompt(CommandLine, Daemon):
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
         if based_on != self.read().version:
             raise VersionMovedError("moved")
+        kept = self.checkpoints.documents
+        kept[len(kept) + 1] = self.read().document
         origin = ChangeOrigin(user="root", client="pcs", node=self._node)
         self.cluster.ask(
             self._node, Configure(based_on=based_on, configuration=document, origin=origin)

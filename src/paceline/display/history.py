@@ -44,16 +44,17 @@ def episode_words(episode: Episode) -> tuple[str, str]:
     for cause in episode.causes:
         if cause.kind != "attribute" or episode.kind == "attribute":
             changes.setdefault(cause.text, []).extend(cause.changes)
-    causes = _some([_with_changes(*each) for each in changes.items()], "; ")
-    results = [_some(episode.deeds, "; "), *_outage_words(episode), _doubt(episode)]
+    causes = first_few([_with_changes(*each) for each in changes.items()], "; ")
+    results = [first_few(episode.deeds, "; "), *_outage_words(episode), _doubt(episode)]
     return one_line(causes), one_line("; ".join(filter(None, results)))
 
 
 def _with_changes(text: str, changes: Sequence[str]) -> str:
-    return f"{text}: {_some(changes, ', ')}" if changes else text
+    return f"{text}: {first_few(changes, ', ')}" if changes else text
 
 
-def _some(texts: Sequence[str], between: str) -> str:
+def first_few(texts: Sequence[str], between: str) -> str:
+    """Join the first texts, and count the rest."""
     more = f" and {len(texts) - NAMED_MAX} more" if len(texts) > NAMED_MAX else ""
     return between.join(texts[:NAMED_MAX]) + more
 
@@ -66,11 +67,11 @@ def _outage_words(episode: Episode) -> Iterator[str]:
         length = length_text(longest.ended_ms - longest.began_ms)
         expected = f" ({_expected(longest)})" if longest.expected_ms is not None else ""
         yield (
-            f"{_some(names, ', ')} down {'for up to' if len(over) > 1 else 'for'}"
+            f"{first_few(names, ', ')} down {'for up to' if len(over) > 1 else 'for'}"
             f" {length}{expected}"
         )
     if away := [each.service for each in episode.outages if not each.ended_ms]:
-        yield f"{_some(away, ', ')} {'stayed down' if episode.ended_ms else 'down'}"
+        yield f"{first_few(away, ', ')} {'stayed down' if episode.ended_ms else 'down'}"
 
 
 def _expected(outage: Outage) -> str:

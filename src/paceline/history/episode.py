@@ -205,10 +205,10 @@ def _phases(steps: Sequence[Step]) -> tuple[tuple[str, int], ...]:
 
 def _deeds(steps: Sequence[Step]) -> Iterator[str]:
     """Yield the last that was done to each node and resource; a move is told as its start."""
-    last: dict[tuple[str, str], Step] = {}
+    last: dict[tuple[str, str, bool], Step] = {}
     for step in steps:
         if step.ended_ms and step.task in DONE_WORDS and not (step.problem and step.resource):
-            last[step.resource, step.node] = step
+            last[step.resource, step.node, step.task == UNFENCE] = step
     running = {step.resource for step in last.values() if step.task != "stop"}
     together: dict[tuple[str, str], list[str]] = {}
     for step in last.values():

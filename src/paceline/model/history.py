@@ -108,6 +108,19 @@ class Episode(Struct, frozen=True, kw_only=True):
         return tuple(step for step in self.steps if step.task == DECIDE)
 
 
+class Fencing(Struct, frozen=True, kw_only=True):
+    """When a node was fenced, and why. `reason` is a clause that can follow "because".
+
+    `incident` is what `history show` takes. `resource` is the one whose failure was the reason.
+    """
+
+    node: str
+    time_ms: int
+    reason: str
+    incident: str
+    resource: str = ""
+
+
 class Moment(Struct, frozen=True, kw_only=True):
     """All that a node knew at one time: `configuration` is the `<cib>` without status."""
 

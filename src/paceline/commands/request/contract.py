@@ -153,7 +153,7 @@ def _no_agents() -> "AgentRunner":
 
 
 def _no_checkpoints() -> "Checkpoints":
-    raise InvariantError("no checkpoints are kept here")
+    raise refusal("no-checkpoints", "no checkpoints are kept on this host")
 
 
 def _no_history(_node: str = "") -> "HistoryStore":

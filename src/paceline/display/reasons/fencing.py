@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 
 from paceline.display.dates import date_text
+from paceline.model.history import Fencing
+from paceline.model.plain_text import one_line
 from paceline.model.status import FencingRecord
 
 TRIES_MAX = 5
@@ -25,3 +27,9 @@ def last_tries(records: Sequence[FencingRecord], node: str) -> tuple[str, ...]:
     """Return lines on the newest fencings of a node, oldest first; none where there were none."""
     lines = [f"  {record_line(each)}" for each in records if each.target == node]
     return (f"Recent attempts to fence or unfence {node}:", *lines[-TRIES_MAX:]) if lines else ()
+
+
+def fencing_sentence(fencing: Fencing) -> str:
+    """Return when a node was last fenced, and why."""
+    when = date_text(fencing.time_ms)
+    return one_line(f"{fencing.node} was last fenced at {when} because {fencing.reason}.")

@@ -1,0 +1,82 @@
+"""Changes of the configuration as text: who changed what, and how to undo it."""
+
+from collections.abc import Iterator
+
+from paceline.display.dates import length_text
+from paceline.display.history import first_few, time_text
+from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
+from paceline.model.plain_text import one_line
+from paceline.model.problem import Remedy
+from paceline.model.secret_names import MASK
+
+
+def author_text(change: ConfigChange) -> str:
+    """Return who made a change: `root (pcs on node1)`."""
+    way = " on ".join(filter(None, (change.client, change.node)))
+    return one_line((change.user or "an unknown user") + f" ({way})" * bool(way))
+
+
+def change_lines(change: ConfigChange) -> Iterator[str]:
+    """Yield a line for each changed value, and for each thing that was added or removed."""
+    for thing in change.things:
+        if thing.change == "changed":
+            yield from (one_line(f"{_name(thing)} {_value_text(each)}") for each in thing.values)
+        else:
+            yield _thing_text(thing)
+
+
+def change_summary(change: ConfigChange) -> str:
+    """Return the first few changes in one line."""
+    return first_few(list(map(_thing_text, change.things)), "; ")
+
+
+def change_sentence(change: ConfigChange, failed_ms: int = 0) -> str:
+    """Return who changed what and when, and how long before a failure that was."""
+    when = f"At {time_text(change.time_ms)}"
+    if failed_ms:
+        gap_ms = max(0, failed_ms - change.time_ms)
+        gap = f"{gap_ms // 1000} s" if gap_ms < 120_000 else length_text(gap_ms)
+        when += f", {gap if gap_ms >= 2000 else 'just'} before the failure"
+    return f"{when}, {author_text(change)} changed the configuration: {change_summary(change)}."
+
+
+def undo_remedies(change: ConfigChange) -> tuple[Remedy, ...]:
+    """Return how to undo a change: thing by thing if possible, or else from its checkpoint."""
+    if all(each.undo for each in change.things):
+        return tuple(
+            Remedy(text=f"Undo the change of {_name(each)}", command=each.undo)
+            for each in change.things
+        )
+    if not change.checkpoint:
+        return ()
+    later = change.later_changes
+    warning = (
+        f"This also undoes {later} later change{'s' * (later > 1)}. Compare first: "
+        f"pcs config checkpoint diff live {change.checkpoint}"
+    )
+    return (
+        Remedy(
+            text="Restore the configuration from before that change (run it on this node)",
+            command=f"pcs config checkpoint restore {change.checkpoint}",
+            warning=warning if later else "",
+        ),
+    )
+
+
+def _name(thing: ChangedThing) -> str:
+    return f"{thing.kind} {thing.name}".strip()
+
+
+def _thing_text(thing: ChangedThing) -> str:
+    if thing.change != "changed":
+        return one_line(f"{_name(thing)} {thing.change}")
+    return one_line(f"{_name(thing)} {first_few(list(map(_value_text, thing.values)), ', ')}")
+
+
+def _value_text(value: ChangedValue) -> str:
+    if value.before == value.after == MASK:
+        return f"{value.path} changed (the values are secret)"
+    before, after = (
+        "(not set)" if each is None else each or '""' for each in (value.before, value.after)
+    )
+    return f"{value.path}: {before} -> {after}"

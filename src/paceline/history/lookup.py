@@ -1,0 +1,80 @@
+"""Look up in recorded episodes why a node was fenced, and since when a service is down."""
+
+from collections.abc import Collection, Sequence
+
+from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
+from paceline.model.identifiers import base_name
+
+_LOST = "it stopped responding (a crash, a power loss or a network failure)"
+_REASONS = {
+    "node is known to be unclean": "its state was unknown",
+    "peer is no longer part of the cluster": _LOST,
+    "peer process is no longer available": "its Paceline daemon stopped responding",
+    "peer was refused by the cluster": "the cluster refused to let it join",
+    "peer pending timed out on joining the process group": "it did not finish joining in time",
+    "node has not been seen by the cluster": "it was missing when the cluster started"
+    " (startup-fencing)",
+    "cluster does not have quorum": "it had no quorum (no-quorum-policy=fence)",
+}
+"""The scheduler's reasons for fencing, as users read them. Others are shown as they are."""
+_VAGUE = ("", "unclean", "node is known to be unclean")
+
+
+def has_fencing(episode: Episode, node: str) -> bool:
+    """Say whether an episode's steps may include a fencing of the node; it need not have them."""
+    return f"fenced {node}" in episode.deeds or f"unfenced {node}" in episode.deeds
+
+
+def find_fencing(episode: Episode, node: str, incident: str) -> Fencing | None:
+    """Return the node's last successful fencing in an episode that has its steps."""
+    tries = [each for each in episode.steps if (each.task, each.node) == (FENCE, node)]
+    done = [each for each in tries if each.ended_ms and not each.problem]
+    if not done:
+        return None
+    since_ms = done[-2].ended_ms if len(done) > 1 else 0
+    # Later tries, and the loss that the fencing itself causes, say nothing about the reason.
+    first = next(each for each in tries if each.began_ms >= since_ms)
+    causes = [
+        each
+        for each in episode.causes
+        if each.node == node and since_ms <= each.time_ms <= first.began_ms
+    ]
+    reason, resource = _reason(first, causes)
+    return Fencing(
+        node=node, time_ms=done[-1].ended_ms, reason=reason, incident=incident, resource=resource
+    )
+
+
+def _reason(step: Step, causes: Sequence[HistoryEvent]) -> tuple[str, str]:
+    named = {base_name(word) for word in step.why.split()}
+    for cause in reversed(causes):
+        if cause.kind == "resource-failed" and base_name(cause.resource) in named:
+            return cause.text, cause.resource
+    for cause in reversed(causes if step.why in _VAGUE else ()):
+        if cause.kind == "resource-failed" and all(each.kind != "node-lost" for each in causes):
+            return cause.text, cause.resource
+        if cause.kind == "node-lost":
+            return _LOST, ""
+        if cause.kind == "daemon-lost":
+            return _REASONS["peer process is no longer available"], ""
+    return _REASONS.get(step.why, step.why or "its state was unknown"), ""
+
+
+def find_down_since_ms(
+    episodes: Sequence[Episode], resources: Collection[str], *, is_promotion: bool = False
+) -> int:
+    """Return when the first of these resources that are still down went down; 0 if unknown.
+
+    `episodes` are one node's, newest last. What it recorded before its last start does not count.
+    """
+    wanted = set(map(base_name, resources))
+    began_ms: list[int] = []
+    for episode in reversed(episodes):
+        for outage in reversed(episode.outages):
+            name = base_name(outage.resource)
+            if name in wanted and outage.is_promotion == is_promotion:
+                wanted.remove(name)
+                began_ms += [] if outage.ended_ms else [outage.began_ms]
+        if episode.kind == "began" or not wanted:
+            break
+    return min(began_ms, default=0)

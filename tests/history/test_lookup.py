@@ -1,0 +1,52 @@
+"""Why a node was fenced and since when a service is down, from what real replicas recorded."""
+
+from pathlib import Path
+
+import pytest
+from tests.history.kept_cluster import NOTICE_MS, KeptCluster
+
+from paceline.commands.request.history import Source
+from paceline.commands.request.recent_past import find_last_fencing
+from paceline.history.lookup import find_down_since_ms
+from paceline.replica.requests import FenceNode
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> KeptCluster:
+    return KeptCluster(tmp_path)
+
+
+def reason(cluster: KeptCluster) -> str:
+    past = cluster.past("a")
+    assert find_last_fencing(Source("", past), past.episodes(), "c") is None
+    return find_last_fencing(Source("", past), past.episodes(), "b").reason
+
+
+def test_crashed_node_was_fenced_because_it_stopped_responding(cluster: KeptCluster) -> None:
+    cluster.cut_power("b")
+    cluster.rest()
+    assert reason(cluster).startswith("it stopped responding")
+
+
+def test_failed_stop_is_the_reason_and_not_the_loss_that_follows(cluster: KeptCluster) -> None:
+    cluster.failing.add(("stop", "b"))
+    cluster.pcs.ok("resource disable web")
+    assert reason(cluster).startswith("web failed to stop on b")
+
+
+def test_requested_fencing_names_who_asked(cluster: KeptCluster) -> None:
+    cluster.ask("a", FenceNode(target="b", task="reboot", client="pcs"))
+    cluster.rest()
+    assert reason(cluster) == "pcs on a asked for it"
+
+
+def test_service_is_down_since_its_node_went_until_it_is_back(cluster: KeptCluster) -> None:
+    cluster.failing.add(("reboot", "b"))
+    cluster.cut_power("b")
+    gone_ms = cluster.wall_ms - NOTICE_MS
+    cluster.rest()
+    assert find_down_since_ms(cluster.past().episodes(), ("ip", "web")) == gone_ms
+    cluster.failing.clear()
+    for _ in range(70):
+        cluster.rest()
+    assert find_down_since_ms(cluster.past().episodes(), ("ip", "web")) == 0
