@@ -96,6 +96,7 @@ nav:
       - reference/options.md
       - reference/settings.md
       - reference/files.md
+      - reference/problems.md
       - reference/log-codes.md
       - reference/formats.md
       - reference/platforms.md

@@ -17,6 +17,7 @@ from paceline.model.histogram import Histogram
 from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.snapshot import Snapshot
 from paceline.ports.cib_store import CibSnapshot
+from paceline.problems.finder import find_problems, known_from
 
 ALL = "Address Disk Ping Ping-clone Shop Web"
 NO_QUORUM = ('have-quorum="1"', 'have-quorum="0"')
@@ -48,7 +49,8 @@ def changed(*changes: tuple[str, str]) -> Snapshot:
 def test_health(
     node: str, changes: tuple[tuple[str, str], ...], problem: str, running: str
 ) -> None:
-    found = health_of(view_of(changed(*changes), updated_ms=NOW_MS), node)
+    known = known_from(changed(*changes))
+    found = health_of(known.view, node, find_problems(known))
     assert (found.problem, " ".join(found.running), found.promoted) == (problem, running, ())
 
 

@@ -15,9 +15,9 @@ from paceline.display.overview import text
 from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
 from paceline.display.overview.pane import Pane
 from paceline.display.overview.records import Detail, Kind, Level, Overview, Subject
-from paceline.display.overview.situation import situation_of
 from paceline.display.overview.summary import overview_of
 from paceline.ports.cib_store import CibSnapshot
+from paceline.problems.finder import find_problems, known_from
 
 NO_PARAMETERS = 'op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"'
 CASES = sorted((Path(__file__).parents[1] / "scheduler" / "cases").glob("*/cib.xml"))
@@ -40,11 +40,13 @@ def closer_look(pcs: CommandLine, words: str) -> Detail:
 
 def test_failure_is_told_with_its_time_the_agents_words_and_what_to_type() -> None:
     found = first_look(shop())
-    offline, failed = found.concerns
-    assert found.headline == "2 warnings"
+    offline, failed, unfenced = found.concerns
+    assert found.headline == "web2 is offline"
     assert (offline.what, offline.command) == ("web2 is offline.", "pcs cluster start web2")
-    assert (failed.since_ms, failed.command) == (1780315200000, "pcs resource cleanup Web")
-    assert failed.why.endswith("(not running): no pid file.")
+    assert (failed.since_ms, failed.id) == (1780315200000, "resource-failed:Web")
+    assert failed.remedies[-1].command.startswith("pcs resource cleanup Web")
+    assert "no pid file" in " ".join((failed.what, *failed.evidence))
+    assert unfenced.code == "fencing-disabled"
 
 
 def test_neither_what_is_disabled_nor_a_spare_instance_is_missed() -> None:
@@ -53,11 +55,15 @@ def test_neither_what_is_disabled_nor_a_spare_instance_is_missed() -> None:
     assert [each.name for each in found.columns[0].items] == ["Address", "Disk", "Web", "Ping"]
 
 
-def test_what_should_run_and_does_not_comes_first_in_the_words_of_why() -> None:
-    pcs = shop("resource enable Old", "constraint location Old avoids web1")
-    first = first_look(pcs).concerns[0]
-    assert (first.level, first.what) == (Level.BROKEN, pcs.ok("why Old").splitlines()[0])
-    assert "location-Old-web1" in first.why
+def test_service_that_is_down_is_the_headline_and_its_cure_follows() -> None:
+    pcs = shop("resource enable Old", "constraint location Old avoids web1 web2")
+    assert pcs.ok("overview").splitlines()[:5] == [
+        "X shop: Old is DOWN: location constraints ban Old from every available node",
+        "    Not on web1: location constraint location-Old-web1--INFINITY. Not on web2:",
+        "    the node is offline.",
+        "    Delete one of the constraints:",
+        "       # pcs constraint delete location-Old-web1--INFINITY",
+    ]
 
 
 def test_what_is_about_to_start_is_no_problem() -> None:
@@ -66,14 +72,14 @@ def test_what_is_about_to_start_is_no_problem() -> None:
 
 def test_clone_that_is_promoted_nowhere_is_a_problem() -> None:
     pcs = shop("resource meta Ping-clone promotable=true --force")
-    assert first_look(pcs).concerns[0].what == "Ping-clone has no promoted instance."
+    assert first_look(pcs).concerns[0].title == "Ping-clone has no promoted instance"
 
 
 def test_maintenance_is_told_once_with_its_end_and_then_no_more() -> None:
     pcs = shop("node maintenance web1 lifetime=1h")
     found = first_look(pcs)
     assert found.columns[0].until_ms == NOW_MS + 3_600_000
-    assert [each.subject.name for each in found.concerns] == ["web1", "web2", "Web"]
+    assert [each.subject.name for each in found.concerns] == ["web1", "web2", "Web", ""]
     pcs.now_ms += 3_601_000
     assert first_look(pcs).columns[0].state == "online"
 
@@ -103,16 +109,17 @@ def test_what_is_not_there_is_refused(words: str) -> None:
 @pytest.mark.parametrize("step", [25, pytest.param(1, marks=pytest.mark.long)])
 def test_schedulers_cases_are_shown_and_all_offers_are_taken_by_the_page(step: int) -> None:
     for path in CASES[::step]:
-        now = situation_of(cluster_of(CibSnapshot(document=path.read_bytes(), version=""), NOW_MS))
-        found, root = overview_of(now), parse_cib(path.read_bytes())
+        known = known_from(cluster_of(CibSnapshot(document=path.read_bytes(), version=""), NOW_MS))
+        now = known.situation
+        found, root = overview_of(now, find_problems(known)), parse_cib(path.read_bytes())
         if any(node.is_unclean for node in now.view.nodes) or not now.view.is_quorate:
             assert found.level is Level.BROKEN, path
-        assert text.overview_lines(found, text.Shown(), 80)
+        assert text.overview_lines(found, text.Shown(), 80, NOW_MS)
         items = (*found.inactive, *(item for each in found.columns for item in each.items))
         names = {name for item in items for name in (item.name, item.parent) if name}
         details = [cluster_detail(now, found)]
         details += [node_detail(now, found, node, ()) for node in now.view.nodes]
-        details += [find_resource_detail(now, root, name) for name in names]
+        details += [find_resource_detail(now, found, root, name) for name in names]
         assert all(details), path
         offers = [offer for each in details for offer in each.offers]
         offers += [each.offer for each in found.concerns if each.offer]

@@ -62,7 +62,7 @@ def test_resource_is_up_or_down(
     rows = "".join(result(number, *each) for number, each in enumerate(results, start=1))
     snapshot = cluster_of(CibSnapshot(CIB.format(rows).encode(), "1"), 60_000)
     situation = situation_of(snapshot)
-    health = health_of(situation.view, "n1")
+    health = health_of(situation.view, "n1", ())
     shown = [judge_part(part, on)[0] for part in situation.parts for on in places(part.state)]
     assert len(serving_in(snapshot.status)) == in_history
     assert ("A" in health.running) + ("A" in health.promoted) == for_balancer

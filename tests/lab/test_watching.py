@@ -138,10 +138,16 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     page.click("#detail button", "Close")
     shop.break_power("worker2")
     shop.crash("worker2")
-    page.sees("#verdict", r"\d problems.*1 of 2 nodes online")
-    page.sees(".concern", "worker2 was lost.*since.*switch does not answer.*stonith confirm")
-    page.sees(".concern", "^Web .*since.*will start once worker2 is fenced")
-    page.sees(column("worker2"), "unclean.*Web.*unknown")
+    page.sees(
+        "#verdict", r"Shop.* DOWN for \d+ s.*worker2 stopped responding, and fencing it fails"
+    )
+    shown = page.sees(".concern", "worker2.*since.*switch does not answer.*Last resort")
+    assert "stonith confirm" not in shown
+    page.click(".concern summary", "^Last resort")
+    page.sees(".concern", "Last resort.*corrupt.*stonith confirm worker2")
+    page.click(".concern summary", "^Related")
+    page.sees(".concern", "Address was running on worker2.*once worker2 is fenced")
+    page.sees(column("worker2"), "unclean.*Web.*DOWN")
     assert "Web" not in page.sees(column("worker1"))
     page.picture("lost")
     page.look_like(390, 800, "dark")
@@ -172,10 +178,10 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     page.sees("#verdict", WELL)
     do(page, "worker2", "Standby", r"Move\s+Web")
     page.sees(column("worker2"), "in standby.*No resources")
-    page.sees(".concern", "worker2 is in standby.*since")
+    page.sees("#picture", "worker2 is in standby.*since.*pcs node unstandby worker2")
     do(page, "worker2", "End standby", r"Start\s+Database")
     run(shop, "crm_resource --fail --resource Web --node worker1")
-    page.sees(".concern", "Web has failed on worker1.*since.*pcs resource cleanup Web")
+    page.sees("#picture", "Web has failed.*worker1.*since.*pcs resource cleanup Web")
     do(page, "Web", "Clean up", "Would clear")
     page.sees("#verdict", WELL)
     boots = dict(shop.state.boots)["worker2"]
@@ -187,7 +193,7 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
 @pytest.mark.long
 def test_agents_words_are_shown_and_stay_text(shop: Lab, page: Browser) -> None:
     run(shop, f"pcs resource create Odd ocf:heartbeat:IPaddr2 'ip={HOSTILE}' passwd=hush --force")
-    page.sees(".concern", "^Odd is stopped.*since.*pcs resource cleanup Odd")
+    page.sees("#picture", "Odd is DOWN.*since.*pcs resource cleanup Odd")
     page.picture("failed")
     page.click(".concern button", "^Odd")
     shown = page.sees("#detail", f"OPERATIONS.*Odd on worker.*SETTINGS.*{re.escape(HOSTILE)}")
@@ -249,7 +255,7 @@ def test_old_picture_is_called_old(shop: Lab, page: Browser) -> None:
     page.sees("#refusal", "session has expired")
     page.sign_in("hacluster", cluster.PASSWORD)
     run(shop, "pcs cluster stop")
-    page.sees("#concerns", "is not running on worker1.*check on worker2.*pcs cluster start")
+    page.sees("#picture", "is not running on worker1.*check on worker2.*pcs cluster start")
     assert "Web" not in page.value("document.getElementById('nodes').innerText")
     run(shop, "pcs cluster start")
     page.sees("#verdict", WELL)
@@ -261,7 +267,7 @@ def test_every_change_arrives_by_itself(shop: Lab, page: Browser) -> None:
     page.value("""new MutationObserver(() => window.drawn ??= Date.now())
         .observe(document.getElementById("verdict"), {childList: true})""")
     delays_ms = []
-    for verb, then in (("maintenance", "warning"), ("unmaintenance", WELL)) * 5:
+    for verb, then in (("maintenance", "worker2 is in maintenance"), ("unmaintenance", WELL)) * 5:
         page.value("window.drawn = null")
         done_ms = int(run(shop, f"pcs node {verb} worker2 && date +%s%3N"))
         page.sees("#verdict", then)

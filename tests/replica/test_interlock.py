@@ -7,14 +7,14 @@ from replica_services import Cluster, clone, prefers, primitive, real_scheduler
 
 from paceline.adapters.storage.plan_input import save_plan_input
 from paceline.cib.parse.document import read_configuration
-from paceline.commands.status.status import warnings_of
 from paceline.display.alerts.troubles import troubles_of
-from paceline.display.status.view import view_of
+from paceline.display.problems import STATUS_CODES, status_warnings
 from paceline.history.causes import status_events
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.plan import Agent
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
+from paceline.problems.finder import find_problems, known_from
 from paceline.replica.log.interlock import Allowance, find_refusal
 from paceline.replica.member.copy_limits import read_limits
 from paceline.replica.requests import ClearHistory
@@ -208,10 +208,11 @@ def test_a_refusal_reaches_status_alerts_history_and_a_file_for_the_report(tmp_p
     cluster.disconnect("worker2")
     status, document = cluster.status(), cluster.bus.replica("worker1").configuration
     snapshot = Snapshot(configuration=read_configuration(document), status=status)
-    view = view_of(snapshot, updated_ms=status.now_ms)
-    warnings = warnings_of(view, is_full=False, is_live=True, is_classic=False)
+    known = known_from(snapshot)
+    problems = find_problems(known)
+    warnings = status_warnings(problems, STATUS_CODES)
     assert warnings[0].startswith("The interlock refused to start R on worker")
-    assert troubles_of(snapshot).broken["interlock R"] == warnings[0]
+    assert warnings[0] in troubles_of(known.view, status, problems).broken["interlock R"]
     assert "interlock-refused" in [event.kind for event in status_events(before, status, 0)]
     (kept,) = cluster.bus["worker1"].plan_inputs
     save_plan_input(tmp_path, kept)

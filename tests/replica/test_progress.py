@@ -7,11 +7,11 @@ from paceline.cib.access.acl import Access, Permission
 from paceline.cib.access.acl_status import readable_status
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
-from paceline.commands.status.status import warnings_of
 from paceline.display.alerts.troubles import troubles_of
-from paceline.display.status.view import view_of
+from paceline.display.problems import STATUS_CODES, status_warnings
 from paceline.model.snapshot import Snapshot
 from paceline.ports.cib_store import CibSnapshot
+from paceline.problems.finder import find_problems, known_from
 from paceline.replica.requests import ClearHistory, SetAttributes
 
 ROUNDS = 10
@@ -83,10 +83,11 @@ def test_report_reaches_the_status_and_alerts_and_ends_with_the_promotion():
     (report,) = cluster.reports()
     status, document = cluster.status(), cluster.bus.replica("worker1").configuration
     snapshot = Snapshot(configuration=read_configuration(document), status=status)
-    view = view_of(snapshot, updated_ms=status.now_ms)
-    (warning,) = warnings_of(view, is_full=False, is_live=True, is_classic=False)
+    known = known_from(snapshot)
+    problems = find_problems(known)
+    (warning,) = status_warnings(problems, STATUS_CODES)
     assert warning.startswith(report)
-    assert troubles_of(snapshot).broken["progress db"] == warning
+    assert warning in troubles_of(known.view, status, problems).broken["progress db"]
     cluster.end_hanging()
     assert (cluster.most_promoted, cluster.reports()) == (1, [])
 

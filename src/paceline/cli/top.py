@@ -56,6 +56,7 @@ Set NO_COLOR=1 to turn colours off.
 
 {KEYS}"""
 SILENCE_S_MAX = 3.0
+HEADLINE_LINES_MAX = 3
 _SWITCHES = {"n": "is_by_node", "r": "has_inactive", "f": "has_fail_counts", "t": "has_times"}
 _ACTIONS = {
     "m": ((MOVE,), "Select a running resource that has another node to move to."),
@@ -107,12 +108,15 @@ class Top:
             self._press(self._screen.wait(), sheet)
 
     def _overview_lines(self, width: int) -> list[Line]:
-        return text.overview_lines(self._overview, self._shown, width)
+        return text.overview_lines(self._overview, self._shown, width, _now_ms())
 
     def _head(self, width: int) -> list[Line]:
         gap: list[Line] = [()] if len(self._sheets) > 1 else []
         if not self._problem and time.time() - self._confirmed_s < SILENCE_S_MAX:
-            return [text.headline_of(self._overview), *gap]
+            return [
+                *text.headline_lines(self._overview, width, _now_ms())[:HEADLINE_LINES_MAX],
+                *gap,
+            ]
         since = text.moment_text(int(self._confirmed_s * 1000))
         old = Span(f"X NOT LIVE: no update since {since}. The data below is stale.", Level.BROKEN)
         return [(old._replace(is_marked=True),), *_plain(*self._problem.splitlines())(width)]
@@ -246,6 +250,10 @@ class Top:
         self._sheets[1:] = [sheet]
         self._acts += 1
         self._screen.begin(partial(self._onlooker.run, shlex.split(command)[1:]), show)
+
+
+def _now_ms() -> int:
+    return int(time.time() * 1000)
 
 
 def _overview_of(picture: Picture) -> Overview:

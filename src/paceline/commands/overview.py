@@ -1,24 +1,21 @@
 """`overview`: is all well, and if not, why. The page and `paceline top` show what this says."""
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from typing import TypeVar
 
 import msgspec
-from msgspec.structs import replace
 
 from paceline.cib.access.masking import find_secrets, mask_document
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.tree import parse_cib
 from paceline.commands.history.show import chosen_episodes
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
+from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.history import get_episode
 from paceline.commands.request.output_format import JSON, wants_json
-from paceline.commands.request.snapshots import cluster_of, kept_fencings, timings_of
-from paceline.commands.status.status import UNSEEN, warnings_of
+from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.display.overview import text
 from paceline.display.overview.details import cluster_detail, find_resource_detail, node_detail
 from paceline.display.overview.happenings import (
@@ -29,9 +26,8 @@ from paceline.display.overview.happenings import (
     with_past,
 )
 from paceline.display.overview.records import Detail, History, Kind, Level, Neighbour, Overview
-from paceline.display.overview.situation import Situation, situation_of
+from paceline.display.overview.situation import Situation, situation_of, situation_without_reasons
 from paceline.display.overview.summary import overview_of, overview_without_cluster
-from paceline.display.status.last_fenced import last_fenced_of, overdue_warnings, problem_warnings
 from paceline.foresight.lost_node import foresee_loss
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import HistoryEvent
@@ -39,18 +35,18 @@ from paceline.model.identifiers import base_name
 from paceline.model.masking import Secrets
 from paceline.model.node_name import find_name
 from paceline.model.plain_text import as_plain_json, as_plain_text
+from paceline.model.problem import Remedy
 from paceline.model.rights import Right
 from paceline.model.state import NodeState
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.history import RECORDS_MAX, HistoryStore
 from paceline.ports.node_calls import ReadStatus, StatusRead
 from paceline.ports.peers import PeerProblem
+from paceline.problems.finder import find_problems
 
-WIDTH = 100
+WIDTH = 80
 OTHERS_MS_MAX = 5_000
 """How long another cluster may take to answer."""
-EPISODES_MAX = 100
-"""How far back the begin of a concern is looked for."""
 
 RecordT = TypeVar("RecordT")
 
@@ -62,12 +58,12 @@ def overview(request: Request, ports: Ports) -> Outcome:
         return _show(request, detail, text.detail_lines(detail, WIDTH))
     try:
         read = ports.cib.read()
-        found = _secrets_of(read).mask_record(_overview(_situation(read, ports), ports))
+        found = _secrets_of(read).mask_record(_look(read, ports)[1])
     except UnreachableError:
         if not ports.cib.is_live:
             raise
         found = _not_running(ports)
-    return _show(request, found, _lines(found))
+    return _show(request, found, _lines(found, ports))
 
 
 def _show(request: Request, record: object, lines: Sequence[text.Line]) -> Outcome:
@@ -80,30 +76,20 @@ def _secrets_of(read: CibSnapshot) -> Secrets:
     return find_secrets(parse_cib(read.document), read.status)
 
 
-def _lines(found: Overview) -> list[text.Line]:
-    return [text.headline_of(found), *text.overview_lines(found, text.Shown(), WIDTH)]
+def _lines(found: Overview, ports: Ports) -> list[text.Line]:
+    now_ms = ports.now_ms()
+    body = text.overview_lines(found, text.Shown(), WIDTH, now_ms)
+    return [*text.headline_lines(found, WIDTH, now_ms), *body]
 
 
-def _situation(read: CibSnapshot, ports: Ports) -> Situation:
+def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
     if ports.cib.is_live and read.status is None:
         raise refusal(
             "not-permitted", "you do not have permission to read the status (/cib/status)"
         )
-    return situation_of(cluster_of(read, ports.now_ms()))
-
-
-def _overview(now: Situation, ports: Ports) -> Overview:
-    view = replace(now.view, moved=())  # those are told one by one
-    warnings = warnings_of(view, is_full=False, is_live=ports.cib.is_live, is_classic=False)
-    if ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked:
-        with suppress(UnreachableError):
-            warnings += [UNSEEN] * ports.open_engine_tools().is_waiting_for_all()
-    if ports.cib.is_live:
-        fenced = last_fenced_of(view, kept_fencings(ports))
-        warnings += problem_warnings(fenced)
-        warnings += overdue_warnings(fenced, view.updated_ms) if view.option(FENCE_TESTS) else []
-    found = overview_of(now, warnings)
-    return with_past(found, _from_history(ports, lambda past: past.episodes(limit=EPISODES_MAX)))
+    known = gather(ports, read)
+    now = known.situation or situation_without_reasons(known.snapshot, known.view)
+    return now, with_past(overview_of(now, find_problems(known)), known.episodes)
 
 
 def _from_history(
@@ -133,8 +119,8 @@ def _not_running(ports: Ports) -> Overview:
     why = (
         f"It may still be running on other nodes: check on {' or '.join(others)}." if others else ""
     )
-    what = f"The cluster is not running on {node}."
-    return overview_without_cluster(node, what, why, "pcs cluster start")
+    start = Remedy(text="Start it", command="pcs cluster start")
+    return overview_without_cluster(node, f"the cluster is not running on {node}", why, start)
 
 
 def _detail(words: Sequence[str], ports: Ports) -> Detail:
@@ -159,15 +145,15 @@ def _current_secrets(ports: Ports) -> Secrets:
 def _present_detail(
     kind: str, name: str, read: CibSnapshot, secrets: Secrets, ports: Ports
 ) -> Detail:
-    now, found = _situation(read, ports), None
+    (now, first), found = _look(read, ports), None
     if kind == Kind.CLUSTER:
-        return cluster_detail(now, _overview(now, ports))
+        return cluster_detail(now, first)
     if kind == Kind.RESOURCE:
         root = parse_cib(read.document)
         mask_document(root, secrets)
-        found = find_resource_detail(now, root, name)
+        found = find_resource_detail(now, first, root, name)
     elif (node := now.view.node(name)) is not None:
-        found = node_detail(now, _overview(now, ports), node, _if_lost(now, node, ports))
+        found = node_detail(now, first, node, _if_lost(now, node, ports))
     if found is None:
         raise refusal(f"no-such-{kind}", f"there is no {kind} '{name}'")
     events = _from_history(ports, _newest_events)
@@ -188,7 +174,7 @@ def _episode(name: str, ports: Ports) -> Detail:
         raise UsageError("Cannot use '-f' to show an incident: a file has no history")
     source, episode = get_episode(ports, name)
     decided_on = [
-        _situation(CibSnapshot(document=then.configuration, version="", status=then.status), ports)
+        situation_of(cluster_of(CibSnapshot(then.configuration, "", then.status), ports.now_ms()))
         for then in (source.past.decided_on(each.moment) for each in main_decisions(episode))
         if then is not None
     ]
@@ -197,7 +183,7 @@ def _episode(name: str, ports: Ports) -> Detail:
 
 def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
     """Return what the cluster would do if a member died."""
-    if not node.is_online or node.kind != "member":
+    if not node.is_online or node.kind != "member" or not now.has_reasons:
         return []
     return foresee_loss(now.snapshot, node.name, ring_of(ports, now.snapshot), timings_of(ports))
 
@@ -217,7 +203,7 @@ def others(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError()
     found = list(_neighbours(ports))
-    lines = [line for each in found for line in ((), *_lines(each.overview))][1:]
+    lines = [line for each in found for line in ((), *_lines(each.overview, ports))][1:]
     none = text.wrapped(
         "This host is not authenticated to any other cluster. To add one:  pcs host auth NODE",
         WIDTH,
@@ -249,12 +235,12 @@ def _neighbours(ports: Ports) -> Iterator[Neighbour]:
 
 def _read_answer(host: str, answer: StatusRead | PeerProblem) -> Overview:
     if isinstance(answer, PeerProblem):
-        return overview_without_cluster(host, f"{report_problem(host, answer).message}.")
+        return overview_without_cluster(host, report_problem(host, answer).message)
     try:
         return msgspec.json.decode(answer.text, type=Overview)
     except msgspec.DecodeError:
         return overview_without_cluster(
-            host, f"The release on {host} does not support this overview."
+            host, f"the release on {host} does not support this overview"
         )
 
 

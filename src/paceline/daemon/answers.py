@@ -346,6 +346,8 @@ class Answerer:
                 return encode_line(refusal("not-permitted", problem))
         if Part.CONFIGURATION in ask.parts and shown.configuration is not None:
             parts["configuration"] = shown.configuration.decode()
+            if shown.is_partial:
+                parts["is_partial"] = True
         if Part.STATUS in ask.parts and shown.status is not None:
             status = replace(shown.status, is_engine_blocked=self._is_engine_blocked())
             parts["status"] = msgspec.Raw(as_plain_json(msgspec.json.encode(status)))

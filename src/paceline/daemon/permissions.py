@@ -96,6 +96,8 @@ class Readable:
 
     configuration: bytes | None
     status: ClusterStatus | None
+    is_partial: bool = False
+    """Something is hidden that the scheduler decides by."""
 
     @property
     def has_status(self) -> bool:
@@ -121,8 +123,16 @@ def readable_by(user: str, running: bytes, status: ClusterStatus = _NO_STATUS) -
     permissions = permissions_for(root, _caller(user))
     shown, seen = View(root, permissions).readable(), readable_status(root, status, permissions)
     if shown is None:
-        return Readable(configuration=None if seen is None else NOTHING_CONFIGURED, status=seen)
-    return Readable(configuration=serialize(shown), status=seen)
+        nothing = None if seen is None else NOTHING_CONFIGURED
+        return Readable(configuration=nothing, status=seen, is_partial=True)
+    is_partial = _scheduled_size(shown) < _scheduled_size(root)
+    return Readable(configuration=serialize(shown), status=seen, is_partial=is_partial)
+
+
+def _scheduled_size(root: Element) -> int:
+    """Count the XML attributes of the configuration, apart from ACLs and alerts."""
+    sections = (s for s in root.iterfind("configuration/*") if s.tag not in ("acls", "alerts"))
+    return sum(len(each.attrib) for section in sections for each in section.iter())
 
 
 def reads_all_status(user: str, running: bytes) -> bool:

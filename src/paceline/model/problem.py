@@ -47,6 +47,16 @@ class Subject(Struct, frozen=True):
 CLUSTER = Subject(Kind.CLUSTER)
 
 
+def node(name: str) -> Subject:
+    """Return a node as a subject."""
+    return Subject(Kind.NODE, name)
+
+
+def resource(name: str) -> Subject:
+    """Return a resource as a subject."""
+    return Subject(Kind.RESOURCE, name)
+
+
 class ServiceState(StrEnum):
     """How a problem affects a service, the worst first."""
 

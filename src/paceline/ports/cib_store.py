@@ -29,6 +29,8 @@ class CibSnapshot(NamedTuple):
     status: "ClusterStatus | None" = None
     is_pending: bool = False
     """The document has a change that is not yet durable."""
+    is_partial: bool = False
+    """ACLs hide from the user some of what the scheduler decides by."""
 
 
 class PushOutcome(NamedTuple):

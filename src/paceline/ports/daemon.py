@@ -66,6 +66,7 @@ class StateAnswer(DaemonAnswer):
         self.version = self._text("version")
         self.configuration = self._text("configuration").encode()
         self.is_pending = record.get("is_pending") is True
+        self.is_partial = record.get("is_partial") is True
         self.status = self._mapping("status")
 
     @property

@@ -5,6 +5,11 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     known        the input: everything that is known about the cluster
     finder       `find_problems`, and the list of checks
     incidents    group problems by root cause, the worst first
+    cluster, nodes, fencing, failures, resources    the checks
+    services     which services are up
+    placement    why no node can run a resource
+    beginnings   since when, from the history
+    obstacles    what a command that waits is waiting for
 
 To add problems, write a function from `Known` to problems in a module of its own, list it in
 `finder.CHECKS`, and describe its codes in docs/reference/problems.md.

@@ -3,17 +3,28 @@
 from paceline.display.overview.situation import situation_of
 from paceline.model.problem import Problem
 from paceline.model.snapshot import Snapshot
+from paceline.problems import cluster, failures, fencing, nodes, resources
+from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
 
 CHECKS: tuple[Check, ...] = (
-)  # fmt: skip
+    cluster.quorum_problems,
+    nodes.node_problems,
+    failures.failure_problems,
+    resources.service_problems,
+    fencing.fencing_problems,
+    cluster.property_problems,
+    cluster.machinery_problems,
+    resources.resource_problems,
+    cluster.visibility_problems,
+)
 """Of two problems with one id, the one from the earlier check is kept."""
 
 
 def find_problems(known: Known) -> tuple[Problem, ...]:
     """Return one problem for each root cause, the worst first, with its consequences inside."""
-    found = (problem for check in CHECKS for problem in check(known))
+    found = (with_beginning(known, problem) for check in CHECKS for problem in check(known))
     return group_by_cause(found, known.acknowledgements, known.now_ms)
 
 

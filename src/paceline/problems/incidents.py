@@ -19,23 +19,24 @@ def group_by_cause(
     by_id: dict[str, Problem] = {}
     for each in problems:
         by_id.setdefault(each.id, each)
-    consequences: dict[str, list[Problem]] = {}
-    for each in by_id.values():
-        root = _root_of(each, by_id)
-        consequences.setdefault(root.id, []).extend(() if root is each else (each,))
+    paths = {name: _path_to_root(name, by_id) for name in by_id}
+    consequences: dict[str, list[Problem]] = {path[-1]: [] for path in paths.values()}
+    for path in sorted(paths.values(), key=len):  # Direct consequences come first.
+        if len(path) > 1:
+            consequences[path[-1]].append(by_id[path[0]])
     incidents = (_incident(by_id[name], found) for name, found in consequences.items())
     marked = (_marked(each, acknowledgements.get(each.id), now_ms) for each in incidents)
     return tuple(sorted(marked, key=_order))
 
 
-def _root_of(problem: Problem, by_id: Mapping[str, Problem]) -> Problem:
+def _path_to_root(name: str, by_id: Mapping[str, Problem]) -> list[str]:
     """Follow the causes. Of problems that cause each other, the one with the least id is root."""
-    path = [problem.id]
+    path = [name]
     while cause := next((each for each in by_id[path[-1]].caused_by if each in by_id), None):
         if cause in path:
-            return by_id[min(path[path.index(cause) :])]
+            return path[: path.index(min(path[path.index(cause) :])) + 1]
         path.append(cause)
-    return by_id[path[-1]]
+    return path
 
 
 def _incident(root: Problem, consequences: Sequence[Problem]) -> Problem:
@@ -56,10 +57,14 @@ def _safe_first(problem: Problem) -> Problem:
 
 def _worst_impacts(impacts: Iterable[Impact]) -> tuple[Impact, ...]:
     """Return one impact for each service: its worst state, with the earliest known beginning."""
-    found: dict[str, Impact] = {}
-    for each in sorted(impacts, key=lambda e: (_STATES.index(e.state), not e.since_ms, e.since_ms)):
-        found.setdefault(each.service, each)
-    return tuple(found.values())
+    by_service: dict[str, list[Impact]] = {}
+    for each in impacts:
+        by_service.setdefault(each.service, []).append(each)
+    worst = (
+        min(own, key=lambda each: (_STATES.index(each.state), not each.since_ms, each.since_ms))
+        for own in by_service.values()
+    )
+    return tuple(sorted(worst, key=lambda each: _STATES.index(each.state)))
 
 
 def _marked(incident: Problem, acknowledgement: Acknowledgement | None, now_ms: int) -> Problem:

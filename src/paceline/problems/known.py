@@ -5,9 +5,26 @@ from dataclasses import dataclass, field
 
 from paceline.display.overview.situation import Situation
 from paceline.display.status.view import StatusView
+from paceline.model.corosync_conf import Section
 from paceline.model.history import Episode
 from paceline.model.problem import Acknowledgement, Problem
 from paceline.model.snapshot import Snapshot
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CorosyncFacts:
+    """This node's Corosync. The votes are read only without quorum, and are 0 otherwise."""
+
+    conf: Section | None = None
+    present_votes: int = 0
+    needed_votes: int = 0
+    waits_for_all: bool = False
+    without_device: tuple[str, ...] = ()
+    """The members that do not get the vote of the quorum device."""
+    watchdog_fencing_ms: int = 0
+    """stonith-watchdog-timeout."""
+    watchdog_ms: int = 0
+    """The timeout of the watchdog that this node feeds."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -17,13 +34,19 @@ class Known:
     snapshot: Snapshot
     view: StatusView
     situation: Situation | None = None
-    """The scheduler's reasons. They cost one decision, so `pcs status` does without them."""
+    """The scheduler's reasons. They cost one decision, so `pcs status` does without them.
+
+    They are also left out for a user who sees only part of the configuration: they would be wrong.
+    """
     is_live: bool = True
     """False for a file."""
     sees_configuration: bool = True
     """False if ACLs hide some of it from the user: then nothing may be reported as missing."""
     episodes: Sequence[Episode] = ()
     """This node's recent history, the newest last."""
+    corosync: CorosyncFacts = field(default_factory=CorosyncFacts)
+    fenced_ms: Mapping[str, int] = field(default_factory=dict)
+    """When each node was last fenced, according to the history."""
     acknowledgements: Mapping[str, Acknowledgement] = field(default_factory=dict)
     """By problem id."""
 

@@ -6,13 +6,13 @@ from tests.commands.command_line import NOW_MS, CommandLine
 from tests.commands.status_cib import CIB
 
 from paceline.commands.request.snapshots import cluster_of
-from paceline.display.reasons.obstacles import obstacles
 from paceline.model.identifiers import NodeName
 from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
 from paceline.model.status import FencingRecord
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon
+from paceline.problems.obstacles import obstacles
 
 STOP_FAILED = CIB.decode().replace(
     '<lrm_rsc_op id="Web_last_0" operation="start" call-id="9" rc-code="0"',
@@ -59,8 +59,12 @@ def test_node_that_leaves_last_is_not_told_to_unblock() -> None:
         status = replace(whole.status, is_quorate=False, local_node="web1")
         return str(obstacles(replace(whole, status=status)))
 
-    assert "no quorum without web2" in told(CIB) and "unblock" not in told(CIB)
-    assert "without web2" not in told(CIB.replace(b'name="pingd"', b'name="shutdown"'))
+    assert (
+        "no quorum" in told(CIB)
+        and "cluster start web2" in told(CIB)
+        and "unblock" not in told(CIB)
+    )
+    assert "start web2" not in told(CIB.replace(b'name="pingd"', b'name="shutdown"'))
 
 
 def test_wait_ends_when_its_time_is_over() -> None:

@@ -77,6 +77,7 @@ class LiveCib:
             version=answer.version,
             status=_read_status(answer.status),
             is_pending=answer.is_pending,
+            is_partial=answer.is_partial,
         )
 
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:

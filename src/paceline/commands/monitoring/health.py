@@ -2,6 +2,7 @@
 
 from msgspec import to_builtins
 
+from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import (
     Command,
     Needs,
@@ -11,12 +12,11 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import cluster_of
 from paceline.display.alerts.troubles import troubles_of
 from paceline.display.status.health import NO_DAEMON, Health, health_of
-from paceline.display.status.view import view_of
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
+from paceline.problems.finder import find_problems
 
 
 def health(request: Request, ports: Ports) -> Outcome:
@@ -24,8 +24,8 @@ def health(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     try:
-        whole = cluster_of(ports.cib.read(), ports.now_ms())
-        found = health_of(view_of(whole, updated_ms=ports.now_ms()), whole.status.local_node)
+        known = gather(ports, ports.cib.read(), Depth.HEALTH)
+        found = health_of(known.view, known.view.local_node, find_problems(known))
     except UnreachableError:
         found = Health(problem=NO_DAEMON)
     status = 1 if found.problem else 0
@@ -43,7 +43,8 @@ def troubles(request: Request, ports: Ports) -> Outcome:
     """Show what a ready alert would tell of now."""
     if request.arguments:
         raise UsageError
-    found = troubles_of(cluster_of(ports.cib.read(), ports.now_ms()))
+    known = gather(ports, ports.cib.read())
+    found = troubles_of(known.view, known.snapshot.status, find_problems(known))
     if wants_json(request):
         return as_json(to_builtins(found))
     return Outcome(text="\n".join(found.broken.values()) or "No problems found")

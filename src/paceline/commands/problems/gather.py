@@ -1,16 +1,23 @@
 """Collect the problem finder's input. All front ends get it here."""
 
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 from enum import IntEnum
 
+from paceline.commands.peers.members import read_conf
+from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports
-from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.request.snapshots import cluster_of, kept_fencings
+from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.overview.situation import situation_of
-from paceline.display.status.view import view_of
-from paceline.model.errors import InvalidRequestError
+from paceline.display.status.view import StatusView, view_of
+from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import Episode
+from paceline.model.tool_output import read_quorum
 from paceline.ports.cib_store import CibSnapshot
-from paceline.problems.known import Known
+from paceline.problems.known import CorosyncFacts, Known
+from paceline.replica.member.settings import read_settings
 
 EPISODES_MAX = 100
 """How far back the beginning of a problem is looked for."""
@@ -19,8 +26,10 @@ EPISODES_MAX = 100
 class Depth(IntEnum):
     """How much a caller can afford to find out. Each depth includes the lesser ones."""
 
+    HEALTH = 0
+    """For health checks, which are polled: the daemon's answer and nothing else."""
     STATUS = 1
-    """For `pcs status` and health checks, which are polled: no scheduler run, no history."""
+    """For `pcs status`: also local files, but no scheduler run and no episodes."""
     OVERVIEW = 2
     """Everything that this node knows. It never waits for another node."""
     DOCTOR = 3
@@ -32,13 +41,46 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
     now_ms, is_live = ports.now_ms(), ports.cib.is_live
     snapshot = cluster_of(read, now_ms)
     is_deep = depth >= Depth.OVERVIEW
-    situation = situation_of(snapshot) if is_deep else None
+    situation = situation_of(snapshot) if is_deep and not read.is_partial else None
+    view = situation.view if situation else view_of(snapshot, updated_ms=now_ms)
+    asks_node = is_live and depth >= Depth.STATUS
     return Known(
         snapshot=snapshot,
-        view=situation.view if situation else view_of(snapshot, updated_ms=now_ms),
+        view=view,
         situation=situation,
         is_live=is_live,
+        sees_configuration=not read.is_partial,
+        corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
+        fenced_ms=kept_fencings(ports) if asks_node else {},
         episodes=_episodes(ports) if is_live and is_deep else (),
+    )
+
+
+def _corosync(ports: Ports, read: CibSnapshot, view: StatusView) -> CorosyncFacts:
+    """Corosync itself is asked only about a quorum device, or when there is no quorum."""
+    found = CorosyncFacts()
+    if view.is_engine_blocked:
+        return found
+    if not view.is_quorate:
+        with suppress(UnreachableError):
+            tools = ports.open_engine_tools()
+            if report := read_quorum(tools.quorum_text()):
+                present = sum(each.votes for each in report.members)
+                found = replace(found, present_votes=present, needed_votes=report.needed_votes)
+            found = replace(found, waits_for_all=tools.is_waiting_for_all())
+    try:
+        conf = read_conf(ports)
+    except InvalidRequestError:
+        return found
+    configured = votes_of(conf)
+    votes = find_running_here(ports, configured, conf) if configured.device_votes else None
+    fencing_ms = read_settings(read.document, ports.now_ms()).watchdog_timeout_ms
+    return replace(
+        found,
+        conf=conf,
+        without_device=votes.without_device if votes else (),
+        watchdog_fencing_ms=fencing_ms,
+        watchdog_ms=own_watchdog_ms(ports) if fencing_ms > 0 else 0,
     )
 
 

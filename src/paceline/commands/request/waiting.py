@@ -52,7 +52,7 @@ def saying_obstacles(request: Request, ports: Ports) -> AbstractContextManager[N
 
 def obstacles_of(snapshot: CibSnapshot, now_ms: int) -> Reasons:
     """Return what the cluster waits for."""
-    from paceline.display.reasons.obstacles import obstacles  # brings the scheduler: slow
+    from paceline.problems.obstacles import obstacles  # brings the scheduler: slow
 
     return obstacles(cluster_of(snapshot, now_ms))
 

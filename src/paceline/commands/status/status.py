@@ -1,19 +1,12 @@
 """`status`, `resource status`, `stonith status`: how the cluster is, in either layout."""
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 
 import msgspec
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS, HOLD
-from paceline.cib.edit.option_messages import quoted
+from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.commands.peers.members import read_conf
-from paceline.commands.peers.running_votes import (
-    DEVICE_ADVICE,
-    device_warning,
-    find_running_here,
-    votes_of,
-)
+from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Alias,
@@ -25,17 +18,15 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import kept_fencings, view_of_snapshot
-from paceline.commands.request.watchdog import own_watchdog_ms
-from paceline.display.status.activations import record_warnings, refusal_text
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.display.problems import STATUS_CODES, headline, status_warnings
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
 from paceline.display.status.last_fenced import (
     LastFenced,
     last_fenced_lines,
     last_fenced_of,
-    overdue_warnings,
-    problem_warnings,
+    overdue_text,
 )
 from paceline.display.status.records import (
     cluster_record,
@@ -44,25 +35,24 @@ from paceline.display.status.records import (
     resource_states,
     status_record,
 )
-from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.sections import nodes as node_section
 from paceline.display.status.sections import notices, summary
 from paceline.display.status.text import Shown, lines_of, status_text
 from paceline.display.status.view import StatusView, only_named, primitives
 from paceline.display.status.xml import status_xml
-from paceline.model.booleans import is_true
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
-from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.errors import UnreachableError, refusal
 from paceline.model.json import Json
-from paceline.model.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.problem import Severity
 from paceline.model.rights import Right
-from paceline.model.ring_timers import has_quick_timers, has_setups_step, unfenced_warning
+from paceline.model.ring_timers import has_setups_step
 from paceline.model.state import NodeState, ResourceState
-from paceline.model.tool_output import quorum_record, read_members, read_quorum
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.tool_output import quorum_record, read_members
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import Service, ServiceState
-from paceline.replica.member.settings import read_settings
+from paceline.problems.finder import find_problems
+from paceline.problems.known import Known
+from paceline.problems.services import is_any_down
 
 NOT_RUNNING = "cluster is not currently running on this node"
 SERVICES = (
@@ -71,55 +61,6 @@ SERVICES = (
     (Service.NODE_SERVICE, "pcsd"),
 )
 """Our services, and the labels that people know them by."""
-FENCING_OFF = (
-    "Fencing is disabled: a node that stops responding is assumed to be down. If it is still "
-    "running, its resources will run on two nodes at once (split brain)"
-)
-"""Said with `--full` only: people who chose this know it, and scripts compare the short form."""
-LOST_UNFENCED = (
-    "Not responding, and assumed to be down because fencing is disabled: {nodes}. If such a "
-    "node is still running, its resources may run on two nodes at once (split brain)"
-)
-SILENT = (
-    "The Paceline daemon on {nodes} is not responding: the resources there are unmanaged, "
-    "and no new resource starts until it has been probed there. If this persists, restart "
-    "that daemon"
-)
-HELD = (
-    "A migration from or to Pacemaker is in progress: recovery and fencing are suspended, "
-    "and resources that run under Pacemaker are not shown. See:  paceline adopt status"
-)
-AWAITED = (
-    "This node is waiting for the Paceline daemon on {nodes}, which may have acknowledged "
-    "changes that this node has not seen. If that node is permanently down, continue without "
-    "it:  pcs quorum unblock"
-)
-UNSEEN = (
-    "There is no quorum until all nodes have been seen once (wait_for_all). If you are sure "
-    "that the missing nodes are powered off, continue without them:  pcs quorum unblock"
-)
-TOO_FEW = (
-    "There is no quorum: this partition has {present} of the {needed} votes required. If you "
-    "are sure that the missing nodes are powered off, continue without them:  pcs quorum "
-    "expected-votes {present}"
-)
-ENGINE_BLOCKED = (
-    "Corosync is not accepting messages: resources keep running, but nothing can be changed "
-    "or recovered. If this persists, restart Corosync on one node to form a new membership"
-)
-NO_DEVICES = "No stonith devices and stonith-enabled is not false"
-MOVED = (
-    "A ban or move constraint still applies to {resources}. To list it:  pcs constraint "
-    "location;  to remove it:  pcs resource clear RESOURCE"
-)
-NO_KEY = (
-    "The key for remote nodes is missing on {nodes}, so remote node connections cannot run "
-    "there. On a node that has the key, run:  pcs cluster sync"
-)
-WATCHDOG_IGNORED = (
-    "have-watchdog is set, but this cluster has no watchdog fencing: nodes are fenced only "
-    "by fence devices"
-)
 
 
 def read_view(request: Request, ports: Ports, *, has_bans: bool = False) -> StatusView:
@@ -127,7 +68,8 @@ def read_view(request: Request, ports: Ports, *, has_bans: bool = False) -> Stat
 
     Raises UnreachableError where no cluster runs on this node.
     """
-    return _view(request, ports, _read_cib(ports), has_bans=has_bans)
+    view = view_of_snapshot(_read_cib(ports), ports.now_ms(), has_bans=has_bans)
+    return _named(request, ports, view)
 
 
 def _read_cib(ports: Ports) -> CibSnapshot:
@@ -137,14 +79,11 @@ def _read_cib(ports: Ports) -> CibSnapshot:
         raise UnreachableError(NOT_RUNNING) from error
 
 
-def _view(
-    request: Request, ports: Ports, snapshot: CibSnapshot, *, has_bans: bool = False
-) -> StatusView:
-    view = view_of_snapshot(snapshot, ports.now_ms(), has_bans=has_bans)
-    if not ports.cib.is_live and request.has("corosync_conf"):
-        name = read_cluster_name(read_conf(ports))
-        view = msgspec.structs.replace(view, cluster_name=name)
-    return view
+def _named(request: Request, ports: Ports, view: StatusView) -> StatusView:
+    """With a file, the cluster's name may come from `--corosync_conf`."""
+    if ports.cib.is_live or not request.has("corosync_conf"):
+        return view
+    return msgspec.structs.replace(view, cluster_name=read_cluster_name(read_conf(ports)))
 
 
 def no_arguments(request: Request) -> None:
@@ -162,19 +101,12 @@ def status(request: Request, ports: Ports) -> Outcome:
         raise UsageError("Only one of '--full', '--hide-inactive' can be used")
     snapshot = _read_cib(ports)
     services = _begin_services(ports) if ports.cib.is_live else None
-    view = _view(request, ports, snapshot)
-    is_full = request.has("full")
-    found = warnings_of(
-        view, is_full=is_full, is_live=ports.cib.is_live, is_classic=request.is_classic
-    )
-    asks_engine = ports.cib.is_live and not view.is_quorate and not view.is_engine_blocked
-    if asks_engine and _is_waiting_for_all(ports):
-        found.insert(0, _unseen_warning(ports))
-    if ports.cib.is_live and not view.is_engine_blocked:
-        found += _corosync_warnings(ports, snapshot, is_full=is_full)
-    found += _remote_key_warnings(view, snapshot)
-    fenced = last_fenced_of(view, kept_fencings(ports)) if ports.cib.is_live else ()
-    found += _fencing_warnings(request, view, fenced)
+    known = gather(ports, snapshot, Depth.STATUS)
+    view, is_full = _named(request, ports, known.view), request.has("full")
+    found = status_warnings(find_problems(known), _warning_codes(request, known))
+    fenced = last_fenced_of(view, known.fenced_ms) if ports.cib.is_live else ()
+    if ports.cib.is_live and request.is_terminal and not request.is_classic:
+        _warn_person(request, ports, snapshot, view, fenced)
     if wants_json(request):
         record = status_record(view, has_inactive=not request.has("hide-inactive"))
         states = {
@@ -213,16 +145,35 @@ def status(request: Request, ports: Ports) -> Outcome:
     return Outcome(text=text)
 
 
-def _fencing_warnings(
-    request: Request, view: StatusView, fenced: Sequence[LastFenced]
-) -> list[str]:
-    """Scripts look for WARNINGS: without a schedule, only a person is told, on standard error."""
-    overdue = overdue_warnings(fenced, view.updated_ms)
-    if view.option(FENCE_TESTS):
-        return problem_warnings(fenced) + overdue
-    for text in overdue if request.is_terminal and not request.is_classic else ():
-        request.findings.warn("fencing-untested", text)
-    return problem_warnings(fenced)
+def _warning_codes(request: Request, known: Known) -> tuple[str, ...]:
+    """Return the codes of the problems to list under WARNINGS."""
+    is_full, conf = request.has("full"), known.corosync.conf
+    # People who disabled fencing know it, and those who chose quick timers were warned then.
+    optional = {
+        "fencing-disabled": is_full and not known.view.lost,
+        "leftover-constraint": not request.is_classic,
+        "timers-too-short": is_full or (conf is not None and has_setups_step(conf)),
+    }
+    first = ("no-quorum",) if known.corosync.waits_for_all else ()
+    return (*first, *STATUS_CODES, *(code for code, is_shown in optional.items() if is_shown))
+
+
+def _warn_person(
+    request: Request,
+    ports: Ports,
+    read: CibSnapshot,
+    view: StatusView,
+    fenced: Sequence[LastFenced],
+) -> None:
+    """Say on standard error what pcs's layout does not say, and scripts do not expect."""
+    if is_any_down(view):
+        problems = find_problems(gather(ports, read))
+        if problems and problems[0].severity is Severity.OUTAGE:
+            text = f"{headline(problems, view.updated_ms)}. For the cure, run:  paceline overview"
+            request.findings.warn("outage", text)
+    if not view.option(FENCE_TESTS) and (text := overdue_text(fenced, view.updated_ms)):
+        advice = "To test it, run:  pcs stonith test NODE"
+        request.findings.warn("fencing-untested", f"{text} {advice}")
 
 
 def _ticket_lines(view: StatusView) -> list[str]:
@@ -231,80 +182,6 @@ def _ticket_lines(view: StatusView) -> list[str]:
         f"{' [standby]' if each.is_standby else ''}"
         for each in view.tickets
     ]
-
-
-def warnings_of(view: StatusView, *, is_full: bool, is_live: bool, is_classic: bool) -> list[str]:
-    """Return what stands above a status."""
-    found = [refusal_text(each) for each in view.refusals]
-    found += map(repetition_text, view.repetitions)
-    if view.is_engine_blocked:
-        found.append(ENGINE_BLOCKED)
-    if view.awaited:
-        found.append(AWAITED.format(nodes=", ".join(view.awaited)))
-    if view.option(HOLD):
-        found.append(HELD)
-    elif view.silent:
-        found.append(SILENT.format(nodes=", ".join(view.silent)))
-    found += record_warnings(view.blocking_records)
-    if view.lost and not view.is_fencing_enabled:
-        found.append(LOST_UNFENCED.format(nodes=", ".join(view.lost)))
-    elif is_full and not view.is_fencing_enabled:
-        found.append(FENCING_OFF)
-    if view.is_fencing_enabled and not view.has_devices and not view.has_watchdogs:
-        found.append(NO_DEVICES)
-    if is_live and is_true(view.option("have-watchdog")) and not view.has_watchdogs:
-        found.append(WATCHDOG_IGNORED)
-    if view.moved and not is_classic:
-        found.append(MOVED.format(resources=quoted(view.moved)))
-    return found
-
-
-def _remote_key_warnings(view: StatusView, snapshot: CibSnapshot) -> list[str]:
-    nodes = snapshot.status.nodes if snapshot.status is not None else ()
-    keyless = [str(node.name) for node in nodes if NO_REMOTE_KEY in dict(node.attributes)]
-    if not keyless or all(node.kind == "member" for node in view.nodes):
-        return []
-    return [NO_KEY.format(nodes=", ".join(keyless))]
-
-
-def _corosync_warnings(ports: Ports, snapshot: CibSnapshot, *, is_full: bool) -> list[str]:
-    """Return the warnings that need corosync.conf. Corosync is asked only about a quorum device."""
-    try:
-        conf = read_conf(ports)
-    except InvalidRequestError:
-        return []
-    configured = votes_of(conf)
-    votes = find_running_here(ports, configured, conf) if configured.device_votes else None
-    found = []
-    if votes and (warning := device_warning(votes)):
-        found.append(f"{warning}. {DEVICE_ADVICE}")
-    settings = read_settings(snapshot.document, ports.now_ms())
-    if (fencing_ms := settings.watchdog_timeout_ms) > 0:
-        silence_ms, reset_ms = configured_ring_ms(conf), own_watchdog_ms(ports)
-        if why := why_too_short(silence_ms, fencing_ms=fencing_ms, reset_ms=reset_ms):
-            found.append(why)
-    # Whoever chose quick timers was warned when fencing was turned off.
-    is_shown = is_full or has_setups_step(conf)
-    if is_shown and not settings.is_fencing_on and has_quick_timers(conf):
-        found.append(unfenced_warning(conf))
-    return found
-
-
-def _unseen_warning(ports: Ports) -> str:
-    """Return how to get quorum: ending the wait for all nodes helps only with enough votes."""
-    with suppress(UnreachableError):
-        if report := read_quorum(ports.open_engine_tools().quorum_text()):
-            present = sum(member.votes for member in report.members)
-            if present < report.needed_votes:
-                return TOO_FEW.format(present=present, needed=report.needed_votes)
-    return UNSEEN
-
-
-def _is_waiting_for_all(ports: Ports) -> bool:
-    try:
-        return ports.open_engine_tools().is_waiting_for_all()
-    except UnreachableError:
-        return False
 
 
 def _begin_services(ports: Ports) -> Callable[[], tuple[ServiceState, ...]]:

@@ -7,6 +7,7 @@ from paceline.cib.edit.option_edits import get_property_set
 from paceline.cib.features.fence_tests import parse_schedule
 from paceline.cib.nvsets import update_set
 from paceline.cib.tree import Element
+from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Alias,
@@ -21,8 +22,10 @@ from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import kept_fencings
 from paceline.commands.status.status import no_arguments, read_view
-from paceline.display.status.last_fenced import last_fenced_lines, last_fenced_of, problem_warnings
+from paceline.display.problems import status_warnings
+from paceline.display.status.last_fenced import last_fenced_lines, last_fenced_of
 from paceline.model.rights import Right
+from paceline.problems.finder import find_problems
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -34,9 +37,9 @@ def show(request: Request, ports: Ports) -> Outcome:
     if wants_json(request):
         return as_json({"schedule": text or None, "last_fenced": list(to_builtins(found))})
     lines = last_fenced_lines(found, view.updated_ms) if found else []
-    return Outcome(
-        text="\n".join((f"Schedule: {text or 'none'}", *lines, *problem_warnings(found)))
-    )
+    problems = find_problems(gather(ports, ports.cib.read(), Depth.STATUS))
+    lines += status_warnings(problems, ("fence-test-failed",))
+    return Outcome(text="\n".join((f"Schedule: {text or 'none'}", *lines)))
 
 
 def change(request: Request, ports: Ports) -> Outcome:

@@ -1,19 +1,17 @@
 """What is worth waking somebody for, in the sentences of the page and of `paceline why`."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
-from paceline.display.overview.concerns import concerns_of
-from paceline.display.overview.records import Concern, Level
-from paceline.display.overview.situation import situation_of
-from paceline.display.status.activations import refusal_text
+from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
-from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.view import StatusView
 from paceline.model.identifiers import base_name
-from paceline.model.snapshot import Snapshot
+from paceline.model.problem import Problem, Severity, flattened
 from paceline.model.status import ClusterStatus, NodeKind
+
+_KEYS = {"interlock-refused": "interlock", "no-progress": "progress"}
 
 
 class Troubles(Struct, frozen=True, kw_only=True):
@@ -35,22 +33,14 @@ class Troubles(Struct, frozen=True, kw_only=True):
     remarks: tuple[str, ...] = ()
 
 
-def troubles_of(snapshot: Snapshot) -> Troubles:
-    """Return the look; it costs one decision of the scheduler."""
-    now, status = situation_of(snapshot), snapshot.status
-    view, concerns = now.view, concerns_of(now, ())
+def troubles_of(view: StatusView, status: ClusterStatus, problems: Sequence[Problem]) -> Troubles:
+    """Return the look, with the problems that the finder found."""
     here = view.node(status.local_node)
     broken = {
-        f"{each.subject.kind} {each.subject.name}": _text(each)
-        for each in concerns
-        if each.level is Level.BROKEN
+        f"{_KEYS.get(each.code, each.subject.kind)} {each.subject.name}": _text(each)
+        for each in problems
+        if each.severity in (Severity.OUTAGE, Severity.ERROR)
     }
-    for name in view.silent:
-        broken[f"node {name}"] = f"The Paceline daemon on {name} is not responding."
-    for refusal in view.refusals:
-        broken[f"interlock {refusal.resource}"] = refusal_text(refusal)
-    for repetition in view.repetitions:
-        broken[f"progress {repetition.resource}"] = repetition_text(repetition)
     return Troubles(
         cluster=view.cluster_name,
         node=status.local_node,
@@ -58,10 +48,10 @@ def troubles_of(snapshot: Snapshot) -> Troubles:
         is_sender=_eldest(status) == status.local_node,
         is_quorate=view.is_quorate,
         is_leaving=here is not None and here.is_shutting_down,
-        is_busy=any(each.level is Level.BUSY for each in concerns),
+        is_busy=any(each.severity is Severity.BUSY for each in flattened(problems)),
         broken=broken,
         mishaps=dict(_mishaps(view)),
-        remarks=tuple(_text(each) for each in concerns if each.level is Level.WARNING),
+        remarks=tuple(_text(each) for each in problems if each.severity is Severity.WARNING),
     )
 
 
@@ -75,9 +65,8 @@ def _eldest(status: ClusterStatus) -> str:
     return min(members, default=(0, status.local_node))[1]
 
 
-def _text(concern: Concern) -> str:
-    command = concern.command and f"Run: {concern.command}"
-    return " ".join(filter(None, (concern.what, concern.why, command)))
+def _text(problem: Problem) -> str:
+    return f"{problem_line(problem)}. {advice_text(problem)}".strip()
 
 
 def _mishaps(view: StatusView) -> Iterator[tuple[str, str]]:

@@ -3,8 +3,7 @@
 Begin with `records`, the values that all three front ends show.
 
     situation    the cluster with the scheduler's reasons, computed once
-    concerns     the current problems
-    summary      the first screen: problems, nodes and resources
+    summary      the first screen: the problems that `paceline.problems` found, nodes and resources
     details      one resource or node
     happenings   recent events from the history
     offers       the possible actions, as commands

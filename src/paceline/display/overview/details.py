@@ -23,6 +23,7 @@ from paceline.display.overview.records import (
     worst,
 )
 from paceline.display.overview.situation import Situation, judge_node, judge_part
+from paceline.display.problems import remedy_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import record_line
 from paceline.display.status.history import RC_NOT_RUNNING, is_probe, task_text
@@ -45,7 +46,7 @@ def cluster_detail(now: Situation, overview: Overview) -> Detail:
         state=overview.headline,
         level=overview.level,
         sections=filled(
-            _why(overview, Subject(Kind.CLUSTER)),
+            _problems(overview, Subject(Kind.CLUSTER)),
             _fencings(now, lambda target: True),
             _settings(now.view.options),
         ),
@@ -63,7 +64,7 @@ def node_detail(
         state=state,
         level=level,
         sections=filled(
-            _why(overview, Subject(Kind.NODE, node.name)),
+            _problems(overview, Subject(Kind.NODE, node.name)),
             Section(title=f"If {node.name} failed now", lines=tuple(if_lost)),
             _fencings(now, lambda target: target == node.name),
             _operations(now, lambda where, resource: where == node.name),
@@ -73,7 +74,9 @@ def node_detail(
     )
 
 
-def find_resource_detail(now: Situation, root: Element, name: str) -> Detail | None:
+def find_resource_detail(
+    now: Situation, overview: Overview, root: Element, name: str
+) -> Detail | None:
     """Return the closer look at a resource of any kind; None where there is none of that name.
 
     `root` is shown as it is, so the caller masks it first.
@@ -90,6 +93,9 @@ def find_resource_detail(now: Situation, root: Element, name: str) -> Detail | N
         state=", ".join(dict.fromkeys(states)),
         level=worst(level for _, _, level in judged),
         sections=filled(
+            _problems(
+                overview, *{Subject(Kind.RESOURCE, one) for one in (name, *names, parts[0].top.id)}
+            ),
             Section(title="Why", lines=tuple(line for one in reasons for line in ("", *one))[1:]),
             _operations(now, lambda where, resource: resource in names),
             Section(title="Settings", form=Form.LISTING, lines=tuple(_configured(root, name))),
@@ -104,9 +110,16 @@ def filled(*sections: Section) -> tuple[Section, ...]:
     return tuple(each for each in sections if each.lines or each.rows)
 
 
-def _why(overview: Overview, subject: Subject) -> Section:
-    own = (each for each in overview.concerns if each.subject == subject)
-    return Section(title="Why", lines=tuple(f"{each.what} {each.why}".strip() for each in own))
+def _problems(overview: Overview, *subjects: Subject) -> Section:
+    """Return in full the incidents that a thing is part of."""
+    lines: list[str] = []
+    for root in overview.concerns:
+        own = [each for each in root.consequences if each.subject in subjects]
+        if own or root.subject in subjects:
+            lines += [root.what, *filter(None, (e.why for e in (root, *own)))]
+            lines += (f"  {line}" for line in root.evidence)
+            lines += (f"  * {remedy_text(each)}" for each in root.remedies)
+    return Section(title="Problems", lines=tuple(lines))
 
 
 def _fencings(now: Situation, is_meant: Callable[[str], bool]) -> Section:

@@ -1,18 +1,15 @@
-"""The history in an overview: what happened, since when a concern lasts, an episode from close."""
+"""The history in an overview: what happened, and the details of an episode."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
 from paceline.display.history import episode_words, outage_text, step_text, telling_steps
-from paceline.display.overview.concerns import NO_QUORUM, SWITCHES
 from paceline.display.overview.details import ROWS_MAX, filled
 from paceline.display.overview.records import (
-    Concern,
     Detail,
     Form,
     Happening,
-    Kind,
     Level,
     Overview,
     Row,
@@ -21,12 +18,10 @@ from paceline.display.overview.records import (
 from paceline.display.overview.situation import Situation
 from paceline.display.reasons.explanation import short_reason, why_text
 from paceline.model.history import FAULT_KINDS, Episode, HistoryEvent, Step
-from paceline.model.identifiers import base_name
 
 HAPPENINGS_MAX = 10
 DECISIONS_MAX = 3
 """How many decisions of an episode are computed again for their reasons."""
-_GONE = ("node-lost", "node-left", "fence-asked")
 
 
 def happening_of(name: str, episode: Episode) -> Happening:
@@ -42,44 +37,9 @@ def happening_of(name: str, episode: Episode) -> Happening:
 
 
 def with_past(overview: Overview, episodes: Sequence[Episode]) -> Overview:
-    """Return the overview with what this node's episodes, newest last, add to it."""
-    newest = episodes[::-1]
-    return replace(
-        overview,
-        concerns=tuple(
-            replace(each, since_ms=each.since_ms or next(_beginnings(each, overview, newest), 0))
-            for each in overview.concerns
-        ),
-        happenings=tuple(happening_of(str(each.number), each) for each in newest[:HAPPENINGS_MAX]),
-    )
-
-
-def _beginnings(concern: Concern, overview: Overview, newest: Sequence[Episode]) -> Iterator[int]:
-    """Yield when such a concern began, the last time first; never from before a gap."""
-    kind, name = concern.subject.kind, concern.subject.name
-    is_away = kind is Kind.RESOURCE and concern.level is not Level.WARNING
-    state = next((each.state for each in overview.columns if each.name == name), "")
-    for episode in newest:
-        for outage in reversed(episode.outages):
-            if is_away and base_name(outage.resource) == name:
-                yield 0 if outage.ended_ms else outage.began_ms
-        for cause in reversed(episode.causes):
-            if _begins(cause, concern, state):  # A node is gone before that is noticed.
-                yield episode.began_ms if cause is episode.causes[0] else cause.time_ms
-        if episode.kind == "began":
-            return
-
-
-def _begins(cause: HistoryEvent, concern: Concern, node_state: str) -> bool:
-    if concern.subject.kind is Kind.NODE and node_state in ("offline", "unclean"):
-        return cause.kind in _GONE and cause.node == concern.subject.name
-    if concern.subject.kind is Kind.NODE:
-        thing, setting = f"node {concern.subject.name} ", node_state.removeprefix("in ")
-        return any(each.startswith(thing) and setting in each for each in cause.changes)
-    if concern.subject.kind is Kind.CLUSTER and concern.what == NO_QUORUM:
-        return cause.kind == "quorum-lost"
-    switches = [name for name, what in SWITCHES.items() if what == concern.what]
-    return any(f"{name}=" in each for name in switches for each in cause.changes)
+    """Return the overview with this node's last episodes, which come newest last."""
+    newest = episodes[::-1][:HAPPENINGS_MAX]
+    return replace(overview, happenings=tuple(happening_of(str(e.number), e) for e in newest))
 
 
 def with_events(detail: Detail, events: Sequence[HistoryEvent]) -> Detail:

@@ -23,6 +23,16 @@ from paceline.model.state import NodeState
 LIFETIMES = (
     ("for 1 hour", "1h"), ("for 15 minutes", "15min"), ("for 4 hours", "4h"), ("for a day", "24h"),
 )  # fmt: skip
+_REMEDIES = {
+    "pcs resource cleanup ": CLEAN_UP,
+    "pcs stonith cleanup ": CLEAN_UP,
+    "pcs resource clear ": "Clear ban or move",
+    "pcs resource enable ": START,
+    "pcs stonith enable ": START,
+    "pcs resource manage ": "Manage",
+    "pcs node unstandby ": END_STANDBY,
+    "pcs node unmaintenance ": END_MAINTENANCE,
+}
 
 
 def command_line(*words: str) -> str:
@@ -33,6 +43,14 @@ def command_line(*words: str) -> str:
 def offer(label: str, *words: str, is_harsh: bool = False) -> Offer:
     """Return an offer with one way to do it."""
     return Offer(label=label, choices=(Choice("", command_line(*words)),), is_harsh=is_harsh)
+
+
+def find_offer(command: str) -> Offer | None:
+    """Return the offer that runs a remedy's command, if that is a simple and safe action."""
+    for begin, label in _REMEDIES.items():
+        if command.startswith(begin) and not set(command) & set(";&|"):
+            return Offer(label=label, choices=(Choice("", command),))
+    return None
 
 
 def cluster_offers(view: StatusView) -> Iterator[Offer]:

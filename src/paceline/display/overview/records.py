@@ -5,6 +5,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.problem import Acknowledgement, Impact, Remedy
 from paceline.model.problem import Kind as Kind
 from paceline.model.problem import Subject as Subject
 
@@ -50,7 +51,11 @@ class Offer(Struct, frozen=True, kw_only=True):
 
 
 class Concern(Struct, frozen=True, kw_only=True):
-    """Something that is not as it should be. `offer` does `command`, where that is offered."""
+    """A `model.problem.Problem`, laid out.
+
+    `what` is `impact` ("shop is DOWN") and `title` in one sentence. `command` is that of the first
+    safe remedy, and `offer` runs it, if it is one of the web UI's actions.
+    """
 
     subject: Subject
     level: Level
@@ -59,6 +64,16 @@ class Concern(Struct, frozen=True, kw_only=True):
     since_ms: int = 0
     command: str = ""
     offer: Offer | None = None
+    id: str = ""
+    code: str = ""
+    impact: str = ""
+    title: str = ""
+    down_since_ms: int = 0
+    affected: tuple[Impact, ...] = ()
+    evidence: tuple[str, ...] = ()
+    remedies: tuple[Remedy, ...] = ()
+    consequences: tuple["Concern", ...] = ()
+    acknowledged: Acknowledgement | None = None
 
 
 class Item(Struct, frozen=True, kw_only=True):

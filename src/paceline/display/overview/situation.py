@@ -3,11 +3,13 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from msgspec.structs import replace
+
 from paceline.display.overview.records import Level
 from paceline.display.status.view import StatusView, places, primitives, view_of
 from paceline.model.configuration import DateExpression
 from paceline.model.explanation import Explanation, NodeExplanation
-from paceline.model.identifiers import base_name
+from paceline.model.identifiers import NodeName, base_name
 from paceline.model.serving import why_not_serving
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ActiveOn, NodeState, ResourceState
@@ -55,6 +57,7 @@ class Situation:
     parts: tuple[Part, ...]
     node_reasons: Mapping[str, NodeExplanation]
     changed_ms: Mapping[tuple[str, str], int]
+    has_reasons: bool = True
 
 
 def situation_of(snapshot: Snapshot) -> Situation:
@@ -79,6 +82,33 @@ def situation_of(snapshot: Snapshot) -> Situation:
             for entry in sorted(history, key=lambda each: each.last_rc_change_ms)
             if entry.task in CHANGING_TASKS
         },
+    )
+
+
+def situation_without_reasons(snapshot: Snapshot, view: StatusView) -> Situation:
+    """Return what runs where, for a user who may read too little to know why."""
+    parts = (
+        Part(
+            state=replace(each, is_managed=True),
+            top=top,
+            reasons=Explanation(
+                resource=each.id,
+                role_now=each.role,
+                nodes_now=(nodes := tuple(on.node for on in places(each))),
+                role_next=each.role,
+                node_next=nodes[0] if nodes else NodeName(""),
+            ),
+        )
+        for top in view.resources
+        for each in _shown_primitives(top)
+    )
+    return Situation(
+        snapshot=snapshot,
+        view=view,
+        parts=tuple(parts),
+        node_reasons={},
+        changed_ms={},
+        has_reasons=False,
     )
 
 
@@ -119,7 +149,8 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     role, why = on.role.lower(), why_not_serving(state, on)
     states = (
         (state.is_blocked and on.is_node_online, "blocked", Level.BROKEN),
-        (why in ("unknown", "failed"), why, Level.BROKEN),
+        (why == "unknown", "DOWN (node lost)", Level.BROKEN),
+        (why == "failed", why, Level.BROKEN),
         (state.pending_task not in ("", "Monitoring"), state.pending_task.lower(), Level.BUSY),
         (part.has_cause("several"), f"{role}, also active on another node", Level.BROKEN),
         (not state.is_managed, f"{role}, unmanaged", Level.WARNING),

@@ -3,26 +3,33 @@
 from collections import Counter
 from collections.abc import Sequence
 
-from paceline.display.overview.concerns import CLUSTER, concerns_of
+from paceline.display.overview.offers import find_offer
 from paceline.display.overview.records import Column, Concern, Item, Level, Overview, worst
 from paceline.display.overview.situation import Situation, judge_node, judge_part, pause_end_ms
+from paceline.display.problems import down_since_ms, headline, impact_text, problem_line
 from paceline.display.status.entries import count_text
 from paceline.display.status.view import places
 from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, Remedy, Severity
 from paceline.model.state import NodeState
 
 NOWHERE = ""
+_LEVELS = {
+    Severity.OUTAGE: Level.BROKEN,
+    Severity.ERROR: Level.BROKEN,
+    Severity.BUSY: Level.BUSY,
+    Severity.WARNING: Level.WARNING,
+}
 
 
-def overview_of(now: Situation, warnings: Sequence[str] = ()) -> Overview:
-    """Return the first look. `warnings` are those of `pcs status`."""
-    concerns, items = concerns_of(now, warnings), _items_by_node(now)
-    level = worst(each.level for each in concerns)
+def overview_of(now: Situation, problems: Sequence[Problem]) -> Overview:
+    """Return the first look, with the problems that the finder found."""
+    concerns, items = tuple(map(_concern, problems)), _items_by_node(now)
     return Overview(
         cluster=now.view.cluster_name,
         node=now.snapshot.status.local_node,
-        level=level,
-        headline=_headline(level, concerns),
+        level=worst(each.level for each in concerns if not each.acknowledged),
+        headline=headline(problems),
         facts=_facts(now),
         concerns=concerns,
         columns=tuple(_column(now, node, items.get(node.name, ())) for node in now.view.nodes),
@@ -30,26 +37,41 @@ def overview_of(now: Situation, warnings: Sequence[str] = ()) -> Overview:
     )
 
 
-def overview_without_cluster(node: str, what: str, why: str = "", command: str = "") -> Overview:
-    """Return the first look at a node that cannot tell of its cluster."""
-    concern = Concern(subject=CLUSTER, level=Level.BROKEN, what=what, why=why, command=command)
-    headline = "Cluster status unavailable"
+def overview_without_cluster(node: str, title: str, cause: str = "", *remedies: Remedy) -> Overview:
+    """Return the first look at a node that cannot report on its cluster."""
+    problem = Problem(
+        code="status-unavailable",
+        severity=Severity.ERROR,
+        title=title,
+        cause=cause,
+        remedies=remedies,
+    )
     return Overview(
-        cluster="", node=node, level=Level.BROKEN, headline=headline, concerns=(concern,)
+        cluster="", node=node, level=Level.BROKEN, headline=title, concerns=(_concern(problem),)
     )
 
 
-def _headline(level: Level, concerns: Sequence[Concern]) -> str:
-    count = sum(each.level is level for each in concerns)
-    match level:
-        case Level.BROKEN:
-            return count_text(count, "problem")
-        case Level.BUSY:
-            return "Changes in progress"
-        case Level.WARNING:
-            return f"{count_text(count, 'warning')}"
-        case _:
-            return "No problems found"
+def _concern(problem: Problem) -> Concern:
+    safe = [each for each in problem.remedies if not each.warning]
+    return Concern(
+        subject=problem.subject,
+        level=Level.OFF if problem.acknowledged else _LEVELS[problem.severity],
+        what=f"{problem_line(problem)}.",
+        why=problem.cause,
+        since_ms=problem.since_ms,
+        command=next((each.command for each in safe if each.command), ""),
+        offer=find_offer(safe[0].command) if safe else None,
+        id=problem.id,
+        code=problem.code,
+        impact=impact_text(problem),
+        title=problem.title,
+        down_since_ms=down_since_ms(problem),
+        affected=problem.affected,
+        evidence=problem.evidence,
+        remedies=problem.remedies,
+        consequences=tuple(map(_concern, problem.consequences)),
+        acknowledged=problem.acknowledged,
+    )
 
 
 def _facts(now: Situation) -> tuple[str, ...]:
@@ -61,12 +83,13 @@ def _facts(now: Situation) -> tuple[str, ...]:
         for part in now.parts
         if not part.state.is_failed and any(on.is_node_online for on in places(part.state))
     }
-    return (
+    facts = (
         f"{online} of {count_text(len(view.nodes), 'node')} online",
         f"{len(running)} of {count_text(len(names), 'resource')} active",
         "quorum" if view.is_quorate else "no quorum",
         "fencing enabled" if view.is_fencing_enabled else "fencing disabled",
     )
+    return facts if now.has_reasons else facts[::2]  # The others need the whole configuration.
 
 
 def _items_by_node(now: Situation) -> dict[str, list[Item]]:
@@ -84,7 +107,7 @@ def _items_by_node(now: Situation) -> dict[str, list[Item]]:
                 state=state,
                 level=level,
                 agent=part.state.agent_type,
-                parent="" if part.top is part.state else part.top.id,
+                parent="" if part.top.id == part.state.id else part.top.id,
                 fail_count=fail_counts[part.name],
                 since_ms=now.changed_ms.get((part.name, node), 0),
             )

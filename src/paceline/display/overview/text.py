@@ -19,13 +19,16 @@ from paceline.display.overview.records import (
     Row,
     Subject,
 )
+from paceline.display.problems import summary_text
 from paceline.model.plain_text import one_line
+from paceline.model.problem import Remedy
 from paceline.model.scores import INFINITY, format_score
 
 SIGNS = {Level.BROKEN: "X", Level.BUSY: "~", Level.WARNING: "!", Level.WELL: "+", Level.OFF: "-"}
 WIDTH_MIN = 20
 COLUMN_WIDTH_MIN, GAP = 24, 2
 HAPPENINGS_MAX = 5
+CAUSE_LINES_MAX, EVIDENCE_MAX, CONSEQUENCES_MAX = 5, 3, 4
 
 
 class Span(NamedTuple):
@@ -71,17 +74,31 @@ def moment_text(time_ms: int) -> str:
     return f"{local_time(time_ms):%b %d %H:%M:%S}"
 
 
-def headline_of(overview: Overview) -> Line:
-    """Return the line that says whether all is well."""
-    text = f"{SIGNS[overview.level]} {overview.cluster or overview.node}: {overview.headline}"
-    return (Span(text, overview.level, is_strong=True),)
+def headline_lines(overview: Overview, width: int, now_ms: int) -> list[Line]:
+    """Return the lines that name the worst problem, or say that there is none."""
+    first = _in_headline(overview)
+    said = _summary(first, now_ms) if first else overview.headline
+    lines = _signed(f"{overview.cluster or overview.node}: {said}", overview.level, width)
+    return [tuple(span._replace(is_strong=True) for span in line) for line in lines]
 
 
-def overview_lines(overview: Overview, shown: Shown, width: int) -> list[Line]:
-    """Return all that follows the headline."""
+def _in_headline(overview: Overview) -> Concern | None:
+    """An older release's headline is a count, and its concerns have no title."""
+    return next((c for c in overview.concerns[:1] if c.title and not c.acknowledged), None)
+
+
+def _summary(concern: Concern, now_ms: int) -> str:
+    title = concern.title or concern.what
+    return summary_text(concern.impact, title, concern.down_since_ms, now_ms)
+
+
+def overview_lines(overview: Overview, shown: Shown, width: int, now_ms: int) -> list[Line]:
+    """Return all that follows the headline; first the cause and the cure of its problem."""
+    first = _in_headline(overview)
     blocks = [
+        list(_explained(first, width)) if first else [],
+        *(list(_concern(each, width, now_ms)) for each in overview.concerns if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
-        [line for each in overview.concerns for line in _concern(each, width)],
         list((_by_node if shown.is_by_node else _by_resource)(overview.columns, shown, width)),
     ]
     if shown.has_inactive and overview.inactive:
@@ -133,13 +150,59 @@ def _row(row: Row, width: int) -> Iterator[Line]:
         yield from wrapped(f"    {row.said}", width)
 
 
-def _concern(concern: Concern, width: int) -> Iterator[Line]:
-    since = f" Since {moment_text(concern.since_ms)}." if concern.since_ms else ""
-    yield from _signed(f"{concern.what}{since}", concern.level, width, concern.subject)
-    if concern.why:
-        yield from wrapped(f"    {concern.why}", width)
-    if concern.command:
-        yield from wrapped(f"    # {concern.command}", width)
+def _concern(concern: Concern, width: int, now_ms: int) -> Iterator[Line]:
+    text = _summary(concern, now_ms)
+    if mark := concern.acknowledged:
+        text += f" (acknowledged until {moment_text(mark.until_ms)}{mark.note and ': '}{mark.note})"
+    yield from _signed(text, concern.level, width, concern.subject)
+    if not mark:
+        yield from _explained(concern, width)
+
+
+def _explained(concern: Concern, width: int) -> Iterator[Line]:
+    """Yield cause, evidence, remedies and consequences; short enough for one screen."""
+    since = f"Since {moment_text(concern.since_ms)}." if concern.since_ms else ""
+    if cause := f"{concern.why} {since}".strip():
+        yield from _cut(wrapped(f"    {cause}", width), CAUSE_LINES_MAX)
+    for line in concern.evidence[:EVIDENCE_MAX]:
+        yield from _cut(wrapped(f"    | {line}", width), 2)
+    older = (Remedy(text="Run", command=concern.command),) if concern.command else ()
+    for number, remedy in enumerate(remedies := concern.remedies or older, start=1):
+        mark = f"{number}. " if len(remedies) > 1 else ""
+        if remedy.warning:
+            yield from wrapped(
+                f"    {mark}DANGER: {remedy.warning.rstrip('.')}.", width, Level.BROKEN
+            )
+            mark = " " * len(mark)
+        yield from wrapped(f"    {mark}{remedy.text}{':' if remedy.command else '.'}", width)
+        if remedy.command:
+            yield from _command(remedy.command, width)
+    for each in concern.consequences[:CONSEQUENCES_MAX]:
+        yield from wrapped(f"    -> {each.title}", width)
+    if (more := len(concern.consequences) - CONSEQUENCES_MAX) > 0:
+        yield from wrapped(f"    -> and {more} more", width)
+
+
+def _cut(lines: list[Line], count: int) -> list[Line]:
+    """The detail view has the rest."""
+    if len(lines) <= count:
+        return lines
+    return [*lines[: count - 1], (Span(f"{lines[count - 1][0].text[:-4]} ..."),)]
+
+
+def _command(command: str, width: int) -> list[Line]:
+    """Return a command so that it can be copied: it is broken only where a shell allows that."""
+    line = f"       # {one_line(command)}"
+    if len(line) <= width or not set(command).isdisjoint("'\""):
+        return [(Span(line),)] if len(line) <= width else wrapped(line, width)
+    parts = wrap(
+        line,
+        max(width - 2, WIDTH_MIN),
+        subsequent_indent=" " * 9,
+        break_on_hyphens=False,
+        break_long_words=False,
+    )
+    return [(Span(text),) for text in (*(f"{part} \\" for part in parts[:-1]), parts[-1])]
 
 
 def _node(column: Column) -> Span:

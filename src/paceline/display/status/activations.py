@@ -1,12 +1,13 @@
 """The activation records that keep a resource from being recovered, and how to end each one."""
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
 from paceline.model.activation import Activation, ActiveRole, Refusal
 from paceline.model.identifiers import base_name
+from paceline.model.problem import Remedy
 from paceline.model.status import ClusterStatus, NodeKind, NodeStatus, OperationOutcome, Reach
 
 NAMES_SHOWN_MAX = 10
@@ -30,14 +31,8 @@ class BlockingRecord(Struct, frozen=True, kw_only=True):
     @property
     def text(self) -> str:
         """The warning, with the command at its end."""
-        record, agent = self.record, self.record.agent
-        state = "promoted" if record.role is ActiveRole.PROMOTED else "active"
-        name = ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
-        return (
-            f"{record.resource} ({name}) is recorded as {state} on {record.node}, {self.why}. If"
-            " it requires fencing, it will not start elsewhere."
-            f" {self.precondition.format('it is')}, then run:  {self.command}"
-        )
+        cause, remedy = record_text((self,))
+        return f"{cause} {remedy.text}:  {remedy.command}"
 
 
 def blocking_records(status: ClusterStatus) -> tuple[BlockingRecord, ...]:
@@ -45,25 +40,38 @@ def blocking_records(status: ClusterStatus) -> tuple[BlockingRecord, ...]:
     return tuple(each for node in status.nodes for each in _of_node(status, node))
 
 
-def record_warnings(records: Iterable[BlockingRecord]) -> list[str]:
-    """Return one warning for each node and reason."""
+def record_groups(records: Iterable[BlockingRecord]) -> list[list[BlockingRecord]]:
+    """Return the records grouped by node and reason."""
     groups: dict[tuple[str, str], list[BlockingRecord]] = {}
     for each in records:
         groups.setdefault((each.record.node, each.why), []).append(each)
-    return [group[0].text if len(group) == 1 else _group_text(group) for group in groups.values()]
+    return list(groups.values())
 
 
-def _group_text(group: list[BlockingRecord]) -> str:
-    first = group[0]
-    names = ", ".join(each.record.resource for each in group[:NAMES_SHOWN_MAX])
-    if len(group) > NAMES_SHOWN_MAX:
-        names += f" and {len(group) - NAMES_SHOWN_MAX} more"
-    is_shared = first.command == group[1].command
-    command = first.command if is_shared else _release("RESOURCE", first.record.node)
-    return (
-        f"{names} are recorded as active on {first.record.node}, {first.why}. Those that require"
-        " fencing will not start elsewhere."
-        f" {first.precondition.format('they are')}, then run:  {command}"
+def record_text(group: Sequence[BlockingRecord]) -> tuple[str, Remedy]:
+    """Return what a group of records means, and how to end them."""
+    first, record = group[0], group[0].record
+    if len(group) == 1:
+        agent = record.agent
+        state = "promoted" if record.role is ActiveRole.PROMOTED else "active"
+        name = ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
+        cause = (
+            f"{record.resource} ({name}) is recorded as {state} on {record.node}, {first.why}. If"
+            " it requires fencing, it will not start elsewhere."
+        )
+    else:
+        names = ", ".join(each.record.resource for each in group[:NAMES_SHOWN_MAX])
+        if len(group) > NAMES_SHOWN_MAX:
+            names += f" and {len(group) - NAMES_SHOWN_MAX} more"
+        cause = (
+            f"{names} are recorded as active on {record.node}, {first.why}. Those that require"
+            " fencing will not start elsewhere."
+        )
+    is_shared = first.command == group[-1].command
+    return cause, Remedy(
+        text=f"{first.precondition.format('it is' if len(group) == 1 else 'they are')}, then run",
+        command=first.command if is_shared else _release("RESOURCE", record.node),
+        warning="A resource that still runs there would then run twice, which can corrupt data",
     )
 
 

@@ -1,15 +1,24 @@
 """What a load balancer asks of one node: is it well, and does this run here?"""
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Sequence, Set
 
 from msgspec import Struct
 
 from paceline.display.status.view import StatusView, places, primitives
 from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, flattened
 from paceline.model.serving import is_serving
 from paceline.model.state import ResourceState
 
 NO_DAEMON = "the Paceline daemon on this node is not responding"
+_UNHEALTHY = {
+    "node-unclean": "this node is waiting to be fenced",
+    "no-quorum": "there is no quorum",
+    "corosync-blocked": "Corosync is not accepting messages",
+    "node-leaving": "this node is leaving the cluster",
+    "node-standby": "this node is in standby",
+}
+"""The problems of this node or of the cluster that make the node unhealthy, the worst first."""
 
 
 class Health(Struct, frozen=True, kw_only=True):
@@ -20,20 +29,16 @@ class Health(Struct, frozen=True, kw_only=True):
     promoted: tuple[str, ...] = ()
 
 
-def health_of(view: StatusView, name: str) -> Health:
+def health_of(view: StatusView, name: str, problems: Sequence[Problem]) -> Health:
     """Return how the node is. Nothing serves where the others may take over at any moment."""
     node = view.node(name)
     if node is None or not node.is_online or node.is_pending:
         return Health(problem="this node has not joined the cluster")
-    if node.is_unclean:
-        return Health(problem="this node is waiting to be fenced")
+    codes = {each.code for each in flattened(problems) if each.subject.name in ("", node.name)}
+    if "node-unclean" in codes:
+        return Health(problem=_UNHEALTHY["node-unclean"])
     policy = "ignore" if view.is_quorate else view.settings.no_quorum_policy
-    problems = (
-        (policy != "ignore", "there is no quorum"),
-        (view.is_engine_blocked, "Corosync is not accepting messages"),
-        (node.is_shutting_down, "this node is leaving the cluster"),
-        (node.is_standby or node.is_standby_by_failure, "this node is in standby"),
-    )
+    codes -= {"no-quorum"} if policy == "ignore" else set()
     hosted = {each.id for each in primitives(view.resources) if _serves(each, {name}, False)}
     inside = (
         one.name for one in view.nodes if one.name in view.replicas and one.container in hosted
@@ -45,7 +50,7 @@ def health_of(view: StatusView, name: str) -> Health:
         return tuple(sorted(set(found)))
 
     return Health(
-        problem=next((text for is_so, text in problems if is_so), ""),
+        problem=next((text for code, text in _UNHEALTHY.items() if code in codes), ""),
         running=serving("ignore", "freeze", "demote", is_promoted=False),
         promoted=serving("ignore", "freeze", is_promoted=True),
     )

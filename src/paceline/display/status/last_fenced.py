@@ -1,7 +1,6 @@
 """When each member was last really fenced, and whether that is long enough ago to doubt it."""
 
 from collections.abc import Mapping, Sequence
-from shlex import quote
 
 from msgspec import Struct
 
@@ -54,26 +53,11 @@ def last_fenced_lines(found: Sequence[LastFenced], now_ms: int) -> list[str]:
     return lines
 
 
-def overdue_warnings(found: Sequence[LastFenced], now_ms: int) -> list[str]:
-    """Return the warning of the nodes that were never fenced, or too long ago; if there are any."""
+def overdue_text(found: Sequence[LastFenced], now_ms: int) -> str:
+    """Name the nodes that were never fenced, or too long ago; "" if there are none."""
     names = [
         f"{each.node} ({f'{length_text(now_ms - each.time_ms)} ago' if each.time_ms else 'never'})"
         for each in found
         if each.is_overdue
     ]
-    text = (
-        f"Fencing has not been tested recently for: {', '.join(names)}. To test it, run:  pcs"
-        " stonith test NODE"
-    )
-    return [text] if names else []
-
-
-def problem_warnings(found: Sequence[LastFenced]) -> list[str]:
-    """Return a warning for each test that has not passed."""
-    return [
-        f"The fencing test of {each.node} has not passed: {each.problem}. Scheduled tests are"
-        f" suspended until you repeat or cancel it:  pcs stonith test {quote(each.node)}"
-        " [--cancel]"
-        for each in found
-        if each.problem
-    ]
+    return f"Fencing has not been tested recently for: {', '.join(names)}." if names else ""

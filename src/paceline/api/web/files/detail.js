@@ -11,7 +11,7 @@ let subject = null;
 export function openDetail(chosen) {
   subject = chosen;
   show("detail-body", { lines: ["Loading …"], subject }, problem);
-  byId("detail").showModal();
+  if (!byId("detail").open) byId("detail").showModal();
   renewDetail();
 }
 

@@ -3,8 +3,8 @@
 import { renewAction } from "./action.js";
 import { openDetail, renewDetail } from "./detail.js";
 import { ask, keepSession, oneAtATime, pageOf, pause, session } from "./node.js";
-import { showHappenings, showOthers, showOverview } from "./overview.js";
-import { byId, clock, make, setNodeTime, show } from "./parts.js";
+import { revealProblem, showHappenings, showOthers, showOverview, showResources } from "./overview.js";
+import { byId, clock, linkTo, make, setNodeTime, show } from "./parts.js";
 
 const SILENCE_MS_MAX = 3000;
 const ANSWER_MS_MAX = 15000;
@@ -46,12 +46,26 @@ async function follow() {
 
 function take(newer) {
   if (JSON.stringify(newer.happenings) !== JSON.stringify(overview?.happenings)) renewHistory();
+  const isFirst = !overview;
   overview = newer;
+  setNodeTime(Date.now() + nodeAheadMs);
   showOverview(overview);
+  if (isFirst) followLink();
   showOthers(overview, neighbours);
   showHappenings(overview.happenings, happenings);
   renewDetail();
   renewAction();
+}
+
+/** Show what the URL names: #resource/NAME, #node/NAME, #episode/NUMBER, #cluster/ or #problem/ID. */
+function followLink() {
+  const [, kind, encoded] = location.hash.match(/^#(cluster|node|resource|episode|problem)\/(.*)/) ?? [];
+  // Unlike decodeURIComponent, this accepts a malformed link.
+  const name = new URLSearchParams(`name=${encoded}`).get("name");
+  if (kind && kind !== "problem") openDetail({ kind, name });
+  else byId("detail").close();
+  const isGone = kind === "problem" && !revealProblem(name);
+  show("gone", isGone && name, (id) => make("p.quiet", `The cluster does not have the problem ${id} now.`));
 }
 
 const renewHistory = oneAtATime(async () => {
@@ -82,7 +96,8 @@ function showFreshness() {
   document.body.classList.toggle("old", Boolean(why));
   byId("picture").inert = Boolean(why);
   byId("link").className = `badge ${why ? "broken" : overview ? "well" : "busy"}`;
-  show("link", why ? "not live" : overview ? `live from ${node}` : "connecting", (text) => text);
+  show("link", why ? ["not live"] : overview ? ["live", node] : ["connecting"], ([text, from]) =>
+    [text, from && make("span.wide", ` from ${from}`)]);
   show("lost", why, () => make("div",
     make("strong", `No updates from ${node} since ${clock(confirmedMs)}`),
     make("p", why, overview && " The status below is out of date.", " Retrying …"),
@@ -100,6 +115,7 @@ function otherNodes() {
 /** Begin anew, so that nothing of the cluster stays in the page. */
 function leave(why) {
   keepSession(null);
+  if (!why) history.replaceState(null, "", location.pathname);
   sessionStorage.setItem("left", why);
   location.reload();
 }
@@ -142,8 +158,15 @@ byId("sign-out").addEventListener("click", () => ask("sign-out", {}, SILENCE_MS_
 byId("detail").addEventListener("click", ({ target }) => target === byId("detail") && target.close());
 byId("inside").addEventListener("click", ({ target }) => {
   const chosen = target.closest("[data-kind]")?.dataset;
-  if (chosen) openDetail({ kind: chosen.kind, name: chosen.name });
+  if (!chosen) return;
+  history.pushState(null, "", linkTo(chosen.kind, chosen.name));
+  followLink();
 });
+byId("detail").addEventListener("close", () => {
+  if (!byId("detail").open && !location.hash.startsWith("#problem/")) history.replaceState(null, "", location.pathname);
+});
+byId("search").addEventListener("input", () => overview && showResources(overview));
+window.addEventListener("hashchange", () => overview && followLink());
 
 if (session()) enter();
 else showDoor(sessionStorage.getItem("left") ?? "");

@@ -2,20 +2,63 @@
 
 import { offerButton } from "./action.js";
 import { pageOf } from "./node.js";
-import { byId, command, make, moment, opener, sentence, show, sign } from "./parts.js";
+import { byId, command, elapsed, linkTo, make, moment, opener, sentence, show, sign } from "./parts.js";
 
 const CONCERNS_SHOWN = 5;
 const HAPPENINGS_SHOWN = 6;
+const UNFOLDED_MAX = 24; // With more resources, the search appears and the lists are folded.
+const FOLDED_SHOWN = 6;
+const RANKS = ["broken", "busy", "warning", "well", "off"];
 const INFINITY = 1000000;
 
 export function showOverview(overview) {
-  const { level, headline, facts } = overview;
+  const { level, headline, facts, concerns } = overview;
+  const first = concerns[0]?.title && !concerns[0].acknowledged ? concerns[0] : null;
   byId("cluster").textContent = overview.cluster || "Paceline";
-  show("verdict", { level, headline, facts }, verdict);
-  show("concerns", overview.concerns, (all) => folded("concerns", all.map(concern), CONCERNS_SHOWN));
-  show("nodes", overview.columns, (all) => titled("Nodes", all, make("div.grid", all.map(column))));
-  show("inactive", overview.inactive, (all) =>
-    titled("Not running", all, make("ul.loose", all.map(item))));
+  show("verdict", { level, headline, facts, first }, verdict);
+  show("concerns", concerns, (all) => {
+    const opened = openKeys("concerns");
+    return folded("concerns", all.map((each) => concern(each, each === first, opened)), CONCERNS_SHOWN);
+  });
+  showResources(overview);
+}
+
+/** Show what runs where, narrowed to the names, agents and states that contain the search text. */
+export function showResources({ columns, inactive }) {
+  const wanted = byId("search").value.trim().toLowerCase();
+  const has = (...texts) => texts.some((text) => text.toLowerCase().includes(wanted));
+  const matching = (items) => items.filter((each) => has(each.name, each.parent, each.agent, each.state));
+  const isLarge = columns.reduce((sum, each) => sum + each.items.length, inactive.length) > UNFOLDED_MAX;
+  const isFolded = isLarge && !wanted;
+  const nodes = columns
+    .map((each) => (has(each.name) ? each : { ...each, items: matching(each.items) }))
+    .filter((each) => has(each.name) || each.items.length > 0);
+  const stopped = matching(inactive);
+  byId("finder").hidden = !isLarge && !wanted;
+  show("nodes", [nodes, isFolded, wanted], () => {
+    const opened = openKeys("nodes");
+    if (wanted && nodes.length + stopped.length === 0) return make("p.empty", "Nothing matches the search.");
+    return titled("Nodes", nodes, make("div.grid", nodes.map((each) => column(each, isFolded, opened))));
+  });
+  show("inactive", [stopped, isFolded], () =>
+    titled("Not running", stopped, listed("ul.loose", "", stopped, isFolded, openKeys("inactive"))));
+}
+
+/** Scroll to a problem, and unfold what hides it. Return whether it is there. */
+export function revealProblem(id) {
+  const found = document.querySelector(`[data-problem="${CSS.escape(id)}"]`);
+  for (let fold = found?.closest("details"); fold; fold = fold.parentElement.closest("details")) fold.open = true;
+  found?.scrollIntoView({ block: "center" });
+  found?.focus({ preventScroll: true });
+  return Boolean(found);
+}
+
+const openKeys = (id) => new Set([...byId(id).querySelectorAll("details[open]")].map((each) => each.dataset.key));
+
+/** Return a <details> that stays open when the view is drawn again. */
+function fold(classes, key, opened, summary, ...content) {
+  const state = { "data-key": key, ...(opened.has(key) && { open: "" }) };
+  return make(`details.${classes}`, state, make("summary", summary), ...content);
 }
 
 /** Show the history of all members, and before it what this node has seen since. */
@@ -40,53 +83,83 @@ const titled = (title, all, content) => all.length > 0 && [make("h2", title), co
 /** Return a list of which only the first are seen, until the rest is asked for. */
 function folded(id, entries, count) {
   const rest = entries.slice(count);
-  const state = byId(id).querySelector("details")?.open ? { open: "" } : {};
   return entries.length > 0 && make("div.card.list",
     make("ul", entries.slice(0, count)),
-    rest.length > 0 && make("details", state, make("summary", `${rest.length} more`), make("ul", rest)));
+    rest.length > 0 && fold("rest", "rest", openKeys(id), `${rest.length} more`, make("ul", rest)));
 }
 
-function verdict({ level, headline, facts }) {
+/** Return `shop is DOWN for 45 s`; the duration keeps counting. */
+const impact = (each) => [each.impact, each.down_since_ms && [" for ", elapsed(each.down_since_ms)]];
+
+function verdict({ level, headline, facts, first }) {
+  const heading = first?.impact ? [impact(first), ": ", make("span.cause", first.title)] : headline;
   return make(`div.verdict.${level}`,
     sign(level),
-    make("div", make("h1", headline), make("ul.facts", facts.map((each) => make("li", each)))));
+    make("div", make("h1", heading), make("ul.facts", facts.map((each) => make("li", each)))));
 }
 
-function concern(each) {
-  return make(`li.concern.${each.level}`,
+/** Return a problem. The headline has already said what the first one is. */
+function concern(each, isHeadline, opened) {
+  const { id, subject, acknowledged: mark, consequences } = each;
+  const title = isHeadline ? subject.name || "Cluster" : each.impact ? [impact(each), ": ", each.title] : each.title;
+  return make(`li.concern.${each.level}`, { "data-problem": id, tabindex: -1 },
     sign(each.level),
     make("div",
       make("div.spread",
-        opener("what", each.subject, each.what),
-        each.since_ms && make("span.quiet", "since ", moment(each.since_ms))),
-      each.why && make("p.why", sentence(each.why)),
-      each.command && make("div.help",
-        command(each.command),
-        each.offer && offerButton(each.offer, each.subject.name))));
+        opener("what", subject, title),
+        make("span.quiet",
+          each.since_ms && ["since ", moment(each.since_ms), " · "],
+          make("a", { href: linkTo("problem", id), "aria-label": `Link to problem ${id}` }, "link"))),
+      mark && make("p.why", "Acknowledged until ", moment(mark.until_ms), mark.note && `: ${mark.note}`),
+      !mark && [
+        each.why && make("p.why", sentence(each.why)),
+        each.evidence.length > 0 && make("pre.evidence", each.evidence.join("\n")),
+        make("ol.remedies", each.remedies.map((one, at) => make("li", remedy(each, one, at, opened)))),
+      ],
+      consequences.length > 0 && fold("consequences", id, opened, `Related (${consequences.length})`,
+        make("ul", consequences.map((one) => make("li", { "data-problem": one.id, tabindex: -1 },
+          opener("what", one.subject, one.title),
+          make("p.why", sentence(one.why))))))));
 }
 
-function column(node) {
+/** Return a step of the cure. A dangerous one stays folded behind its warning. */
+function remedy({ id, offer, subject }, { text, command: line, warning }, at, opened) {
+  const step = [
+    make("p", sentence(text), line ? ":" : "."),
+    line && make("div.help", command(line), at === 0 && offer && offerButton(offer, subject.name || "cluster")),
+  ];
+  return warning ? fold("danger", `${id} ${at}`, opened, `Last resort. ${warning}`, step) : step;
+}
+
+function column(node, isFolded, opened) {
   const note = node.is_coordinator ? "coordinator" : node.kind !== "member" && node.kind;
   return make(`article.card.node.${node.level}`, { "aria-label": node.name },
     make("h3", opener("head", { kind: "node", name: node.name },
       make("span.name", node.name, " ", note && make("small", note)),
       make(`span.badge.${node.level}`, node.state))),
     node.until_ms && make("p.until", "until ", moment(node.until_ms)),
-    node.items.length > 0 ? make("ul", grouped(node.items)) : make("p.empty", "No resources"));
+    node.items.length > 0 ? listed("ul", node.name, node.items, isFolded, opened) : make("p.empty", "No resources"));
 }
 
-/** Return the items; neighbours of one group or clone stand together, under its name. */
-function grouped(items) {
+/** Return items by group or clone. Folded, a group is one line, and only the worst few are seen. */
+function listed(selector, key, items, isFolded, opened) {
   const runs = [];
   for (const each of items) {
     if (each.parent && runs.at(-1)?.[0].parent === each.parent) runs.at(-1).push(each);
     else runs.push([each]);
   }
-  return runs.map((run) => {
+  const rank = (run) => Math.min(...run.map((each) => RANKS.indexOf(each.level)));
+  if (isFolded) runs.sort((one, other) => rank(one) - rank(other));
+  const entries = runs.map((run) => {
     const name = run[0].parent;
-    if (!name) return item(run[0]);
-    return make("li.group", opener("parent", { kind: "resource", name }, name), make("ul", run.map(item)));
+    if (!name || (isFolded && run.length === 1)) return item(run[0]);
+    const whole = [opener("parent", { kind: "resource", name }, name), make("ul", run.map(item))];
+    const level = RANKS[rank(run)];
+    const summary = [sign(level), make("span.name", name), make("small", `${run.length} resources`)];
+    return make("li.group", isFolded ? fold(`members.${level}`, `${key} ${name}`, opened, summary, whole) : whole);
   });
+  const rest = isFolded ? entries.splice(FOLDED_SHOWN) : [];
+  return [make(selector, entries), rest.length > 0 && fold("rest", key, opened, `${rest.length} more`, make(selector, rest))];
 }
 
 function item({ name, state, level, agent, fail_count: count }) {
@@ -111,8 +184,8 @@ function cluster(overview, href) {
   return make(`article.card.node.${overview.level}`,
     make("h3", make("a.head", { href },
       make("span.name", overview.cluster || overview.node),
-      make(`span.badge.${overview.level}`, overview.headline))),
-    first && make("p.until", `${first.what} ${first.why}`),
+      sign(overview.level))),
+    make("p.until", first?.acknowledged || !first ? overview.headline : `${first.what} ${first.why}`),
     make("ul", overview.columns.map((node) => make(`li.item.${node.level}`,
       sign(node.level),
       make("span.name", node.name, " ", make("small", node.items.map((each) => each.name).join(", "))),

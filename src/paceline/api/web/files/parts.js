@@ -107,7 +107,8 @@ let nodeNowMs = 0;
 function wordAge(element) {
   const ms = +element.dataset.ms;
   const age = duration(Math.max(1, Math.round(Math.abs(nodeNowMs - ms) / 1000)) * 1000);
-  const text = `${clock(ms)} (${ms > nodeNowMs + 1000 ? `in ${age}` : `${age} ago`})`;
+  const dated = `${clock(ms)} (${ms > nodeNowMs + 1000 ? `in ${age}` : `${age} ago`})`;
+  const text = "bare" in element.dataset ? age : dated;
   if (element.textContent !== text) element.textContent = text;
   return element;
 }
@@ -116,6 +117,14 @@ function wordAge(element) {
 export function moment(ms) {
   return wordAge(make("time", { datetime: new Date(ms).toISOString(), "data-ms": ms }));
 }
+
+/** Return how long something has lasted. A screen reader is not told of every second. */
+export function elapsed(ms) {
+  return wordAge(make("time", { "data-ms": ms, "data-bare": "", "aria-live": "off" }));
+}
+
+/** Return the part of the URL that names a resource, a node, an episode or a problem. */
+export const linkTo = (kind, name) => `#${kind}/${encodeURIComponent(name).replaceAll("%3A", ":")}`;
 
 export function setNodeTime(nowMs) {
   nodeNowMs = nowMs;

@@ -1,16 +1,22 @@
 """What a cluster waits for that does not settle, in sentences: for those who wait for it."""
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Mapping, Set
 from shlex import quote
 
+from paceline.display.problems import remedy_text
 from paceline.display.reasons.causes import cause_text
 from paceline.display.reasons.explanation import node_text
 from paceline.display.status.history import task_text
+from paceline.display.status.view import view_of
 from paceline.model.explanation import Explanation, NodeExplanation
 from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, flattened
 from paceline.model.reports import Report
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import ClusterStatus, FencingRecord, NodeKind, OperationOutcome
+from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome
+from paceline.problems.finder import find_problems
+from paceline.problems.known import Known
+from paceline.problems.nodes import ABSENT, ids_of
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run
@@ -20,6 +26,9 @@ OBSTACLES = (
     "no-quorum", "waits-for-fencing",
 )  # fmt: skip
 """Causes for which something that is wanted does not happen."""
+BLOCKING = ("corosync-blocked", "node-silent")
+NEED_OTHERS = ("no-quorum", "waiting-for-node")
+"""The problems that hold up every command."""
 RECENT_MS = 15 * 60_000
 """A fencing that failed before that says nothing of the device as it is now."""
 UNBLOCKING = {"blocked": "cleanup", "blocked-several": "refresh"}
@@ -31,11 +40,15 @@ def obstacles(whole: Snapshot) -> tuple[str | Report, ...]:
     work = run(whole, with_reasons=True)
     nodes = node_explanations(work)
     leaving = {each.node for each in nodes if each.task == "do_shutdown"}
+    known = Known(snapshot=whole, view=view_of(whole, updated_ms=whole.status.now_ms))
+    problems = {each.id: each for each in flattened(find_problems(known))}
+    # A node stops its resources without the others, too.
+    codes = BLOCKING if whole.status.local_node in leaving else (*BLOCKING, *NEED_OTHERS)
     found = dict.fromkeys(
         (
-            *_of_members(whole.status, leaving),
+            *(_first_advice(each) for each in problems.values() if each.code in codes),
             *(
-                _of_node(each, whole.status, leaving)
+                _of_node(each, whole.status, leaving, problems)
                 for each in nodes
                 if each.task != "do_shutdown"
             ),
@@ -51,34 +64,23 @@ def _endless(message: str, advice: str) -> Report:
     return Report(code="endless", message=message, advice=f"  {advice}")
 
 
-def _of_members(status: ClusterStatus, leaving: Set[str]) -> Iterator[str]:
-    away = [one.name for one in status.nodes if one.kind is NodeKind.MEMBER and not one.is_online]
-    if status.is_engine_blocked:
-        yield "Corosync is not accepting messages. If this continues, restart Corosync on one node."
-    if status.local_node not in leaving:  # A node stops its resources without the others, too.
-        if awaited := ", ".join(status.awaited):
-            yield (
-                f"The cluster is waiting for {awaited}; if you are sure that it is powered off,"
-                " run:  pcs quorum unblock"
-            )
-        elif away and not status.is_quorate:
-            yield f"There is no quorum without {', '.join(away)}; see:  pcs quorum status"
-    for node in status.nodes:
-        if node.is_silent:
-            yield f"The Paceline daemon on {node.name} is not responding."
+def _first_advice(problem: Problem) -> str:
+    return f"{problem.cause} {remedy_text(problem.remedies[0])}"
 
 
-def _of_node(node: NodeExplanation, status: ClusterStatus, leaving: Set[str]) -> str | Report:
+def _of_node(
+    node: NodeExplanation, status: ClusterStatus, leaving: Set[str], problems: Mapping[str, Problem]
+) -> str | Report:
     confirm = f"power the node off, then run:  pcs stonith confirm {quote(node.node)}"
     if not node.task:
         return _endless(node_text(node), confirm) if leaving else node_text(node)
     tries = [one for one in status.fencing if one.target == node.node]
     recent = [one.state for one in tries if status.now_ms - one.completed_ms < RECENT_MS]
     if node.task != "on" and recent[-2:] == ["failed", "failed"]:
-        advice = (
-            f"fix the fence device (`pcs why {quote(node.node)}` shows its error), or {confirm}"
-        )
-        return _endless(f"{node.node} must be fenced, but fencing keeps failing.", advice)
+        own = (problems[each] for each in ids_of(node.node, ABSENT) if each in problems)
+        remedies = (remedy_text(remedy) for each in own for remedy in each.remedies)
+        message = f"{node.node} must be fenced, but fencing keeps failing."
+        return _endless(message, "\n  ".join(remedies) or confirm)
     return next((_fencing(one) for one in tries if one.state == "pending"), node_text(node))
 
 

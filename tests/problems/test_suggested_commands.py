@@ -1,15 +1,17 @@
 """A suggested command is safe to paste, whatever the configuration calls a node."""
 
+import re
+
 from msgspec.structs import replace
 from tests.commands.command_line import NOW_MS
 from tests.commands.status_cib import CIB
 
 from paceline.commands.request.snapshots import cluster_of
-from paceline.display.reasons.obstacles import obstacles
 from paceline.model.identifiers import NodeName
 from paceline.model.reports import Report
 from paceline.model.status import FencingRecord
 from paceline.ports.cib_store import CibSnapshot
+from paceline.problems.obstacles import obstacles
 
 NAME = NodeName("gx;id")
 
@@ -28,5 +30,5 @@ def test_node_that_cannot_be_fenced_is_quoted() -> None:
     )  # fmt: skip
     cluster = replace(cluster, status=replace(cluster.status, fencing=(failed, failed)))
     (advice,) = (each.advice for each in obstacles(cluster) if isinstance(each, Report))
-    assert "`pcs why 'gx;id'`" in advice
+    assert not re.search(r":  .* gx;id", advice)
     assert "pcs stonith confirm 'gx;id'" in advice

@@ -1,0 +1,96 @@
+"""Find in the history when a problem began, and which fault began an outage."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from paceline.display.status.view import places, primitives
+from paceline.model.history import Episode, HistoryEvent
+from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, problem_id
+from paceline.model.state import ResourceState
+from paceline.problems.known import Known
+from paceline.problems.nodes import ABSENT, ids_of
+
+RECOVERY_MS = 60_000
+"""A start that follows a failure or a fencing within this time is taken to be its recovery."""
+_GONE = ("node-lost", "node-left", "fence-asked")
+_SETTINGS = {
+    "node-standby": "standby",
+    "node-maintenance": "maintenance",
+    "all-in-maintenance": "maintenance",
+    "maintenance-mode": "maintenance-mode=",
+    "stop-all-resources": "stop-all-resources=",
+    "fencing-disabled": "-enabled=",
+}
+"""By code, what the configuration change that begins such a problem mentions."""
+
+
+def _newest_first(known: Known) -> Iterator[Episode]:
+    """Yield the episodes since this node's history last had a gap."""
+    for episode in reversed(known.episodes):
+        yield episode
+        if episode.kind == "began":
+            return
+
+
+def with_beginning(known: Known, problem: Problem) -> Problem:
+    """Return the problem with the time of the event that began it, if the history has that."""
+    if problem.code in (*ABSENT, *_SETTINGS, "no-quorum"):
+        for episode in _newest_first(known):
+            for cause in reversed(episode.causes):
+                if _begins(cause, problem):  # A node is gone before that is noticed.
+                    is_first = cause is episode.causes[0]
+                    return replace(
+                        problem, since_ms=episode.began_ms if is_first else cause.time_ms
+                    )
+    return problem
+
+
+def _begins(cause: HistoryEvent, problem: Problem) -> bool:
+    if problem.code in ABSENT:
+        return cause.kind in _GONE and cause.node == problem.subject.name
+    if problem.code == "no-quorum":
+        return cause.kind == "quorum-lost"
+    owner = f"node {problem.subject.name} " if problem.subject.name else ""
+    return any(each.startswith(owner) and _SETTINGS[problem.code] in each for each in cause.changes)
+
+
+def _names(service: ResourceState) -> set[str]:
+    return {base_name(each.id) for each in primitives((service,))}
+
+
+def down_since_ms(known: Known, service: ResourceState) -> int:
+    """Return when a service that is down stopped serving; 0 if that is unknown."""
+    names = _names(service)
+    last: dict[tuple[str, bool], int] = {}
+    for episode in _newest_first(known):
+        for each in reversed(episode.outages):
+            if base_name(each.resource) in names:
+                key = (each.resource, each.is_promotion)
+                last.setdefault(key, 0 if each.ended_ms else each.began_ms)
+    if open_ms := [each for each in last.values() if each]:
+        return min(open_ms)
+    if not known.situation or any(places(each) for each in primitives((service,))):
+        return 0
+    changes = (at_ms for (name, _), at_ms in known.situation.changed_ms.items() if name in names)
+    return max(changes, default=0)
+
+
+def faults_behind(known: Known, service: ResourceState) -> tuple[str, ...]:
+    """Return the ids of the problems from which a service may be recovering right now."""
+    names, recent_ms = _names(service), known.now_ms - RECOVERY_MS
+    ids = [
+        problem_id("resource-failed", name)
+        for name in sorted(names)
+        for each in known.view.failures_by_name.get(name, ())
+        if each.last_rc_change_ms + each.exec_ms > recent_ms
+    ]
+    ids += (i for n in known.view.nodes if n.is_unclean for i in ids_of(n.name, ABSENT))
+    fenced = (one for one in known.view.fencing if one.is_real and one.completed_ms > recent_ms)
+    ids += (problem_id("node-fenced", one.target) for one in fenced)
+    for episode in known.episodes[-1:]:
+        if any(base_name(each.resource) in names and not each.ended_ms for each in episode.outages):
+            lost = (each.node for each in episode.causes if each.kind == "node-lost")
+            ids += (one for name in lost for one in ids_of(name, ABSENT))
+    return tuple(ids)

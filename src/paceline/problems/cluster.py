@@ -1,0 +1,229 @@
+"""Problems of the cluster as a whole: quorum, its properties, and its own machinery."""
+
+from collections.abc import Iterator
+from difflib import get_close_matches
+from shlex import join
+
+from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, HOLD, Kind, is_valid
+from paceline.cib.options.known_option import Effect
+from paceline.display.problems import names_are, names_text
+from paceline.display.status.activations import record_groups, record_text
+from paceline.model.booleans import is_true
+from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, Remedy, Severity, node, problem_id, resource
+from paceline.model.remote_key_attribute import NO_REMOTE_KEY
+from paceline.problems.known import Known
+
+SPLIT_BRAIN = "If the missing nodes are still running, this causes a split brain and corrupts data"
+_GO_ON = "If you are sure that they are powered off, continue without them"
+
+
+def quorum_problems(known: Known) -> Iterator[Problem]:
+    """Yield what keeps this partition from acting."""
+    view = known.view
+    if view.is_engine_blocked:
+        yield Problem(
+            code="corosync-blocked",
+            severity=Severity.ERROR,
+            title="Corosync is not accepting messages",
+            cause="Corosync is not accepting messages: resources keep running, but nothing can be"
+            " changed or recovered.",
+            remedies=(
+                Remedy(
+                    text="If this persists, restart Corosync on one node to form a new membership"
+                ),
+            ),
+        )
+    if not view.is_quorate:
+        yield _no_quorum(known)
+    if names := ", ".join(view.awaited):
+        yield Problem(
+            code="waiting-for-node",
+            severity=Severity.ERROR,
+            title=f"this node is waiting for {names_text(view.awaited)}",
+            cause=f"This node is waiting for the Paceline daemon on {names}, which may have"
+            " acknowledged changes that this node has not seen.",
+            remedies=(
+                Remedy(text="Start it", command=join(("pcs", "cluster", "start", *view.awaited))),
+                Remedy(
+                    text="If that node is permanently down, continue without it",
+                    command="pcs quorum unblock",
+                    warning="Changes that only that node has seen would be lost",
+                ),
+            ),
+            caused_by=("no-quorum",),
+        )
+    if without := known.corosync.without_device:
+        yield Problem(
+            code="qdevice-not-voting",
+            severity=Severity.WARNING,
+            title=f"the quorum device does not vote for {names_text(without)}",
+            cause=f"The quorum device does not vote for {', '.join(without)}, so the cluster may"
+            " lose quorum when a node fails or stops.",
+            remedies=(
+                Remedy(text="Check it on that node", command="pcs quorum device status"),
+                Remedy(text="Check it on the quorum device host", command="pcs qdevice status net"),
+            ),
+            caused_by=("no-quorum",),
+        )
+
+
+def _no_quorum(known: Known) -> Problem:
+    corosync = known.corosync
+    members = [each for each in known.view.nodes if each.kind == "member"]
+    missing = [each.name for each in members if not each.is_online]
+    present = corosync.present_votes or len(members) - len(missing)
+    command = f"pcs quorum expected-votes {present}"
+    if corosync.waits_for_all and corosync.present_votes >= corosync.needed_votes:
+        cause = "There is no quorum until all nodes have been seen once (wait_for_all)."
+        command = "pcs quorum unblock"
+    elif corosync.present_votes < corosync.needed_votes:
+        cause = (
+            f"There is no quorum: this partition has {present} of the {corosync.needed_votes} votes"
+            " required."
+        )
+    else:
+        cause = "There is no quorum: too few nodes are running Paceline in this partition."
+    remedies = (
+        Remedy(
+            text="Power on the missing nodes or repair their network, then start them",
+            command=join(("pcs", "cluster", "start", *missing)),
+        ),
+        Remedy(text=_GO_ON, command=command, warning=SPLIT_BRAIN),
+    )
+    return Problem(
+        code="no-quorum",
+        severity=Severity.ERROR,
+        title=f"no quorum, because {names_are(missing)} missing" if missing else "no quorum",
+        cause=cause,
+        remedies=remedies[: 2 if present else 1]
+        if missing
+        else (Remedy(text="Check the votes", command="pcs quorum status"),),
+    )
+
+
+def property_problems(known: Known) -> Iterator[Problem]:
+    """Yield the cluster properties that suspend the cluster, or that are invalid."""
+    view = known.view
+    if view.option(HOLD):
+        yield Problem(
+            code="adoption",
+            severity=Severity.WARNING,
+            title="a migration from or to Pacemaker is in progress",
+            cause="A migration from or to Pacemaker is in progress: recovery and fencing are"
+            " suspended, and resources that run under Pacemaker are not shown.",
+            remedies=(Remedy(text="See", command="paceline adopt status"),),
+        )
+    if is_true(view.option("maintenance-mode")):
+        yield Problem(
+            code="maintenance-mode",
+            severity=Severity.WARNING,
+            title="the cluster is in maintenance mode",
+            cause="No resource is started, stopped or recovered.",
+            remedies=(_set("End the maintenance", "maintenance-mode", "false"),),
+            caused_by=("adoption",),
+        )
+    if is_true(view.option("stop-all-resources")):
+        yield Problem(
+            code="stop-all-resources",
+            severity=Severity.WARNING,
+            title="all resources are kept stopped (stop-all-resources=true)",
+            remedies=(_set("Let them start", "stop-all-resources", "false"),),
+        )
+    values = dict(view.options)
+    for option in CLUSTER_OPTIONS:
+        value = values.get(option.name, "")
+        if value and option.effect is Effect.APPLIED and not is_valid(option, value.strip()):
+            words = ("true", "false") if option.kind is Kind.BOOLEAN else option.choices
+            meant = next(iter(get_close_matches(value.lower(), words, 1)), option.default)
+            yield Problem(
+                code="invalid-property",
+                key=option.name,
+                severity=Severity.WARNING,
+                title=f"{option.name} has the invalid value '{value}'",
+                cause=f"The cluster uses the default{option.default and ', '}{option.default}.",
+                remedies=(_set("Set the value that you meant", option.name, meant),),
+            )
+
+
+def _set(text: str, name: str, value: str) -> Remedy:
+    return Remedy(text=text, command=join(("pcs", "property", "set", f"{name}={value}")))
+
+
+def machinery_problems(known: Known) -> Iterator[Problem]:
+    """Yield what the daemons report about themselves."""
+    view = known.view
+    for refusal in view.refusals:
+        name = base_name(refusal.resource)
+        yield Problem(
+            code="interlock-refused",
+            severity=Severity.ERROR,
+            subject=resource(name),
+            title=f"the interlock refused to {refusal.task} {name} on {refusal.node}",
+            cause=f"{refusal.describe()}. This is a bug in Paceline: please report it, and attach"
+            " the archive that `pcs cluster report` creates on the coordinator (DC).",
+            remedies=(
+                Remedy(
+                    text="To clear this warning", command=join(("pcs", "resource", "cleanup", name))
+                ),
+            ),
+        )
+    for each in view.repetitions:
+        yield Problem(
+            code="no-progress",
+            severity=Severity.ERROR,
+            subject=resource(base_name(each.resource)),
+            title=f"the {each.task} of {each.resource} is repeated without progress",
+            cause=f"{each.describe()}.",
+            remedies=(
+                Remedy(
+                    text=f"To see what its agent does, run this on {each.node}",
+                    command=join(("paceline", "agent-log", each.resource)),
+                ),
+            ),
+            caused_by=tuple(problem_id("node-lost", name) for name in view.lost),
+        )
+    seen: set[str] = set()
+    for group in record_groups(view.blocking_records):
+        where = group[0].record.node
+        cause, remedy = record_text(group)
+        names = [each.record.resource for each in group]
+        is_first = where not in seen
+        seen.add(where)
+        yield Problem(
+            code="recorded-active",
+            severity=Severity.WARNING,
+            subject=node(where),
+            key="" if is_first else names[0],
+            title=f"{names_are(names)} still recorded as active on {where}",
+            cause=cause,
+            remedies=(remedy,),
+            caused_by=(
+                problem_id("node-lost", where),
+                *(problem_id("resource-failed", base_name(name)) for name in names),
+                problem_id("node-offline", where),
+            ),
+        )
+    nodes = known.snapshot.status.nodes if known.is_live else ()
+    keyless = [each.name for each in nodes if NO_REMOTE_KEY in dict(each.attributes)]
+    if keyless and any(each.kind != "member" for each in view.nodes):
+        yield Problem(
+            code="remote-key-missing",
+            severity=Severity.WARNING,
+            title=f"the key for remote nodes is missing on {names_text(keyless)}",
+            cause=f"The key for remote nodes is missing on {', '.join(keyless)}, so remote node"
+            " connections cannot run there.",
+            remedies=(Remedy(text="On a node that has the key, run", command="pcs cluster sync"),),
+        )
+
+
+def visibility_problems(known: Known) -> Iterator[Problem]:
+    """Tell a restricted user that the absence of problems proves nothing."""
+    if not known.sees_configuration:
+        yield Problem(
+            code="limited-view",
+            severity=Severity.WARNING,
+            title="you may not read the whole configuration, so some problems cannot be shown",
+            cause="Lost nodes, lost quorum and failed operations are shown. Stopped services and"
+            " fencing problems may not be.",
+        )

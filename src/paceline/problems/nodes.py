@@ -1,0 +1,227 @@
+"""Problems of single nodes: lost, fenced, stopped, in standby or in maintenance."""
+
+from collections.abc import Iterator
+from shlex import join
+
+from msgspec.structs import replace
+
+from paceline.cib.edit.cluster_options import HOLD
+from paceline.display.reasons.causes import cause_text
+from paceline.model.identifiers import base_name
+from paceline.model.problem import Problem, Remedy, Severity, node, problem_id
+from paceline.model.state import NodeState
+from paceline.model.status import FencingRecord
+from paceline.problems.fencing import cannot_be_fenced
+from paceline.problems.known import Known
+
+ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node-offline")
+UNAVAILABLE = (*ABSENT, "node-silent", "node-standby", "node-maintenance", "node-leaving")
+"""The codes that explain why a node cannot take resources."""
+
+
+def ids_of(name: str, codes: tuple[str, ...] = UNAVAILABLE) -> tuple[str, ...]:
+    """Return the ids that such problems of a node would have."""
+    return tuple(problem_id(code, name) for code in codes)
+
+
+def node_problems(known: Known) -> Iterator[Problem]:
+    """Yield a problem for each unusual state of each node."""
+    nodes = [each for each in known.view.nodes if each.name not in known.view.replicas]
+    online = [each for each in nodes if each.is_online and each.name not in known.view.silent]
+    if len(online) > 1 and all(each.in_maintenance for each in online):
+        yield Problem(
+            code="all-in-maintenance",
+            severity=Severity.WARNING,
+            title="all nodes are in maintenance",
+            cause="No resource is monitored or recovered.",
+            remedies=(_pcs("End the maintenance", "node", "unmaintenance", "--all"),),
+            caused_by=("maintenance-mode",),
+        )
+    for each in nodes:
+        if each.name in known.view.silent and not known.view.option(HOLD):  # Else Pacemaker runs.
+            yield _silent(each)
+        if each.is_unclean:
+            yield _unclean(known, each)
+        elif each.is_pending:
+            yield _about(each, "node-joining", "is joining the cluster", Severity.BUSY)
+        elif not each.is_online:
+            yield _absent(known, each)
+        else:
+            yield from _restricted(known, each)
+
+
+def _pcs(text: str, *words: str) -> Remedy:
+    return Remedy(text=text, command=join(("pcs", *words)))
+
+
+def _about(
+    state: NodeState,
+    code: str,
+    what: str,
+    severity: Severity = Severity.WARNING,
+    cause: str = "",
+    *remedies: Remedy,
+) -> Problem:
+    return Problem(
+        code=code,
+        severity=severity,
+        subject=node(state.name),
+        title=f"{state.name} {what}",
+        cause=cause,
+        remedies=remedies,
+    )
+
+
+def _silent(state: NodeState) -> Problem:
+    cause = (
+        f"The Paceline daemon on {state.name} is not responding: the resources there are"
+        " unmanaged, and no new resource starts until it has been probed there."
+    )
+    text = f"If this persists, run on {state.name}"
+    restart = Remedy(text=text, command="systemctl restart paceline")
+    what = "has a Paceline daemon that is not responding"
+    found = _about(state, "node-silent", what, Severity.ERROR, cause, restart)
+    return replace(found, caused_by=ids_of(state.name, ("node-lost", "node-unclean")))
+
+
+def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
+    """Yield what keeps an online node from running resources as usual."""
+    name, warning = state.name, Severity.WARNING
+    if state.in_maintenance and name not in known.view.silent:
+        cause = "Resources on this node are not monitored or recovered."
+        end = _pcs("End the maintenance", "node", "unmaintenance", name)
+        found = _about(state, "node-maintenance", "is in maintenance", warning, cause, end)
+        yield replace(found, caused_by=("all-in-maintenance", "maintenance-mode"))
+    if state.is_shutting_down:
+        yield _about(state, "node-leaving", "is shutting down", Severity.BUSY)
+    if state.is_standby_by_failure:
+        cause = "An operation failed there (on-fail=standby)."
+        clean = _pcs("Fix the cause, then clean up", "resource", "cleanup", f"node={name}")
+        found = _about(state, "node-standby", "is in standby", warning, cause, clean)
+        yield replace(found, caused_by=_failures_on(known, name))
+    elif state.is_standby:
+        end = _pcs("End the standby", "node", "unstandby", name)
+        cause = "No resources can run on this node."
+        yield _about(state, "node-standby", "is in standby", warning, cause, end)
+
+
+def _failures_on(known: Known, name: str) -> tuple[str, ...]:
+    own = (each for each in known.view.failures if each.node == name)
+    newest = sorted(own, key=lambda each: -each.last_rc_change_ms)
+    return tuple(problem_id("resource-failed", base_name(each.resource)) for each in newest)
+
+
+def _absent(known: Known, state: NodeState) -> Problem:
+    """Return the problem of a node that is offline and need not be fenced."""
+    name, view, warning = state.name, known.view, Severity.WARNING
+    is_member = state.kind == "member"
+    if is_member:
+        start = _pcs(f"When {name} is up, start the cluster there", "cluster", "start", name)
+    else:
+        start = _pcs(
+            f"When {name} is up, reconnect", "resource", "cleanup", state.container or name
+        )
+    if any(each.name == name and each.is_fenced for each in known.snapshot.status.nodes):
+        found = _fenced(known, state, start)
+    elif name in view.lost and not view.is_fencing_enabled:
+        cause = (
+            f"Not responding, and assumed to be down because fencing is disabled: {name}. If such a"
+            " node is still running, its resources may run on two nodes at once (split brain)."
+        )
+        check = Remedy(text=f"Check at once whether {name} is still running")
+        what = "stopped responding, and fencing is disabled"
+        found = _about(state, "node-assumed-down", what, warning, cause, check, start)
+    elif not is_member:
+        cause = "The cluster has no connection to it."
+        why = Remedy(text="See why", command=join(("paceline", "why", state.container or name)))
+        found = _about(state, "node-offline", "is offline", warning, cause, why)
+    else:
+        cause = "Cluster services were stopped on this node, or were never started."
+        if name in view.lost:
+            cause = "It left the cluster without a clean shutdown."
+        start = replace(start, text="Start it")
+        found = _about(state, "node-offline", "is offline", warning, cause, start)
+    connection = () if is_member else (problem_id("resource-failed", state.container or name),)
+    return replace(found, caused_by=("no-quorum", *connection))
+
+
+def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:
+    name = state.name
+    last = _last_fencing(known, name)
+    is_off = last is not None and last.action == "off" and bool(last.device)
+    is_on = last is not None and last.action == "on" and last.state == "done"
+    # The same command gives a node that was fenced from its disks access again.
+    has_switch = known.view.has_devices and state.kind != "guest"
+    power_on = Remedy(
+        text=f"Power {name} on" if is_off else f"If {name} is powered off, power it on",
+        command=join(("stonith_admin", "--unfence", name)) if has_switch else "",
+    )
+    found = _about(
+        state,
+        "node-fenced",
+        "was fenced and is powered off" if is_off else "was fenced and has not rejoined",
+        Severity.WARNING,
+        ""
+        if is_off
+        else "It may still be booting, be powered off, or not start the cluster at boot.",
+        *((start,) if is_on else (power_on, start)),
+    )
+    return replace(found, since_ms=last.completed_ms if last else 0)
+
+
+def _last_fencing(known: Known, name: str) -> FencingRecord | None:
+    ended = (one for one in reversed(known.view.fencing) if one.state != "pending")
+    return next((one for one in ended if one.target == name), None)
+
+
+def _unclean(known: Known, state: NodeState) -> Problem:
+    """Return the problem of a node that must be fenced before its resources can be recovered."""
+    name = state.name
+    reasons = known.situation.node_reasons.get(name) if known.situation else None
+    causes = reasons.causes if reasons else ()
+    failed = next((dict(each.facts) for each in causes if each.code == "failure"), None)
+    if state.is_online:
+        code, what = "node-unclean", "must be fenced"
+        if failed:
+            what += f" after a failed {failed['task']} of {base_name(failed['resource'])}"
+    elif name in known.view.lost or state.is_expected or state.kind != "member":
+        code, what = "node-lost", "stopped responding"
+    else:
+        code, what = "node-lost", "has not been seen since the cluster started"
+    told = [cause_text(each) for each in causes if each.code != "unclean"]
+    cause = " ".join((f"Its resources cannot be recovered until {name} is fenced.", *told))
+    found = _about(state, code, what, Severity.ERROR, cause)
+    if not known.view.is_quorate and not (reasons and reasons.task):
+        return replace(found, caused_by=("no-quorum",))
+    last = _last_fencing(known, name)
+    if last is not None and last.state == "failed":
+        fix = _pcs("Fix the fence device; this shows its errors", "why", name)
+        return replace(
+            found,
+            title=f"{found.title}, and fencing it fails",
+            evidence=(last.exit_reason,),
+            remedies=(fix, _confirm(name)),
+        )
+    if (obstacle := cannot_be_fenced(known, state)) is not None:
+        return replace(
+            found,
+            title=f"{found.title}, and cannot be fenced ({obstacle.why})",
+            evidence=obstacle.evidence,
+            remedies=(*obstacle.remedies, _confirm(name)),
+        )
+    if reasons is not None and not reasons.task:
+        return replace(found, title=f"{found.title}, and is not fenced", remedies=(_confirm(name),))
+    return replace(
+        found,
+        title=found.title if state.is_online else f"{found.title}, and is being fenced",
+        remedies=(Remedy(text="Wait: the cluster recovers by itself once the fencing succeeds"),),
+        caused_by=(problem_id("resource-failed", base_name(failed["resource"])),) if failed else (),
+    )
+
+
+def _confirm(name: str) -> Remedy:
+    return Remedy(
+        text=f"Power {name} off by hand, and only then confirm that it is off",
+        command=join(("pcs", "stonith", "confirm", name)),
+        warning=f"If {name} is still running, this can corrupt data",
+    )

@@ -1,0 +1,290 @@
+"""Services that are down, each traced to its cause; and other unusual states of resources."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from shlex import join
+
+from msgspec.structs import replace
+
+from paceline.display.overview.situation import Part
+from paceline.display.problems import names_text
+from paceline.display.reasons.causes import cause_text
+from paceline.display.status.view import places, primitives
+from paceline.model.identifiers import base_name
+from paceline.model.problem import (
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    problem_id,
+    resource,
+)
+from paceline.model.state import ResourceState
+from paceline.problems.beginnings import down_since_ms, faults_behind
+from paceline.problems.known import Known
+from paceline.problems.nodes import ABSENT, ids_of
+from paceline.problems.placement import Blame, blame_for_no_node, blame_for_no_promotion, waits_for
+from paceline.problems.services import lacks_promoted, missing_parts, services
+
+_BY_PROPERTY = {
+    "no-quorum": "no-quorum",
+    "no-fence-device": "no-fence-device",
+    "maintenance-mode": "maintenance-mode",
+    "on-fail-stop": "resource-failed:{}",
+    "blocked": "resource-failed:{}",
+    "blocked-several": "multiple-active:{}",
+    "unmanaged": "unmanaged:{}",
+    "maintenance": "unmanaged:{}",
+}
+"""The problem that stands for a cause of the scheduler."""
+
+
+def service_problems(known: Known) -> Iterator[Problem]:
+    """Yield a problem for each service that is down, and the causes that only it reveals."""
+    if known.view.settings.stop_all:
+        return
+    parts = {str(each.state.id): each for each in known.situation.parts} if known.situation else {}
+    for top in services(known.view):
+        missing = missing_parts(top)
+        if missing:
+            first = next((each for each in missing if each.is_failed), missing[0])
+            yield from _down(known, top, first, parts)
+        elif lacks_promoted(top):
+            yield from _not_promoted(known, top, parts)
+
+
+def _down(
+    known: Known, top: ResourceState, state: ResourceState, parts: Mapping[str, Part]
+) -> Iterator[Problem]:
+    name, part = base_name(state.id), parts.get(state.id)
+    blame = _lost(state, part) or _failed(state)
+    if blame is None and part is not None:
+        if part.has_cause("ticket"):
+            yield _without_ticket(top, part)
+            return
+        if part.next_tasks or state.pending_task not in ("", "Monitoring"):
+            yield _changing(known, top, part, is_down=True)
+            return
+        blame = _stopped(known, part)
+    yield from _outage(known, top, name, blame or Blame(title=f"{name} is not running"))
+
+
+def _outage(known: Known, top: ResourceState, name: str, blame: Blame) -> Iterator[Problem]:
+    """Without quorum, the service may be running in the other partition."""
+    view = known.view
+    is_unknown = not view.is_quorate and any(each.is_unclean for each in view.nodes)
+    since_ms = down_since_ms(known, top)
+    state = ServiceState.UNKNOWN if is_unknown else ServiceState.DOWN
+    why = Remedy(text="See all the reasons", command=join(("paceline", "why", name)))
+    yield from blame.causes
+    yield Problem(
+        code="service-down",
+        severity=Severity.OUTAGE,
+        subject=resource(top.id),
+        title=blame.title,
+        cause=blame.cause,
+        remedies=blame.remedies or (why,),
+        affected=(Impact(service=top.id, state=state, since_ms=since_ms),),
+        since_ms=since_ms,
+        caused_by=(
+            problem_id("interlock-refused", name),
+            problem_id("no-progress", name),
+            *(each.id for each in blame.causes),
+            *blame.caused_by,
+            "no-quorum",
+            "waiting-for-node",
+        ),
+    )
+
+
+def _lost(state: ResourceState, part: Part | None) -> Blame | None:
+    lost = [on.node for on in places(state) if not on.is_node_online]
+    if not lost:
+        return None
+    target = part.reasons.node_next if part else ""
+    then = f"It will start on {target} once {lost[0]} is fenced." if target else ""
+    if part is not None and part.has_cause("left-running"):
+        then = _reasons(part)
+    return Blame(
+        title=f"{base_name(state.id)} was running on {lost[0]}",
+        cause=then if target not in lost or (part and part.has_cause("left-running")) else "",
+        caused_by=ids_of(lost[0], ABSENT),
+    )
+
+
+def _failed(state: ResourceState) -> Blame | None:
+    if not state.is_failed:
+        return None
+    name = base_name(state.id)
+    unclean = (id_ for on in places(state) for id_ in ids_of(on.node, ("node-unclean",)))
+    return Blame(
+        title=f"{name} has failed", caused_by=(*unclean, problem_id("resource-failed", name))
+    )
+
+
+def _stopped(known: Known, part: Part) -> Blame:
+    """Return why a resource is stopped and is not about to start."""
+    title, ids = f"{part.name} is stopped", []
+    for cause in part.reasons.causes:
+        facts = dict(cause.facts)
+        if cause.code in _BY_PROPERTY:
+            ids.append(_BY_PROPERTY[cause.code].format(part.name))
+        elif cause.code in ("shutdown-lock", "waits-for-fencing", "maintenance-node"):
+            ids += ids_of(facts["node"])
+        elif cause.code == "no-node" and not ids:
+            return blame_for_no_node(known, part)
+        elif "other" in facts and cause.code.startswith("cannot") and not ids:
+            return replace(waits_for(known, part, facts["other"]), cause=_reasons(part))
+        elif cause.code.startswith("cannot"):
+            blocking = ("node-lost", "node-unclean", "node-silent", "recorded-active")
+            ids += (one for each in known.view.nodes for one in ids_of(each.name, blocking))
+    return Blame(title=title, cause=_reasons(part), caused_by=tuple(ids))
+
+
+def _reasons(part: Part) -> str:
+    """Return the scheduler's reasons, without those that it repeats for every node."""
+    causes = (each for each in part.reasons.causes if each.code not in ("fail-count", "no-node"))
+    return " ".join(dict.fromkeys(cause_text(each, part.name) for each in causes))
+
+
+def _without_ticket(top: ResourceState, part: Part) -> Problem:
+    """At the second site of two it is usual to have no ticket."""
+    return Problem(
+        code="no-ticket",
+        severity=Severity.WARNING,
+        subject=resource(top.id),
+        title=f"{top.id} does not run at this site, which lacks its ticket",
+        cause=_reasons(part),
+        remedies=(Remedy(text="See which site holds it", command="pcs booth status"),),
+    )
+
+
+def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = False) -> Problem:
+    """Return a start, stop or move. It is an outage if a fault made it necessary."""
+    faults = faults_behind(known, top) if is_down else ()
+    since_ms = down_since_ms(known, top) if is_down else 0
+    return Problem(
+        code="service-down" if faults else "resource-changing",
+        severity=Severity.OUTAGE if faults else Severity.BUSY,
+        subject=resource(top.id),
+        title=f"{part.name} is {_doing(part)}",
+        cause=_reasons(part),
+        affected=(Impact(service=top.id, since_ms=since_ms),) if is_down else (),
+        since_ms=since_ms,
+        caused_by=faults,
+    )
+
+
+def _doing(part: Part) -> str:
+    tasks, target, sources = part.next_tasks, part.reasons.node_next, part.reasons.nodes_now
+    if "migrate_to" in tasks or {"stop", "start"} <= tasks:
+        return f"restarting on {target}" if target in sources else f"moving to {target}"
+    for task, doing in (("stop", "stopping"), ("demote", "being demoted")):
+        if task in tasks:
+            return f"{doing} on {', '.join(sources)}"
+    doing = "being promoted" if tasks == {"promote"} else "starting"
+    doing = doing if tasks else part.state.pending_task.lower()
+    return f"{doing} on {target or ', '.join(sources)}"
+
+
+def _not_promoted(known: Known, top: ResourceState, parts: Mapping[str, Part]) -> Iterator[Problem]:
+    own = [parts[each.id] for each in primitives((top,)) if each.id in parts]
+    if any(each.has_cause("none-promoted") for each in own):
+        return
+    for state in primitives((top,)):
+        was_promoted = any(on.role == "Promoted" for on in places(state))
+        if was_promoted and (blame := _lost(state, None) or _failed(state)):
+            title = f"the promoted instance of {blame.title}"
+            yield from _outage(known, top, top.id, replace(blame, title=title))
+            return
+    if ticketless := next((each for each in own if each.has_cause("ticket")), None):
+        yield replace(
+            _without_ticket(top, ticketless),
+            title=f"{top.id} is not promoted at this site, which lacks its ticket",
+        )
+    elif chosen := next((p for p in own if p.next_tasks & {"promote", "demote"}), None):
+        yield _changing(known, top, chosen, is_down=True)
+    else:
+        yield from _outage(known, top, top.id, blame_for_no_promotion(known, top, own))
+
+
+def resource_problems(known: Known) -> Iterator[Problem]:
+    """Yield what is unusual about resources, apart from failures and outages."""
+    for name in known.view.moved:
+        yield Problem(
+            code="leftover-constraint",
+            severity=Severity.WARNING,
+            subject=resource(name),
+            title=f"{name} still has a constraint from a ban or a move",
+            cause=f"A ban or move constraint still applies to '{name}'.",
+            remedies=(Remedy(text="Remove it", command=join(("pcs", "resource", "clear", name))),),
+        )
+    by_top: dict[str, list[Part]] = {}
+    for part in known.situation.parts if known.situation else ():
+        by_top.setdefault(part.top.id, []).append(part)
+        yield from _of_part(part)
+    down = {top.id for top in services(known.view) if missing_parts(top) or lacks_promoted(top)}
+    for top_id, parts in by_top.items():
+        if top_id not in down:
+            yield from _of_serving(known, parts)
+
+
+def _of_part(part: Part) -> Iterator[Problem]:
+    name, active = part.name, places(part.state)
+    if part.has_cause("several", "blocked-several") and all(on.is_node_online for on in active):
+        refresh = Remedy(
+            text="Stop it by hand where it should not run, then run",
+            command=join(("pcs", "resource", "refresh", name)),
+        )
+        yield Problem(
+            code="multiple-active",
+            severity=Severity.ERROR,
+            subject=resource(name),
+            title=f"{name} is active on several nodes ({names_text(on.node for on in active)})",
+            cause=_reasons(part),
+            remedies=(refresh,) if part.state.is_blocked or not part.state.is_managed else (),
+        )
+    for cause in part.reasons.causes:
+        if cause.code in ("unmanaged", "maintenance") and (active or not part.state.is_disabled):
+            holder = dict(cause.facts).get("by", name)
+            yield Problem(
+                code="unmanaged",
+                severity=Severity.WARNING,
+                subject=resource(name),
+                title=f"{name} is unmanaged",
+                cause=cause_text(cause, name),
+                remedies=(_manage(cause.code, holder),),
+                caused_by=("maintenance-mode",),
+            )
+
+
+def _manage(code: str, holder: str) -> Remedy:
+    setting = "maintenance=" if code == "maintenance" else "is-managed="
+    words = ["meta", holder, setting] if code == "maintenance" else ["manage", holder]
+    if holder == "rsc_defaults":
+        words = ["defaults", "update", setting]
+    return Remedy(text="Let the cluster manage it again", command=join(("pcs", "resource", *words)))
+
+
+def _of_serving(known: Known, parts: Sequence[Part]) -> Iterator[Problem]:
+    """Yield what happens to a fence device, or to a service that is up or disabled."""
+    for part in parts:
+        state, active = part.state, places(part.state)
+        if not all(on.is_node_online for on in active):
+            continue  # Nobody depends on this instance: the lost node is the problem.
+        if part.next_tasks:
+            leaving = tuple(problem_id("node-leaving", on.node) for on in active)
+            yield replace(_changing(known, part.top, part), caused_by=leaving)
+        elif not active and not state.is_disabled and not known.view.settings.stop_all:
+            blame = _stopped(known, part)
+            yield from blame.causes
+            yield Problem(
+                code="resource-stopped",
+                severity=Severity.WARNING if part.has_cause("ticket") else Severity.ERROR,
+                subject=resource(part.name),
+                title=blame.title,
+                cause=blame.cause,
+                remedies=blame.remedies
+                or (Remedy(text="See why", command=join(("paceline", "why", part.name))),),
+                caused_by=(*(each.id for each in blame.causes), *blame.caused_by, "no-quorum"),
+            )

@@ -1,0 +1,219 @@
+"""On a simulated cluster, the overview names impact and cause, and its first command cures it.
+
+The cluster has the group `grp` (a, b), `c` which follows it, `m`, the promotable `p-clone`, and
+one fence device, `power`, for all nodes.
+"""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+
+import pytest
+from calm_cluster import CalmCluster, calm_cluster
+
+from paceline.sim.agents import Trouble
+
+WELL = "No problems found"
+NODES = ("node1", "node2", "node3")
+Step = str | Callable[[CalmCluster], None]
+
+
+@pytest.fixture
+def cluster() -> Iterator[CalmCluster]:
+    with calm_cluster() as made:
+        made.do("pcs resource move grp node2")
+        assert look(made)["headline"] == WELL
+        yield made
+
+
+def look(cluster: CalmCluster) -> dict:
+    return json.loads(cluster.do("paceline overview --json"))
+
+
+def first_screen(cluster: CalmCluster) -> str:
+    lines = cluster.do("paceline overview").splitlines()[:23]
+    print(*lines, sep="\n")
+    assert max(map(len, lines)) <= 80
+    return " ".join(" ".join(lines).split())
+
+
+def fails(resource: str, task: str, *nodes: str) -> Step:
+    """Break the agent once on each node, so that a cleanup cures it."""
+
+    def step(cluster: CalmCluster) -> None:
+        for node in nodes:
+            cluster.machine(node).agents.troubles[resource, task] = Trouble("fail", 1)
+
+    return step
+
+
+def new(name: str) -> str:
+    return f"pcs resource create {name} ocf:heartbeat:Dummy"
+
+
+TROUBLES: dict[str, tuple[list[Step], str, str]] = {
+    "leftover ban": (
+        ["pcs resource ban grp node1", "pcs resource ban grp node2", "pcs node standby node3"],
+        "grp, c are DOWN: grp still has a constraint from a ban or a move",
+        "pcs resource clear grp",
+    ),
+    "colocations that contradict each other": (
+        [
+            new("x"),
+            "pcs constraint colocation add x with grp",
+            "pcs constraint colocation add x with c -INFINITY id=apart",
+        ],
+        "x is DOWN: colocation apart cannot hold, so no node can run x",
+        "pcs constraint delete apart",
+    ),
+    "colocation against a ban": (
+        [
+            new("x"),
+            "pcs constraint location m avoids node2 node3",
+            "pcs constraint location x avoids node1",
+            "pcs constraint colocation add x with m id=together",
+        ],
+        "x is DOWN: colocation together cannot hold, so no node can run x",
+        "pcs constraint delete together",
+    ),
+    "only allowed node in standby": (
+        ["pcs constraint location m avoids node1 node2", "pcs node standby node3"],
+        "m is DOWN: node3 is in standby",
+        "pcs node unstandby node3",
+    ),
+    "only allowed node stopped": (
+        ["pcs constraint location m avoids node1 node2", "pcs cluster stop node3"],
+        "m is DOWN: node3 is offline",
+        "pcs cluster start node3",
+    ),
+    "dependency disabled": (
+        ["pcs resource disable grp"],
+        "c is DOWN: grp is disabled, and other resources need it",
+        "pcs resource enable grp",
+    ),
+    "first member of a group disabled": (
+        ["pcs resource disable a"],
+        "(grp, c|c, grp) are DOWN: a is disabled, and other resources need it",
+        "pcs resource enable a",
+    ),
+    "start fails everywhere": (
+        [fails("a", "start", *NODES), "pcs resource disable grp --wait", "pcs resource enable grp"],
+        r"grp, c are DOWN: a failed to start \(.*",
+        ".*",
+    ),
+    "promotion banned everywhere": (
+        [f"pcs resource ban p-clone {node} --promoted" for node in NODES],
+        "p-clone is DOWN: p-clone still has a constraint from a ban or a move",
+        "pcs resource clear p-clone",
+    ),
+    "stopped and unmanaged": (
+        [f"{new('x')} meta is-managed=false"],
+        "x is DOWN: x is unmanaged",
+        "pcs resource manage x",
+    ),
+    "no quorum": (
+        ["pcs cluster stop node2 node3 --force"],
+        ".* are DOWN: no quorum, because node2, node3 are missing",
+        "pcs cluster start node2 node3",
+    ),
+    "fenced and off": (
+        ["pcs stonith fence node3 --off"],
+        "node3 was fenced and is powered off",
+        "stonith_admin --unfence node3",
+    ),
+    "typo in the host list": (
+        ["pcs stonith update power pcmk_host_list=node1,nod2,node3 --force"],
+        r"grp, c.* at risk: node2 cannot be fenced \(pcmk_host_list of power has 'nod2', .*",
+        "pcs stonith update power pcmk_host_list=node1,node2,node3",
+    ),
+    "device banned from the other nodes": (
+        ["pcs constraint location power avoids node1 node3"],
+        r".* at risk: node2 cannot be fenced \(power is banned from node1, node3\)",
+        "pcs constraint delete location-power-node3--INFINITY",
+    ),
+    "device disabled": (
+        ["pcs stonith disable power --force"],
+        r".* at risk: node1, node2, node3 cannot be fenced \(power is disabled\)",
+        "pcs stonith enable power",
+    ),
+    "fencing disabled": (
+        ["pcs property set stonith-enabled=false --force"],
+        "fencing is disabled",
+        "pcs property set stonith-enabled=true",
+    ),
+    "misspelt boolean": (
+        ["crm_attribute -n stonith-enabled -v ture"],
+        "stonith-enabled has the invalid value 'ture'",
+        "pcs property set stonith-enabled=true",
+    ),
+    "all nodes in maintenance": (
+        ["pcs node maintenance --all"],
+        "all nodes are in maintenance",
+        "pcs node unmaintenance --all",
+    ),
+    "maintenance mode": (
+        ["pcs property set maintenance-mode=true"],
+        "the cluster is in maintenance mode",
+        "pcs property set maintenance-mode=false",
+    ),
+}
+
+
+@pytest.mark.parametrize("trouble", TROUBLES)
+def test_headline_names_the_cause_and_the_first_command_cures_it(cluster, trouble):
+    steps, headline, command = TROUBLES[trouble]
+    for step in steps:
+        cluster.do(step) if isinstance(step, str) else step(cluster)
+    cluster.wait(30)
+    screen, found = first_screen(cluster), look(cluster)
+    first = found["concerns"][0]
+    assert re.fullmatch(headline, found["headline"])
+    assert re.fullmatch(command, first["command"]) and first["command"] in screen
+    others = [each["id"] for each in found["concerns"][1:]]
+    assert others == (["node-standby:node3"] if trouble == "leftover ban" else [])
+    if trouble == "start fails everywhere":
+        assert "fail count" not in screen
+        first["command"] = first["remedies"][-1]["command"]
+    cluster.do(first["command"])
+    cluster.wait(40)
+    left = [each["id"] for each in look(cluster)["concerns"]]
+    assert [each for each in left if each not in others and "recently-fenced" not in each] == []
+
+
+def test_lost_node_that_cannot_be_fenced_is_one_incident_with_confirm_last(cluster):
+    cluster.world.devices.trouble = "fail"
+    cluster.machine("node2").power_off("the test")
+    cluster.wait(45)
+    screen, found = first_screen(cluster), look(cluster)
+    assert re.match(
+        r"X sim: grp, c.* DOWN.*: node2 stopped responding, and fencing it fails", screen
+    )
+    (incident,) = found["concerns"]
+    assert incident["id"] == "node-lost:node2" and "confirm" not in incident["command"]
+    assert incident["remedies"][-1]["command"] == "pcs stonith confirm node2"
+    assert screen.index("DANGER") < screen.index("pcs stonith confirm")
+    states = {item["state"] for item in found["columns"][1]["items"]}
+    assert states == {"DOWN (node lost)"}
+
+
+def test_service_is_called_down_during_the_whole_failover(cluster):
+    cluster.machine("node2").power_off("the test")
+    seen = set()
+    for _ in range(150):
+        cluster.wait(0.1)
+        found = look(cluster)
+        items = [each for node in found["columns"] for each in node["items"]]
+        if not any(each["name"] == "c" and each["state"] == "started" for each in items):
+            assert re.match("[^:]*c[^:]* DOWN: node2 ", found["headline"])
+            seen.add(found["concerns"][0]["code"])
+    assert seen == {"node-lost", "node-fenced"}
+
+
+def test_lost_majority_is_one_incident_whose_last_resort_is_the_real_cure(cluster):
+    for node in ("node2", "node3"):
+        cluster.machine(node).power_off("the test")
+    cluster.wait(20)
+    screen = first_screen(cluster)
+    (incident,) = look(cluster)["concerns"]
+    assert "DOWN or out of reach" in screen and incident["id"] == "no-quorum"
+    assert screen.index("split brain") < screen.index("pcs quorum expected-votes 1")
