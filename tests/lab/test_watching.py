@@ -222,6 +222,32 @@ def test_page_works_by_keyboard_and_names_all_for_a_screen_reader(page: Browser)
 
 
 @pytest.mark.long
+def test_page_has_links_and_folds_and_searches_many_resources(shop: Lab, page: Browser) -> None:
+    page.click("#nodes [data-name=Web]")
+    page.wait("location.hash === '#resource/Web'")
+    page.value("history.back()")
+    page.wait("!document.getElementById('detail').open")
+    page.value("location.hash = '#node/worker2'")
+    page.sees("#detail", "IF WORKER2 FAILED NOW")
+    members = "".join(
+        f'<primitive id="part{n}" class="ocf" provider="heartbeat" type="Dummy"/>'
+        for n in range(25)
+    )
+    stopped = '<nvpair id="Many-t" name="target-role" value="Stopped"/>'
+    group = f'<group id="Many"><meta_attributes id="m">{stopped}</meta_attributes>{members}</group>'
+    run(shop, f"cibadmin -C -o resources -X '{group}' && pcs node standby worker1")
+    page.sees("#verdict", "worker1 is in standby")
+    page.value("location.hash = '#problem/node-standby:worker1'")
+    page.wait("document.activeElement.dataset.problem === 'node-standby:worker1'")
+    assert "part24" not in page.sees("#inactive", "Many.*25 resources")
+    search = "(s => { s.value = '%s'; s.dispatchEvent(new Event('input')) })(window.search)"
+    page.value(search % "PART24")
+    assert "part23" not in page.sees("#inactive", "part24")
+    page.value(search % "")
+    run(shop, "pcs node unstandby worker1 && pcs resource delete Many")
+
+
+@pytest.mark.long
 def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
     run(shop, "useradd -G haclient reader && echo reader:words | chpasswd")
     run(shop, "pcs acl role create r read xpath /cib; pcs acl user create reader r; pcs acl enable")
@@ -234,6 +260,9 @@ def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
     page.click("#detail button", "^Stop")
     page.sees("#foreseen", "'reader' has no permission")
     assert "Stopped" not in run(shop, "pcs resource config Web")
+    run(shop, "useradd -G haclient viewer && pcs acl role create v read xpath /cib/status")
+    shown = run(shop, "pcs acl user create viewer v && su viewer -c 'pcs overview; pcs status'")
+    assert "may not read the whole" in shown and "No stonith devices" not in shown
     run(shop, "gpasswd -d reader haclient && pcs acl disable")
     page.sees("#lost", "neither root nor in the group")
 

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from paceline.display.status.view import places, primitives
+from paceline.history.lookup import find_down_since_ms
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, problem_id
@@ -63,14 +64,9 @@ def _names(service: ResourceState) -> set[str]:
 def down_since_ms(known: Known, service: ResourceState) -> int:
     """Return when a service that is down stopped serving; 0 if that is unknown."""
     names = _names(service)
-    last: dict[tuple[str, bool], int] = {}
-    for episode in _newest_first(known):
-        for each in reversed(episode.outages):
-            if base_name(each.resource) in names:
-                key = (each.resource, each.is_promotion)
-                last.setdefault(key, 0 if each.ended_ms else each.began_ms)
-    if open_ms := [each for each in last.values() if each]:
-        return min(open_ms)
+    times = (find_down_since_ms(known.episodes, names, is_promotion=each) for each in (False, True))
+    if since_ms := min(filter(None, times), default=0):
+        return since_ms
     if not known.situation or any(places(each) for each in primitives((service,))):
         return 0
     changes = (at_ms for (name, _), at_ms in known.situation.changed_ms.items() if name in names)

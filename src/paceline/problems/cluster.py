@@ -224,6 +224,6 @@ def visibility_problems(known: Known) -> Iterator[Problem]:
             code="limited-view",
             severity=Severity.WARNING,
             title="you may not read the whole configuration, so some problems cannot be shown",
-            cause="Lost nodes, lost quorum and failed operations are shown. Stopped services and"
+            cause="Lost nodes and lost quorum are shown. Failed or stopped resources and"
             " fencing problems may not be.",
         )

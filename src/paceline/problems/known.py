@@ -5,8 +5,9 @@ from dataclasses import dataclass, field
 
 from paceline.display.overview.situation import Situation
 from paceline.display.status.view import StatusView
+from paceline.model.config_change import ConfigChange
 from paceline.model.corosync_conf import Section
-from paceline.model.history import Episode
+from paceline.model.history import Episode, Fencing
 from paceline.model.problem import Acknowledgement, Problem
 from paceline.model.snapshot import Snapshot
 
@@ -44,6 +45,10 @@ class Known:
     """False if ACLs hide some of it from the user: then nothing may be reported as missing."""
     episodes: Sequence[Episode] = ()
     """This node's recent history, the newest last."""
+    changes: Sequence[ConfigChange] = ()
+    """The configuration changes before the known failures, the newest first."""
+    fencings: Mapping[str, Fencing] = field(default_factory=dict)
+    """Why each node that is fenced now was fenced."""
     corosync: CorosyncFacts = field(default_factory=CorosyncFacts)
     fenced_ms: Mapping[str, int] = field(default_factory=dict)
     """When each node was last fenced, according to the history."""

@@ -17,6 +17,8 @@ from paceline.problems.known import Known
 ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node-offline")
 UNAVAILABLE = (*ABSENT, "node-silent", "node-standby", "node-maintenance", "node-leaving")
 """The codes that explain why a node cannot take resources."""
+SAME_FENCING_MS = 10_000
+"""The history and the status each time a fencing by their own clock."""
 
 
 def ids_of(name: str, codes: tuple[str, ...] = UNAVAILABLE) -> tuple[str, ...]:
@@ -156,17 +158,16 @@ def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:
         text=f"Power {name} on" if is_off else f"If {name} is powered off, power it on",
         command=join(("stonith_admin", "--unfence", name)) if has_switch else "",
     )
-    found = _about(
-        state,
-        "node-fenced",
-        "was fenced and is powered off" if is_off else "was fenced and has not rejoined",
-        Severity.WARNING,
-        ""
-        if is_off
-        else "It may still be booting, be powered off, or not start the cluster at boot.",
-        *((start,) if is_on else (power_on, start)),
-    )
-    return replace(found, since_ms=last.completed_ms if last else 0)
+    fenced_ms = last.completed_ms if last else 0
+    causes = []
+    if (why := known.fencings.get(name)) and abs(why.time_ms - fenced_ms) < SAME_FENCING_MS:
+        causes.append(f"It was fenced because {why.reason}.")
+    if not is_off:
+        causes.append("It may still be booting, be powered off, or not start the cluster at boot.")
+    what = "was fenced and is powered off" if is_off else "was fenced and has not rejoined"
+    remedies = (start,) if is_on else (power_on, start)
+    found = _about(state, "node-fenced", what, Severity.WARNING, " ".join(causes), *remedies)
+    return replace(found, since_ms=fenced_ms)
 
 
 def _last_fencing(known: Known, name: str) -> FencingRecord | None:

@@ -107,8 +107,12 @@ def _parts_of(known: Known, name: str) -> list[Part]:
 
 
 def _is_unplaced(known: Known, name: str) -> bool:
+    """Say whether a resource, a member of it, or its promoted role will run nowhere."""
     parts = _parts_of(known, name)
-    return bool(parts) and not any(each.reasons.node_next for each in parts)
+    if not parts or not parts[0].top.is_promotable:
+        placed = {each.name for each in parts if each.reasons.node_next}
+        return any(each.name not in placed for each in parts)
+    return not any(each.reasons.role_next == "Promoted" for each in parts)
 
 
 def waits_for(known: Known, part: Part, other: str) -> Blame:
@@ -188,6 +192,7 @@ def blame_for_no_promotion(known: Known, top: ResourceState, parts: Sequence[Par
         if facts.get("source", "").startswith(BY_HAND):
             ids.append(problem_id("leftover-constraint", top.id))
     ids += _failures(known, top, "")
+    ids += (problem_id("unmanaged", each.name) for each in running)
     if any(each.code.startswith("cannot") for each in causes):
         blocking = ("node-lost", "node-unclean", "recorded-active")
         ids += (one for each in known.view.nodes for one in ids_of(each.name, blocking))

@@ -127,16 +127,23 @@ def _stopped(known: Known, part: Part) -> Blame:
     title, ids = f"{part.name} is stopped", []
     for cause in part.reasons.causes:
         facts = dict(cause.facts)
+        other = facts.get("other") or facts.get("others", "").partition(",")[0]
         if cause.code in _BY_PROPERTY:
             ids.append(_BY_PROPERTY[cause.code].format(part.name))
         elif cause.code in ("shutdown-lock", "waits-for-fencing", "maintenance-node"):
             ids += ids_of(facts["node"])
         elif cause.code == "no-node" and not ids:
             return blame_for_no_node(known, part)
-        elif "other" in facts and cause.code.startswith("cannot") and not ids:
-            return replace(waits_for(known, part, facts["other"]), cause=_reasons(part))
+        elif other and cause.code.startswith("cannot") and not ids:
+            return replace(waits_for(known, part, other), cause=_reasons(part))
         elif cause.code.startswith("cannot"):
-            blocking = ("node-lost", "node-unclean", "node-silent", "recorded-active")
+            blocking = (
+                "node-lost",
+                "node-unclean",
+                "node-silent",
+                "node-joining",
+                "recorded-active",
+            )
             ids += (one for each in known.view.nodes for one in ids_of(each.name, blocking))
     return Blame(title=title, cause=_reasons(part), caused_by=tuple(ids))
 

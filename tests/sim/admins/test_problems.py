@@ -106,6 +106,20 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "p-clone is DOWN: p-clone still has a constraint from a ban or a move",
         "pcs resource clear p-clone",
     ),
+    "address of a database that is promoted nowhere": (
+        [
+            new("x"),
+            "pcs constraint colocation add x with Promoted p-clone",
+            *(f"pcs resource ban p-clone {node} --promoted" for node in NODES),
+        ],
+        "p-clone, x are DOWN: p-clone still has a constraint from a ban or a move",
+        "pcs resource clear p-clone",
+    ),
+    "partner's last member disabled": (
+        ["pcs constraint delete ord-grp-c", "pcs resource disable b"],
+        "c is DOWN: b is disabled, and other resources need it",
+        "pcs resource enable b",
+    ),
     "stopped and unmanaged": (
         [f"{new('x')} meta is-managed=false"],
         "x is DOWN: x is unmanaged",

@@ -8,12 +8,16 @@ from enum import IntEnum
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports
+from paceline.commands.request.history import Source
+from paceline.commands.request.recent_past import find_last_fencing, recent_changes
 from paceline.commands.request.snapshots import cluster_of, kept_fencings
 from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.overview.situation import situation_of
 from paceline.display.status.view import StatusView, view_of
+from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.history import Episode
+from paceline.model.history import Episode, Fencing
+from paceline.model.status import ClusterStatus
 from paceline.model.tool_output import read_quorum
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.known import CorosyncFacts, Known
@@ -44,6 +48,7 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
     situation = situation_of(snapshot) if is_deep and not read.is_partial else None
     view = situation.view if situation else view_of(snapshot, updated_ms=now_ms)
     asks_node = is_live and depth >= Depth.STATUS
+    episodes = _episodes(ports) if is_live and is_deep else ()
     return Known(
         snapshot=snapshot,
         view=view,
@@ -52,7 +57,9 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
         sees_configuration=not read.is_partial,
         corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
         fenced_ms=kept_fencings(ports) if asks_node else {},
-        episodes=_episodes(ports) if is_live and is_deep else (),
+        episodes=episodes,
+        changes=_changes(ports, read, view) if is_deep else (),
+        fencings=_fencings(ports, snapshot.status, episodes),
     )
 
 
@@ -82,6 +89,21 @@ def _corosync(ports: Ports, read: CibSnapshot, view: StatusView) -> CorosyncFact
         watchdog_fencing_ms=fencing_ms,
         watchdog_ms=own_watchdog_ms(ports) if fencing_ms > 0 else 0,
     )
+
+
+def _changes(ports: Ports, read: CibSnapshot, view: StatusView) -> Sequence[ConfigChange]:
+    """Old versions are parsed only if there is a failure to explain."""
+    failed_ms = [each.last_rc_change_ms for each in view.failures]
+    failed_ms += (each.completed_ms for each in view.fencing if each.state == "failed")
+    return recent_changes(ports, read.document, min(failed_ms)) if failed_ms else ()
+
+
+def _fencings(
+    ports: Ports, status: ClusterStatus, episodes: Sequence[Episode]
+) -> dict[str, Fencing]:
+    names = [each.name for each in status.nodes if episodes and each.is_fenced]
+    found = (find_last_fencing(Source("", ports.open_history()), episodes, name) for name in names)
+    return {each.node: each for each in found if each}
 
 
 def _episodes(ports: Ports) -> Sequence[Episode]:

@@ -87,7 +87,9 @@ def find_resource_detail(
         return None
     judged = [(on, *judge_part(part, on)) for part in parts for on in places(part.state) or (None,)]
     states = (f"{state} on {on.node}" if on else state for on, state, _ in judged)
-    reasons = dict.fromkeys(tuple(why_text(part.reasons, part.name)) for part in parts)
+    reasons = dict.fromkeys(
+        tuple(why_text(part.reasons, part.name)) for part in parts if now.has_reasons
+    )
     return Detail(
         title=name,
         state=", ".join(dict.fromkeys(states)),
