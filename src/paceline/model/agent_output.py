@@ -4,6 +4,7 @@ import re
 
 AGENT_LOG_FILES = ("agents.log.1", "agents.log")
 """The files in the log folder that keep it, oldest first."""
+EXIT_REASON_PREFIX = "ocf-exit-reason:"
 LEFT_OUT = "\n[... output left out ...]\n"
 TOOL_FAILED = "tool call failed: "
 """What a line begins with that names a failed call of `crm_attribute` or another tool."""

@@ -101,6 +101,7 @@ class FailedOperation(Struct, frozen=True, gc=False, kw_only=True):
     exec_ms: int = 0
     queue_ms: int = 0
     is_ignored: bool = False
+    evidence: tuple[str, ...] = ()
 
 
 class FailCount(Struct, frozen=True, gc=False, kw_only=True):

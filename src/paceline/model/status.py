@@ -104,6 +104,8 @@ class HistoryEntry(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=Tr
     begun_call_id: int = 0
     """The call that started what a one-time operation was done to, 0 where that is not known."""
     position: int = 0
+    evidence: tuple[str, ...] = ()
+    """Of a failure: the lines of the agent's output that explain it (`model.symptoms`)."""
 
 
 class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):

@@ -1,28 +1,20 @@
 """Failed operations: one problem for each resource, however many nodes it failed on."""
 
 from collections.abc import Iterator, Sequence
-from shlex import join
-from typing import NamedTuple
 
 from paceline.cib.fencing.ability import find_unfenceable
+from paceline.display.diagnosis.operations import diagnose_operation, main_failure
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import failure_text
 from paceline.display.status.view import places, primitives
-from paceline.model.exit_status import rc_text
+from paceline.history.changes import find_change_before
+from paceline.model.diagnosis import Diagnosis
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity, problem_id, resource
+from paceline.model.problem import Problem, Severity, problem_id, resource
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.problems.known import Known
 
 _VERBS = ("start", "stop", "promote", "demote")
-
-
-class Diagnosis(NamedTuple):
-    """Why an operation failed, and the cure."""
-
-    cause: str
-    evidence: tuple[str, ...]
-    remedies: tuple[Remedy, ...]
 
 
 def failure_problems(known: Known) -> Iterator[Problem]:
@@ -40,24 +32,16 @@ def failure_problems(known: Known) -> Iterator[Problem]:
 
 def diagnose(known: Known, name: str) -> Diagnosis:
     """Return the diagnosis of the main failure of a resource that has failed."""
-    failure = _main(known.view.failures_by_name[name])
-    cleanup = join(("pcs", "resource", "cleanup", name))
-    return Diagnosis(
-        failure.exit_reason or rc_text(failure.rc) or failure.outcome,
-        (),
-        (Remedy(text="Fix the cause, then clean up", command=cleanup),),
-    )
-
-
-def _main(failures: Sequence[FailedOperation]) -> FailedOperation:
-    """A failed start or stop keeps a resource down, so it counts before a failed monitor."""
-    return max(failures, key=lambda each: (each.task in ("start", "stop"), each.last_rc_change_ms))
+    failures = known.view.failures_by_name[name]
+    main = main_failure(failures)
+    change = find_change_before(known.changes, main)
+    return diagnose_operation(main, known.snapshot.configuration, others=failures, change=change)
 
 
 def _problem(
     known: Known, name: str, instances: Sequence[ResourceState], failures: Sequence[FailedOperation]
 ) -> Problem:
-    main = _main(failures)
+    main = main_failure(failures)
     diagnosis = diagnose(known, name)
     facts = {
         "node": main.node, "task": main.task, "interval_ms": str(main.interval_ms or ""),
@@ -82,7 +66,7 @@ def _problem(
         else Severity.WARNING,
         subject=resource(name),
         title=f"{'fence device ' * is_device}{name} {what}{where} ({diagnosis.cause})",
-        cause=cause,
+        cause=f"{diagnosis.change} {cause}".strip(),
         evidence=diagnosis.evidence,
         remedies=diagnosis.remedies,
         since_ms=min(each.last_rc_change_ms for each in failures if each.task == main.task),

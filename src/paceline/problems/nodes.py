@@ -6,7 +6,9 @@ from shlex import join
 from msgspec.structs import replace
 
 from paceline.cib.edit.cluster_options import HOLD
+from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.reasons.causes import cause_text
+from paceline.history.changes import find_change_of_resource
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, node, problem_id
 from paceline.model.state import NodeState
@@ -196,33 +198,34 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         return replace(found, caused_by=("no-quorum",))
     last = _last_fencing(known, name)
     if last is not None and last.state == "failed":
-        fix = _pcs("Fix the fence device; this shows its errors", "why", name)
+        diagnosis = diagnose_fencing(
+            last,
+            known.snapshot.configuration,
+            find_change=lambda device: find_change_of_resource(
+                known.changes, device, last.completed_ms
+            ),
+        )
         return replace(
             found,
-            title=f"{found.title}, and fencing it fails",
-            evidence=(last.exit_reason,),
-            remedies=(fix, _confirm(name)),
+            title=f"{found.title}, and fencing it fails ({diagnosis.cause})",
+            cause=f"{found.cause} {diagnosis.change}".strip(),
+            evidence=diagnosis.evidence,
+            remedies=diagnosis.remedies,
         )
     if (obstacle := cannot_be_fenced(known, state)) is not None:
         return replace(
             found,
             title=f"{found.title}, and cannot be fenced ({obstacle.why})",
             evidence=obstacle.evidence,
-            remedies=(*obstacle.remedies, _confirm(name)),
+            remedies=(*obstacle.remedies, confirm_remedy(name)),
         )
     if reasons is not None and not reasons.task:
-        return replace(found, title=f"{found.title}, and is not fenced", remedies=(_confirm(name),))
+        return replace(
+            found, title=f"{found.title}, and is not fenced", remedies=(confirm_remedy(name),)
+        )
     return replace(
         found,
         title=found.title if state.is_online else f"{found.title}, and is being fenced",
         remedies=(Remedy(text="Wait: the cluster recovers by itself once the fencing succeeds"),),
         caused_by=(problem_id("resource-failed", base_name(failed["resource"])),) if failed else (),
-    )
-
-
-def _confirm(name: str) -> Remedy:
-    return Remedy(
-        text=f"Power {name} off by hand, and only then confirm that it is off",
-        command=join(("pcs", "stonith", "confirm", name)),
-        warning=f"If {name} is still running, this can corrupt data",
     )

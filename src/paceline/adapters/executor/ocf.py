@@ -11,9 +11,9 @@ from pathlib import Path
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
 from paceline.adapters.own_agents import locate_agent
 from paceline.adapters.process.spawn import Command
+from paceline.model.agent_output import EXIT_REASON_PREFIX
 from paceline.model.operation import Operation
 
-EXIT_REASON_PREFIX = "ocf-exit-reason:"
 EXIT_REASON_CHARACTERS_MAX = 500
 FEATURE_SET = "3.16.2"
 """What agents take for Pacemaker's feature set: 3.16 knows promoted roles by their new names."""

@@ -7,15 +7,19 @@ from paceline.adapters.executor.ocf import EXIT_REASON_CHARACTERS_MAX, find_exit
 from paceline.adapters.process.spawn import Ended
 from paceline.model.agent_output import LEFT_OUT, find_tool_error, shortened
 from paceline.model.durations import format_duration
+from paceline.model.masking import Secrets
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plain_text import without_colours
+from paceline.model.plan import PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.symptoms import explaining_lines
 
 GENERIC_ERROR = 1
 NOT_IMPLEMENTED = 3
 NOT_INSTALLED = 5
 LOG_CHARACTERS_MAX = 8192
 """How much of an output goes to the log with a result."""
+_PROBED_STATES = (7, 8)
 _OWN_ROW_TASKS = frozenset({"migrate_to", "migrate_from"})
 """One-time operations that keep a row of their own beside `RSC_last_0`."""
 
@@ -141,6 +145,7 @@ def operation_result(
         rc=answer.rc,
         target_rc=action.target_rc,
         exit_reason=_reason(answer, action.target_rc),
+        evidence=_evidence(answer, action),
         last_run_ms=last_run_ms,
         last_rc_change_ms=last_rc_change_ms,
         exec_ms=answer.exec_ms,
@@ -160,6 +165,20 @@ def operation_result(
         diagnosis=answer.diagnosis,
         output=shortened(answer.output, LOG_CHARACTERS_MAX),
     )
+
+
+def is_failure(answer: Answer, action: PlannedAction) -> bool:
+    """Say whether a run failed. A probe may find a resource running, promoted or stopped."""
+    is_probe = action.task == "monitor" and not action.interval_ms
+    good = (0, action.target_rc, *(_PROBED_STATES if is_probe else ()))
+    return answer.outcome is not OperationOutcome.DONE or answer.rc not in good
+
+
+def _evidence(answer: Answer, action: PlannedAction) -> tuple[str, ...]:
+    """Return the lines that all nodes keep. Values labelled as secrets are masked too."""
+    if not answer.output or not is_failure(answer, action):
+        return ()
+    return explaining_lines(Secrets().mask_all(answer.output.encode(errors="replace")).decode())
 
 
 def _reason(answer: Answer, target_rc: int) -> str:

@@ -18,7 +18,7 @@ from paceline.model.secret_names import (
     webhook_secrets,
 )
 from paceline.model.secret_word import SECRET_WORD
-from paceline.model.status import ClusterStatus
+from paceline.model.status import ClusterStatus, HistoryEntry
 
 _NAMED_VALUES = {
     "nvpair": ("name", "value"),
@@ -96,22 +96,26 @@ def masked_attribute(name: str, value: str, secrets: Secrets) -> str:
 
 
 def masked_status(status: ClusterStatus, secrets: Secrets) -> ClusterStatus:
-    """Return the status without secrets in node attributes and exit reasons."""
+    """Return the status without secrets in node attributes, exit reasons and agents' lines."""
     nodes = tuple(
         replace(
             node,
             attributes=tuple(
                 (name, masked_attribute(name, value, secrets)) for name, value in node.attributes
             ),
-            history=tuple(
-                replace(row, exit_reason=secrets.mask(row.exit_reason)) if row.exit_reason else row
-                for row in node.history
-            ),
+            history=tuple(_masked_row(row, secrets) for row in node.history),
         )
         for node in status.nodes
     )
     fencing = (replace(one, exit_reason=secrets.mask(one.exit_reason)) for one in status.fencing)
     return replace(status, nodes=nodes, fencing=tuple(fencing))
+
+
+def _masked_row(row: HistoryEntry, secrets: Secrets) -> HistoryEntry:
+    if not row.exit_reason and not row.evidence:
+        return row
+    evidence = tuple(map(secrets.mask, row.evidence))
+    return replace(row, exit_reason=secrets.mask(row.exit_reason), evidence=evidence)
 
 
 def _is_score(name: str, value: str) -> bool:

@@ -5,8 +5,9 @@ from msgspec.structs import replace
 from paceline.model.agent_name import is_chosen_by_path
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation, OperationResult
-from paceline.model.plain_text import as_plain_text, is_plain_text
+from paceline.model.plain_text import as_plain_text, is_plain_text, one_line
 from paceline.model.status import OperationOutcome
+from paceline.model.symptoms import LINE_CHARACTERS_MAX, LINES_MAX
 from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.log.entries import Flight, Recalled
 from paceline.replica.member.results import report_result
@@ -26,6 +27,7 @@ def as_ordered(operation: Operation, result: OperationResult) -> OperationResult
     entry = replace(
         ordered.entry,
         exit_reason=_text(said.exit_reason),
+        evidence=tuple(one_line(each[:LINE_CHARACTERS_MAX]) for each in said.evidence[:LINES_MAX]),
         last_rc_change_ms=_number(said.last_rc_change_ms),
         exec_ms=_number(said.exec_ms),
         queue_ms=_number(said.queue_ms),

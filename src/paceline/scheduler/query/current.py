@@ -211,6 +211,7 @@ def _failures(work: Work) -> tuple[FailedOperation, ...]:
                 exec_ms=entry.exec_ms,
                 queue_ms=entry.queue_ms,
                 is_ignored=is_ignored,
+                evidence=entry.evidence,
             )
         )
     unique: dict[tuple[str, str, int], FailedOperation] = {}

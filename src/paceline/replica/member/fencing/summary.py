@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from paceline.model.operation import FenceResult
 from paceline.model.status import OperationOutcome
+from paceline.model.symptoms import cleaned, explaining_lines, find_symptoms
 
 SAID_MAX = 8
 """So many of the last answers go on record; the executor's log has all."""
@@ -26,7 +27,12 @@ def answer_text(device: str, task: str, result: FenceResult) -> str:
     reason = result.exit_reason or (
         f"exit status {result.rc}" if is_own_end else result.outcome.value
     )
-    return f"{device}: {task} failed after {time} ({reason[:REASON_CHARACTERS_MAX]})"
+    reason = reason[:REASON_CHARACTERS_MAX]
+    # An agent's last line is often a general one, and an earlier line has the cause.
+    symptom = next(find_symptoms(explaining_lines(result.output)), None)
+    if symptom is not None and cleaned(reason) not in symptom.line:
+        reason = f"{symptom.line[:REASON_CHARACTERS_MAX]} | {reason}"
+    return f"{device}: {task} failed after {time} ({reason})"
 
 
 def account(said: Sequence[str], end: str = "") -> str:

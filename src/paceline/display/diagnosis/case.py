@@ -1,0 +1,118 @@
+"""One failure with its configuration, and what a line of output names: a path, port or value."""
+
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from shlex import join
+
+from paceline.model.configuration import ConfiguredResource, Group, Primitive
+from paceline.model.identifiers import base_name
+from paceline.model.masking import Secrets
+from paceline.model.secret_names import is_secret_name
+from paceline.model.state import FailedOperation
+
+_PATH = r"(?<![\w/.:])/[\w.@+-][\w.@+/-]*"
+_PORT = r"(?i)(?:\bport |[\d\]*]:|\s:|', )(\d{1,5})\b(?![:.]\d)"
+_AGENT_FOLDERS = ("/usr/lib/ocf/", "/usr/share/fence/")
+"""A shell begins its errors with the path of the script, which is not what is missing."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Case:
+    """A failure; `nodes` are all on which it failed in this way, and `line` shows the symptom.
+
+    `primitive` is None if the resource is no longer configured, or hidden from the user.
+    """
+
+    failure: FailedOperation
+    primitive: Primitive | None
+    nodes: tuple[str, ...]
+    line: str = ""
+
+    @property
+    def name(self) -> str:
+        """The resource, as commands take it."""
+        return base_name(self.failure.resource)
+
+    @property
+    def is_device(self) -> bool:
+        """Whether the resource is a fence device."""
+        return self.primitive is not None and self.primitive.agent.agent_class == "stonith"
+
+    @property
+    def agent(self) -> str:
+        """The agent's full name; empty if it is not known."""
+        if self.primitive is None:
+            return ""
+        agent = self.primitive.agent
+        return ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
+
+    @property
+    def where(self) -> str:
+        """The nodes, for a sentence."""
+        *first, last = self.nodes
+        if len(first) > 2:
+            return f"{first[0]} and {len(first)} other nodes"
+        return f"{', '.join(first)} and {last}" if first else last
+
+    @property
+    def parameters(self) -> dict[str, str]:
+        """The resource's own parameters, without the secret ones."""
+        found: dict[str, str] = {}
+        for each in self.primitive.parameters if self.primitive else ():
+            for name, value in each.pairs:
+                if not is_secret_name(name):
+                    found.setdefault(name, Secrets().mask_value(name, value))
+        return found
+
+    @property
+    def path(self) -> str:
+        """The path that the line is about: that of a parameter if it has one, else its first."""
+        paths = [each.rstrip(".") for each in re.findall(_PATH, self.line)]
+        paths = [each for each in paths if not each.startswith(_AGENT_FOLDERS)]
+        values = self.parameters.values()
+        return next((each for each in paths if each in values), paths[0] if paths else "")
+
+    @property
+    def port(self) -> str:
+        """The port that the line names, or else the one among the parameters."""
+        named = re.findall(_PORT, re.sub(r"\b\d\d:\d\d:\d\d\b", "", self.line))
+        configured = (value for name, value in self.parameters.items() if name.endswith("port"))
+        return str(named[0]) if named else next(configured, "")
+
+    def find_parameter(self, text: str | None = None) -> str:
+        """Return the parameter whose value or name is in the text (by default the line), or ""."""
+        text = self.line if text is None else text
+        parameters = self.parameters
+        by_length = sorted(parameters, key=lambda name: -len(parameters[name]))
+        for name in by_length:
+            value = parameters[name]
+            if value and re.search(rf"(?<![\w./-]){re.escape(value)}(?![\w/-]|\.\w)", text):
+                return name
+        for name in by_length:
+            if re.search(rf"(?:\b|_RESKEY_){re.escape(name)}\b", text):
+                return name
+        return ""
+
+    def setting(self, name: str) -> str:
+        """Return a parameter as `name=value`."""
+        return f"{name}={self.parameters[name]}"
+
+    def command(self, verb: str, *arguments: str) -> str:
+        """Return a pcs command for this resource."""
+        return join(
+            ("pcs", "stonith" if self.is_device else "resource", verb, self.name, *arguments)
+        )
+
+
+def find_primitive(resources: Iterable[ConfiguredResource], name: str) -> Primitive | None:
+    """Return the primitive of this name, wherever it is nested."""
+    return next((each for each in _primitives(resources) if each.id == name), None)
+
+
+def _primitives(resources: Iterable[ConfiguredResource | None]) -> Iterator[Primitive]:
+    for each in resources:
+        if isinstance(each, Primitive):
+            yield each
+        elif each is not None:
+            yield from _primitives(each.members if isinstance(each, Group) else (each.child,))
