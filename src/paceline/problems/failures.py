@@ -12,6 +12,7 @@ from paceline.model.diagnosis import Diagnosis
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Severity, problem_id, resource
 from paceline.model.state import FailedOperation, ResourceState
+from paceline.problems.design import CAUSES_OF_FAILURES
 from paceline.problems.known import Known
 
 _VERBS = ("start", "stop", "promote", "demote")
@@ -71,7 +72,9 @@ def _problem(
         remedies=diagnosis.remedies,
         since_ms=min(each.last_rc_change_ms for each in failures if each.task == main.task),
         # The connection to a remote node has the node's name.
-        caused_by=_targets(known, name) if is_device else (problem_id("node-lost", name),),
+        caused_by=_targets(known, name)
+        if is_device
+        else tuple(problem_id(code, name) for code in ("node-lost", *CAUSES_OF_FAILURES)),
     )
 
 

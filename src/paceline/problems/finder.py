@@ -3,7 +3,7 @@
 from paceline.display.overview.situation import situation_of
 from paceline.model.problem import Problem
 from paceline.model.snapshot import Snapshot
-from paceline.problems import cluster, failures, fencing, nodes, resources
+from paceline.problems import cluster, design, failures, fencing, nodes, resources
 from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
@@ -17,6 +17,7 @@ CHECKS: tuple[Check, ...] = (
     cluster.property_problems,
     cluster.machinery_problems,
     resources.resource_problems,
+    design.design_problems,
     cluster.visibility_problems,
 )
 """Of two problems with one id, the one from the earlier check is kept."""

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from paceline.display.overview.situation import Situation
 from paceline.display.status.view import StatusView
+from paceline.foresight.design.mistake import DesignCheck
 from paceline.model.config_change import ConfigChange
 from paceline.model.corosync_conf import Section
 from paceline.model.history import Episode, Fencing
@@ -52,6 +53,7 @@ class Known:
     corosync: CorosyncFacts = field(default_factory=CorosyncFacts)
     fenced_ms: Mapping[str, int] = field(default_factory=dict)
     """When each node was last fenced, according to the history."""
+    design: DesignCheck = field(default_factory=DesignCheck)
     acknowledgements: Mapping[str, Acknowledgement] = field(default_factory=dict)
     """By problem id."""
 

@@ -20,6 +20,7 @@ from paceline.commands.request.contract import (
     Terminal,
     UsageError,
 )
+from paceline.commands.request.design_warning import DesignWarning
 from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.options import ParsedWords
@@ -267,6 +268,10 @@ def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
         ports = replace(ports, cib=store, read_before_change=lambda: store.before_change)
     warn = partial(request.findings.warn, "option-without-effect")
     ports = replace(ports, cib=IgnoredWarning(ports.cib, warn))
+    if ports.cib.is_live:
+        warn = partial(request.findings.warn, "design-mistake")
+        agents = ports.agents
+        ports = replace(ports, cib=DesignWarning(ports.cib, lambda: agents, ports.open_peers, warn))
     if not request.has("wait") or "wait" in command.options:
         return command.handler(request, ports)
     from paceline.commands.request.waiting import check_wait, wait_if_asked  # few ask for it

@@ -8,12 +8,14 @@ from enum import IntEnum
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports
+from paceline.commands.request.design import design_of
 from paceline.commands.request.history import Source
 from paceline.commands.request.recent_past import find_last_fencing, recent_changes
 from paceline.commands.request.snapshots import cluster_of, kept_fencings
 from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.overview.situation import situation_of
 from paceline.display.status.view import StatusView, view_of
+from paceline.foresight.design.mistake import DesignCheck
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import Episode, Fencing
@@ -58,6 +60,7 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
         corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
         fenced_ms=kept_fencings(ports) if asks_node else {},
         episodes=episodes,
+        design=design_of(snapshot, ports.agents) if situation else DesignCheck(),
         changes=_changes(ports, read, view) if is_deep else (),
         fencings=_fencings(ports, snapshot.status, episodes),
     )

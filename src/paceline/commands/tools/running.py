@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 
+from paceline.commands.request.design_warning import DesignWarning
 from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.timer_ports import TimerPorts
@@ -104,6 +105,8 @@ def _with_checked_stores(name: str, words: Sequence[str], ports: ToolPorts) -> T
     def switched(store: CibStore) -> CibStore:
         if store.is_live:
             store = FencingSwitch(Forcing(store, name, words), timer_ports)
+        if store.is_live and name in ("cibadmin", "crm_resource", "crm_shadow"):
+            store = DesignWarning(store, ports.load_agents, ports.open_peers, warn)
         return IgnoredWarning(store, warn)
 
     original = ports.original_cib

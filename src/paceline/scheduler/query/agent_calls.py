@@ -10,10 +10,10 @@ from paceline.scheduler.reading import read_state
 from paceline.scheduler.state.digests import digest_of
 from paceline.scheduler.state.failures import find_operation, operation_meta
 from paceline.scheduler.state.nodes import apply_health
+from paceline.scheduler.state.operation_meta import timeout_ms_of
 from paceline.scheduler.state.parameters import (
     operation_parameters,
     resource_parameters,
-    timeout_ms_of,
 )
 from paceline.scheduler.transition.plan import agent_meta
 from paceline.scheduler.work import Action, Kind, Resource, Work

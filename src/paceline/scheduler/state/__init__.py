@@ -13,5 +13,5 @@ Begin with `nodes`, `resources` and `op_history`.
     failures       fail counts ban nodes
     constraints    locations become scores (location_scores); colocations are recorded
 
-`parameters` and `digests` give an operation's parameters, and `discovery` what was probed.
+`parameters`, `operation_meta` and `digests` describe an operation, and `discovery` what was probed.
 """

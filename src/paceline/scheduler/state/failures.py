@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator
 
 from paceline.cib.parse.attributes import duration_ms_or, number_or, score_or
-from paceline.cib.rule_evaluation import RuleContext, pick_values
 from paceline.model.booleans import is_false
 from paceline.model.configuration import Operation
 from paceline.model.scores import MINUS_INFINITY, add_scores, format_score
+from paceline.scheduler.state.operation_meta import configured_meta
 from paceline.scheduler.work import Kind, Node, OnFail, Resource, Work
 
 _ATTRIBUTE = re.compile(r"(fail-count|last-failure)-(.+?)(?:#([a-z_-]+)_(\d+))?")
@@ -180,17 +180,10 @@ def find_operation(
 def operation_meta(work: Work, rsc: Resource, operation: Operation | None, task: str,
                    interval_ms: int) -> dict[str, str]:  # fmt: skip
     """Return what the configuration says of an operation: attributes, meta sets, then defaults."""
-    context = RuleContext(
-        moment=work.moment, agent=rsc.agent, operation=task, interval_ms=interval_ms
+    defaults = work.snapshot.configuration.operation_defaults
+    return configured_meta(
+        rsc.agent, operation, task, interval_ms, defaults=defaults, moment=work.moment
     )
-    values: dict[str, str] = {}
-    if operation is not None:
-        pick_values(operation.meta, context, into=values)
-        for name, value in operation.attributes:
-            if name not in ("description",):
-                values.setdefault(name, value)
-    pick_values(work.snapshot.configuration.operation_defaults, context, into=values)
-    return values
 
 
 def on_fail_of(work: Work, rsc: Resource, task: str, interval_ms: int) -> tuple[OnFail, bool]:

@@ -1,12 +1,9 @@
 """What an operation is called with: the agent's parameters, and what the digests are made of."""
 
 from paceline.cib.rule_evaluation import RuleContext, pick_values
-from paceline.model.durations import parse_duration_ms
 from paceline.scheduler.state.failures import find_operation, operation_meta
+from paceline.scheduler.state.operation_meta import timeout_ms_of
 from paceline.scheduler.work import Node, Resource, Work
-
-DEFAULT_TIMEOUT_MS = 20_000
-"""The time limit of an operation for which nothing says another."""
 
 IGNORED_PARAMETERS = frozenset({"crm_feature_set"})
 
@@ -26,18 +23,6 @@ def resource_parameters(work: Work, rsc: Resource, node: Node | None) -> dict[st
             host = container.running_on[0]
         values["addr"] = str(host.name) if host is not None else rsc.id
     return values
-
-
-def timeout_ms_of(meta: dict[str, str]) -> int:
-    """Return the time limit in milliseconds that an operation's meta attributes say."""
-    text = meta.get("timeout")
-    if text is None:
-        return DEFAULT_TIMEOUT_MS
-    try:
-        value = parse_duration_ms(text)
-    except ValueError:
-        return DEFAULT_TIMEOUT_MS
-    return value if value > 0 else DEFAULT_TIMEOUT_MS
 
 
 def operation_parameters(

@@ -17,10 +17,10 @@ from paceline.scheduler.state.bundles import host_meta
 from paceline.scheduler.state.digests import digest_of, only, without
 from paceline.scheduler.state.failures import find_operation, on_fail_of, operation_meta
 from paceline.scheduler.state.op_history import OUTDATED
+from paceline.scheduler.state.operation_meta import timeout_ms_of
 from paceline.scheduler.state.parameters import (
     operation_parameters,
     resource_parameters,
-    timeout_ms_of,
 )
 from paceline.scheduler.state.remote import is_line_broken
 from paceline.scheduler.transition.break_cycles import Edges, cut_loops

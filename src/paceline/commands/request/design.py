@@ -1,0 +1,110 @@
+"""Run the design check with what the agents and the nodes say."""
+
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from paceline.cib.agents.parse import parse_metadata
+from paceline.cib.parse.document import read_configuration
+from paceline.foresight.design.check import check_design
+from paceline.foresight.design.members import members_of
+from paceline.foresight.design.mistake import DesignCheck, Mistake
+from paceline.foresight.design.settings import Advice
+from paceline.foresight.design.software import Needs, NodeSoftware, needs_of
+from paceline.model.agent_name import AgentName
+from paceline.model.configuration import Configuration
+from paceline.model.errors import InPlaceError, InvalidRequestError, PacelineError
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import NodeKind
+from paceline.ports.agents import AgentLibrary, AgentMetadataError
+from paceline.ports.cib_store import CibSnapshot
+
+if TYPE_CHECKING:
+    from paceline.ports.peers import Peers
+
+INSPECT_MS_MAX = 1000
+"""How long a change waits to hear whether the nodes have a new resource's programs."""
+WARNINGS_MAX = 5
+"""Per change; `paceline overview` lists all."""
+
+
+def design_of(snapshot: Snapshot, agents: AgentLibrary) -> DesignCheck:
+    """Return the design check of a cluster or a file. It asks no other node."""
+    configuration = snapshot.configuration
+    advice = advice_of(configuration, agents)
+    return check_design(configuration, advice=advice)
+
+
+def advice_of(configuration: Configuration, agents: AgentLibrary) -> Advice:
+    """Return the actions of the configured OCF agents, as far as they are installed here."""
+    advice = {}
+    for agent in {each.primitive.agent for each in members_of(configuration) if each.ocf_type}:
+        with contextlib.suppress(AgentMetadataError, ValueError):
+            name = AgentName(standard="ocf", provider=agent.provider, type=agent.agent_type)
+            if not name.is_path:
+                advice[agent] = parse_metadata(name, agents.metadata(name)).actions
+    return advice
+
+
+def warnings_for_change(
+    before: CibSnapshot,
+    after: bytes,
+    load_agents: Callable[[], AgentLibrary],
+    open_peers: Callable[[], "Peers"],
+) -> list[str]:
+    """Return a warning for each mistake that the configuration `after` has and `before` has not."""
+    try:
+        old, new = read_configuration(before.document), read_configuration(after)
+    except InvalidRequestError:  # A damaged configuration may be replaced.
+        return []
+    if _design(old) == _design(new):
+        return []
+    advice: Advice = {}
+    with contextlib.suppress(InPlaceError):  # It would make the caller repeat the change.
+        advice = advice_of(new, load_agents())
+    members = before.status.nodes if before.status is not None else ()
+    online = [each.name for each in members if each.kind is NodeKind.MEMBER and each.is_online]
+    nodes = dict(_inspect(open_peers, online, _added(needs_of(old), needs_of(new))))
+    found = check_design(new, advice=advice, nodes=nodes).mistakes
+    known = {each.title for each in check_design(old, advice=advice).mistakes} if found else set()
+    texts = [_warning(each) for each in found if each.title not in known]
+    if len(texts) > WARNINGS_MAX:
+        more = len(texts) - WARNINGS_MAX + 1
+        return [*texts[:-more], f"{more} more design mistakes; 'paceline overview' lists them"]
+    return texts
+
+
+def _design(configuration: Configuration) -> tuple[object, ...]:
+    return configuration.resources, configuration.constraints, configuration.operation_defaults
+
+
+def _added(old: Needs, new: Needs) -> Needs:
+    """Return the new programs and units. The nodes report missing agents a few seconds later."""
+    programs = {each for each in new.programs if ":" not in each} - set(old.programs)
+    return Needs(
+        programs=tuple(sorted(programs)), units=tuple(sorted(set(new.units) - set(old.units)))
+    )
+
+
+def _inspect(
+    open_peers: Callable[[], "Peers"], nodes: Sequence[str], needs: Needs
+) -> Iterator[tuple[str, NodeSoftware]]:
+    """Ask the nodes. The change is made already, so one that does not answer is left out."""
+    if not nodes or needs == Needs():
+        return
+    from paceline.ports.host_calls import HostInspected, InspectHost
+
+    names = tuple(name for each in needs.programs for name in each.split("|"))
+    asked = [(node, InspectHost(programs=names, units=needs.units)) for node in nodes]
+    with contextlib.suppress(PacelineError):
+        for node, host in open_peers().ask(asked, HostInspected, wait_ms_max=INSPECT_MS_MAX):
+            if isinstance(host, HostInspected):
+                missing = (e for e in needs.programs if not host.programs.keys() & e.split("|"))
+                enabled = (name for name, unit in host.units.items() if unit.is_enabled)
+                yield node, NodeSoftware(missing=frozenset(missing), enabled=frozenset(enabled))
+
+
+def _warning(mistake: Mistake) -> str:
+    commands = "".join(f"\n  {each}" for each in mistake.commands)
+    title = mistake.title.replace("nothing", "Nothing", mistake.title.startswith("nothing"))
+    return f"{title}. {mistake.consequence} {mistake.remedy}{':' if commands else '.'}{commands}"
