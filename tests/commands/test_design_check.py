@@ -192,6 +192,14 @@ SOUND = {
         fs(directory="/var/www"), WEB, "resource group add one fs web",
         fs("fs2", "/dev/sdc", "/var/www"), new("web2", "nginx"), "resource group add two fs2 web2",
     ),
+    "only ordered after a shared file system": (
+        fs(fstype="gfs2", more="clone"), new("vm", "VirtualDomain", "config=/srv/data/vm.xml"),
+        "constraint order fs-clone then vm",
+    ),
+    "an address with a bundle": (
+        "resource bundle create lb container podman image=lb replicas=2", VIP,
+        f"{WITH} vip with lb", new("shop", "systemd:shop"),
+    ),
     "a dotted netmask": (new("vip", "IPaddr2", "ip=192.0.2.3 cidr_netmask=255.255.255.0"),),
 }  # fmt: skip
 

@@ -114,11 +114,22 @@ def _storage_used(members: Sequence[Member], relations: Relations) -> _Found:
     for user in members if provided else ():
         for path, is_named in _uses(user):
             providers = [each for each in provided.get(path, ()) if each is not user]
-            beside = [e for e in providers if relations.is_with(user, e, promoted=e.is_promotable)]
+            beside = [each for each in providers if _is_beside(user, each, relations)]
             if beside and not any(relations.starts_after(user, each) for each in beside):
                 yield user, beside[0], _missing_order(user, beside[0])
             elif providers and not beside and (is_named or _is_unused(providers[0], relations)):
                 yield user, providers[0], _storage_apart(user, providers[0], relations)
+
+
+def _is_beside(user: Member, provider: Member, relations: Relations) -> bool:
+    if _is_everywhere(provider) and relations.starts_after(user, provider):
+        return True
+    return relations.is_with(user, provider, promoted=provider.is_promotable)
+
+
+def _is_everywhere(member: Member) -> bool:
+    """Published guides only order a resource after a shared file system on every node."""
+    return member.has_copies and not member.is_promotable
 
 
 def _provides(member: Member) -> Iterator[str]:
@@ -201,6 +212,8 @@ def _orders_alone(_members: Sequence[Member], relations: Relations) -> _Found:
 def _is_local(firsts: Sequence[Member], then: Member, relations: Relations) -> bool:
     purposes = {each.purpose for each in firsts}
     if not purposes <= {Purpose.STORAGE, Purpose.ADDRESS} or then.purpose is Purpose.HELPER:
+        return False
+    if _is_everywhere(firsts[0]):
         return False
     if then.has_copies and not firsts[0].has_copies:
         return False  # A clone that waits for one resource reaches it over the network.

@@ -16,6 +16,7 @@ from paceline.model.configuration import (
     Group,
     Primitive,
 )
+from paceline.model.plan import Agent
 from paceline.model.secret_word import SECRET_WORD
 
 
@@ -30,6 +31,7 @@ class Member(Struct, frozen=True, kw_only=True):
     parameters: Mapping[str, str]
     top: str
     group: str = ""
+    is_bundle: bool = False
     is_cloned: bool = False
     clone_meta: Mapping[str, str] = {}
     is_promotable: bool = False
@@ -57,12 +59,28 @@ class Member(Struct, frozen=True, kw_only=True):
 
 
 def members_of(configuration: Configuration) -> tuple[Member, ...]:
-    """Return the primitives in order. Bundles are left out: their contents run in containers."""
+    """Return the primitives in order. A bundle counts as one cloned primitive of unknown use."""
     return tuple(
         member
         for top in configuration.resources
-        if not isinstance(top, Bundle)
-        for member in _members(top)
+        for member in ((_bundle(top),) if isinstance(top, Bundle) else _members(top))
+    )
+
+
+def _bundle(bundle: Bundle) -> Member:
+    engine = Agent(agent_class="ocf", provider="heartbeat", agent_type=bundle.engine)
+    return Member(
+        primitive=Primitive(id=bundle.id, agent=engine),
+        known=get_known_agent(engine),
+        parameters={},
+        top=bundle.id,
+        is_bundle=True,
+        is_cloned=True,
+        clone_meta={
+            "clone-max": str(bundle.replicas or bundle.promoted_max or 1),
+            "promoted-max": str(bundle.promoted_max),
+        },
+        is_promotable=bundle.promoted_max > 0,
     )
 
 

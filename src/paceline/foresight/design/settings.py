@@ -161,7 +161,7 @@ def find_bad_operations(
                 remedy="Add a monitor",
                 commands=(f"pcs resource op add {member.id} monitor interval=30s timeout=60s",),
             )
-        actions = advice.get(member.primitive.agent, ())
+        actions = () if member.is_bundle else advice.get(member.primitive.agent, ())
         if short := tuple(_short_operations(member, defaults, actions)):
             yield _short_timeouts(member, short)
 
