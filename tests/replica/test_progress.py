@@ -133,6 +133,25 @@ def test_restart_loop_is_reported_with_the_failing_monitor():
     assert report.endswith("because the monitor of web on worker2 failed")
 
 
+def test_restart_loop_is_not_blamed_on_an_attribute_that_changes_more_often():
+    cluster, loads = Watched(), iter(range(1000))
+
+    def intercept(operation):
+        action = operation.action
+        if action.resource == "web":
+            for _ in range(2):
+                values = (("load", str(next(loads))),)
+                cluster.bus.ask("worker1", SetAttributes(node="worker1", values=values))
+        if action.resource != "web" or not action.interval_ms:
+            return None
+        return 7 if cluster.count(operation.node, "start") < ROUNDS else "hang"
+
+    cluster.intercept = intercept
+    cluster.configure(primitive("web"))
+    (report,) = cluster.reports()
+    assert report.endswith("because the monitor of web on worker2 failed")
+
+
 def test_same_operation_is_no_repetition_if_the_cluster_rests_in_between():
     cluster = Watched()
     cluster.configure(primitive("web"))

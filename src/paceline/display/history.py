@@ -60,18 +60,39 @@ def first_few(texts: Sequence[str], between: str) -> str:
 
 
 def _outage_words(episode: Episode) -> Iterator[str]:
-    over = [each for each in episode.outages if each.ended_ms]
-    if over:
-        longest = max(over, key=lambda each: each.ended_ms - each.began_ms)
-        names = list(dict.fromkeys(each.service for each in over))
-        length = length_text(longest.ended_ms - longest.began_ms)
-        expected = f" ({_expected(longest)})" if longest.expected_ms is not None else ""
-        yield (
-            f"{first_few(names, ', ')} down {'for up to' if len(over) > 1 else 'for'}"
-            f" {length}{expected}"
-        )
-    if away := [each.service for each in episode.outages if not each.ended_ms]:
-        yield f"{first_few(away, ', ')} {'stayed down' if episode.ended_ms else 'down'}"
+    over: dict[str, list[Outage]] = {}
+    lasting: dict[str, list[str]] = {}
+    for each in episode.outages:
+        if each.ended_ms:
+            over.setdefault(each.service, []).append(each)
+        else:
+            lasting.setdefault(_lasting_text(each, episode), []).append(each.service)
+    longest_first = sorted(over.values(), key=_total_ms, reverse=True)
+    if longest_first:
+        told = [_downtime_text(each, is_first=not at) for at, each in enumerate(longest_first)]
+        if rest := longest_first[NAMED_MAX:]:
+            told[NAMED_MAX:] = [f"{len(rest)} more for up to {length_text(_total_ms(rest[0]))}"]
+        yield ", ".join(told)
+    yield from (f"{first_few(names, ', ')} {text}" for text, names in lasting.items())
+
+
+def _total_ms(outages: Sequence[Outage]) -> int:
+    return sum(each.ended_ms - each.began_ms for each in outages)
+
+
+def _downtime_text(outages: Sequence[Outage], *, is_first: bool) -> str:
+    text = f"{outages[0].service}{' down' * is_first} for {length_text(_total_ms(outages))}"
+    if len(outages) > 1:
+        return f"{text} in {len(outages)} outages"
+    return f"{text} ({expected})" if is_first and (expected := _expected(outages[0])) else text
+
+
+def _lasting_text(outage: Outage, episode: Episode) -> str:
+    if outage.ended_in:
+        return f"down until incident {outage.ended_in}"
+    if episode.is_cut or not episode.had_quorum:
+        return "not running here"  # It may run on a node that this one no longer saw.
+    return "stayed down" if episode.ended_ms else "down"
 
 
 def _expected(outage: Outage) -> str:

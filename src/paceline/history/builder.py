@@ -3,6 +3,7 @@
     at rest --a cause, or a decision to do something--> in an episode --the cluster rests--> at rest
 
 Attributes change all day, and mostly nothing comes of it: they are causes only where it does.
+The same holds for cleanups.
 """
 
 from collections import deque
@@ -24,6 +25,7 @@ from paceline.history.services import Services
 from paceline.model.history import HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.replan_reasons import replan_text
 from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
 from paceline.replica.log.entries import Flight
@@ -144,12 +146,14 @@ class HistoryBuilder:
                 self._tell_cause(causes.failure_event(node, row, self._now_ms))
         for flight in self._tables.ended:
             self._end_flight(flight)
+        if glance.cleanup is not None:
+            self._slight.append(self._number(causes.cleanup_event(glance.cleanup, self._now_ms)))
         if glance.based_position is not None:
             self._tell_decision(glance.based_position)
         for flight in self._tables.begun:
             self._begin_flight(flight)
         if glance.wanted and self._wanted is None:
-            self._wanted = (self._now_ms, causes.replan_text(glance.wanted))
+            self._wanted = (self._now_ms, replan_text(glance.wanted))
         for outage in self._services.follow(change, self._get_gone_ms):
             self._tell_outage(outage)
         episode = self._episode
@@ -159,7 +163,10 @@ class HistoryBuilder:
             has_left = (last.kind, last.node) == ("node-left", status.local_node)
             if glance.is_at_rest or has_left or episode.is_full:
                 self._tell("episode-ended", f"incident {episode.number} ended")
-                self._pages.episodes[episode.number] = episode.as_value(self._now_ms)
+                # The others go on without this node, and may bring back what it has stopped.
+                is_cut = has_left and any(each.is_online for each in status.nodes)
+                told = replace(episode.as_value(self._now_ms), is_cut=is_cut)
+                self._pages.episodes[episode.number] = told
                 self._episode = None
 
     def _get_gone_ms(self, node: str) -> int:

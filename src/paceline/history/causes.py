@@ -3,9 +3,12 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.cib.diff.compare import Difference, Facts, Thing
+from paceline.cib.features.fence_tests import NOT_OVER, PROBLEM_ATTRIBUTE
 from paceline.display.dates import length_text
+from paceline.display.history import first_few
 from paceline.model.exit_status import rc_text
 from paceline.model.history import HistoryEvent
+from paceline.model.identifiers import base_name
 from paceline.model.masking import Secrets
 from paceline.model.status import (
     ChangeOrigin,
@@ -16,6 +19,7 @@ from paceline.model.status import (
     OperationOutcome,
     Reach,
 )
+from paceline.replica.log.entries import HistoryCleared
 
 SWITCHES = frozenset({
     "standby", "maintenance", "maintenance-mode", "stonith-enabled", "no-quorum-policy", "score",
@@ -24,31 +28,6 @@ SWITCHES = frozenset({
 """The only settings whose values an event has: any other may be a password."""
 OWN_ATTRIBUTES = ("fail-count-", "last-failure-", "#", "shutdown")
 """Other events tell of these."""
-_REPLAN_TEXTS = {
-    "history was cleared": "a resource cleanup or refresh was requested",
-    "a new view": "the cluster membership changed",
-    "is a new life, and not barred any more": "has restarted and is no longer barred",
-    "resets itself when it is lost": "reported that it has a watchdog for self-fencing",
-    "the wait for nodes not seen is over": "the startup wait for missing nodes ended",
-    "results came while the plan was computed": "new results arrived during scheduling",
-    "more is to be done after the last plan": "more actions remained after the last plan",
-    "what the plan had to leave out is settled": "deferred actions became possible",
-    "wants to leave": "is shutting down",
-    "was forgotten": "was removed",
-    "was fenced by hand": "was fenced manually",
-}
-"""Endings of the replica's reasons for a new plan, and how the history words them."""
-
-
-def replan_text(reason: str) -> str:
-    """Return the reason for a new plan as users read it.
-
-    The reason itself is replicated state, so it must stay the same in every release.
-    """
-    for ending, text in _REPLAN_TEXTS.items():
-        if reason.endswith(ending):
-            return reason.removesuffix(ending) + text
-    return reason
 
 
 def status_events(
@@ -58,7 +37,7 @@ def status_events(
     known = {node.name: node for node in before.nodes}
     for node in after.nodes:
         old = known.get(node.name) or NodeStatus(name=node.name)
-        for kind, text in _node_news(old, node, after):
+        for kind, text in _node_news(old, node, before, after):
             yield HistoryEvent(time_ms=time_ms, kind=kind, text=text, node=node.name)
     if before.is_quorate != after.is_quorate:
         word = "gained" if after.is_quorate else "lost"
@@ -83,7 +62,9 @@ def status_events(
         )
 
 
-def _node_news(old: NodeStatus, new: NodeStatus, after: ClusterStatus) -> Iterator[tuple[str, str]]:
+def _node_news(
+    old: NodeStatus, new: NodeStatus, before: ClusterStatus, after: ClusterStatus
+) -> Iterator[tuple[str, str]]:
     name = new.name
     is_new_life = (old.boot_id, old.incarnation) != (new.boot_id, new.incarnation)
     if new.is_fenced and not old.is_fenced:
@@ -91,7 +72,11 @@ def _node_news(old: NodeStatus, new: NodeStatus, after: ClusterStatus) -> Iterat
         if records and records[-1].client.startswith("confirmed"):
             yield "node-confirmed", f"{name} is down, {records[-1].client}"
     elif new.is_lost and not old.is_lost:
-        yield "node-lost", f"{name} was lost"
+        is_meant = any(
+            (each.target, each.state) == (name, "pending") and each.action != "on"
+            for each in before.fencing
+        )
+        yield "node-lost", f"{name} went down as it was fenced" if is_meant else f"{name} was lost"
     elif new.reach is Reach.LOST and old.reach is not Reach.LOST:
         yield "node-lost", f"the connection to {name} was lost"
     elif new.reach is Reach.HELD and old.reach is not Reach.HELD:
@@ -138,6 +123,20 @@ def problem_of(row: HistoryEntry) -> str:
     return row.exit_reason or (rc_text(row.rc) if is_done else row.outcome.value)
 
 
+def cleanup_event(entry: HistoryCleared, time_ms: int) -> HistoryEvent:
+    """Return the event of a `resource cleanup` or `resource refresh`."""
+    who = (entry.user or "an unknown user") + f" (on {entry.origin})" * bool(entry.origin)
+    names = list(dict.fromkeys(map(base_name, entry.resources)))
+    what = first_few(names, ", ") or "all resources"
+    where = f" on {', '.join(entry.nodes)}" if entry.nodes else ""
+    return HistoryEvent(
+        time_ms=time_ms,
+        kind="reconsidered",
+        text=f"{who} ran a {'cleanup' if entry.only_failed else 'refresh'} of {what}{where}",
+        user=entry.user,
+    )
+
+
 def change_event(
     origin: ChangeOrigin, changes: Sequence[str], time_ms: int, *, is_taken_over: bool
 ) -> HistoryEvent:
@@ -164,8 +163,21 @@ def change_text(found: Difference, before: dict[Thing, Facts], after: dict[Thing
         return f"{thing} {'added' if found.mark == '+' else 'removed'}"
     old, new = before[found.thing], after[found.thing]
     changed = [name for name in sorted(old | new) if old.get(name) != new.get(name)]
+    if found.thing.kind == "node" and (news := _fence_test_news(old, new, changed)):
+        return f"fencing test of {found.thing.name} {news}"
     settings = (_setting_text(name, old, new) for name in changed)
     return f"{thing} {', '.join(settings)}"
+
+
+def _fence_test_news(old: Facts, new: Facts, changed: Sequence[str]) -> str:
+    """`stonith test` marks its node with an attribute and a standby that expires."""
+    if not all(each == PROBLEM_ATTRIBUTE or each.startswith("standby if ") for each in changed):
+        return ""
+    if new.get(PROBLEM_ATTRIBUTE) == NOT_OVER:
+        return "started"
+    if old.get(PROBLEM_ATTRIBUTE) == NOT_OVER:
+        return "failed" if new.get(PROBLEM_ATTRIBUTE) else "ended"
+    return ""
 
 
 def _setting_text(path: str, old: Facts, new: Facts) -> str:

@@ -1,6 +1,8 @@
-"""Look up in recorded episodes why a node was fenced, and since when a service is down."""
+"""Look up in recorded episodes why a node was fenced, and when an outage began and ended."""
 
 from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
 
 from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
 from paceline.model.identifiers import base_name
@@ -57,7 +59,24 @@ def _reason(step: Step, causes: Sequence[HistoryEvent]) -> tuple[str, str]:
             return _LOST, ""
         if cause.kind == "daemon-lost":
             return _REASONS["peer process is no longer available"], ""
+    if step.why.startswith("stonith test on "):
+        return f"a fencing test was run on {step.why.split()[3]}", ""
     return _REASONS.get(step.why, step.why or "its state was unknown"), ""
+
+
+def with_later_ends(named: Sequence[tuple[str, Episode]]) -> list[Episode]:
+    """Return named episodes, newest last, with `ended_in` set on outages that outlasted them."""
+    ended_in: dict[str, str] = {}
+    found: list[Episode] = []
+    for name, episode in reversed(named):
+        outages = []
+        for outage in reversed(episode.outages):
+            later = "" if outage.ended_ms else ended_in.get(outage.service, "")
+            outages.append(replace(outage, ended_in=later))
+            is_older = outage.ended_ms and outage.began_ms < episode.began_ms
+            ended_in[outage.service] = name if is_older else ""
+        found.append(replace(episode, outages=tuple(reversed(outages))))
+    return found[::-1]
 
 
 def find_down_since_ms(

@@ -64,7 +64,8 @@ class Outage(Struct, frozen=True, kw_only=True):
 
     `ended_ms` is 0 where it was not back when its episode ended; the episode that brings it back
     has the whole outage. `node` is where it came back. `expected_ms` is the length that was
-    expected when it was decided, None where too little was measured.
+    expected when it was decided, None where too little was measured. `ended_in` is not stored: a
+    listing sets it to the name of the later episode that brought the service back.
     """
 
     resource: str
@@ -73,6 +74,7 @@ class Outage(Struct, frozen=True, kw_only=True):
     is_promotion: bool = False
     node: str = ""
     expected_ms: int | None = None
+    ended_in: str = ""
 
     @property
     def service(self) -> str:

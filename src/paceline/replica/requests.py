@@ -48,6 +48,7 @@ class ClearHistory(Struct, frozen=True, gc=False, kw_only=True, tag="ClearHistor
 
     Empty `resources` or `nodes` mean all. `only_failed` forgets failures and fail counts only
     (cleanup); without it everything is forgotten (refresh). `task` and `interval_ms` narrow it.
+    `user` and `origin` say who asked on which node, for the history.
     """
 
     resources: tuple[str, ...] = ()
@@ -55,6 +56,8 @@ class ClearHistory(Struct, frozen=True, gc=False, kw_only=True, tag="ClearHistor
     only_failed: bool = True
     task: str = ""
     interval_ms: int | None = None
+    user: str = ""
+    origin: str = ""
 
 
 class DeclareFailed(Struct, frozen=True, gc=False, kw_only=True, tag="DeclareFailed"):

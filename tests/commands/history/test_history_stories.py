@@ -2,6 +2,7 @@
 
 import bz2
 import json
+import re
 import tarfile
 from datetime import datetime
 from pathlib import Path
@@ -10,7 +11,10 @@ import pytest
 from msgspec.structs import replace
 from tests.history.kept_cluster import KeptCluster, Prompt
 
+from paceline.cib.features.fence_tests import NOT_OVER, mark
+from paceline.cib.tree import parse_cib, serialize
 from paceline.commands.request.history import read_time_ms
+from paceline.display.history import episode_line
 from paceline.foresight.input import snapshot_of_input
 from paceline.replica.requests import (
     ClearHistory,
@@ -46,7 +50,7 @@ def last_line(cluster: KeptCluster) -> str:
 
 
 def test_fail_over_is_one_line(night: KeptCluster) -> None:
-    told = "b was lost -> fenced b; started ip, web on c; ip, web down for up to 3.8 s\n"
+    told = "b was lost -> fenced b; started ip, web on c; web down for 3.8 s, ip for 3.5 s\n"
     assert told in night.pcs.ok("history")
 
 
@@ -101,7 +105,7 @@ def test_outage_counts_from_the_fencing_of_a_node_that_is_back_before_it_is_miss
     cluster.tick(700)
     cluster.reboot_unseen("b")
     cluster.rest()
-    assert "ip, web down for up to 1.6 s" in last_line(cluster)
+    assert "web down for 1.6 s" in last_line(cluster)
 
 
 def test_node_that_has_written_nothing_since_its_boot_asks_the_others(cluster: KeptCluster) -> None:
@@ -183,7 +187,7 @@ def test_dry_run_tells_the_outage_and_history_what_came_of_it(cluster: KeptClust
     cluster.pcs.ok("node standby c")
     assert last_line(cluster) == (
         "root (pcs on a) changed the configuration: node c standby=on -> started ip, web on a;"
-        " web, ip down for up to 2.2 s (expected 800 ms)"
+        " web down for 2.2 s (expected 800 ms), ip for 1.1 s"
     )
 
 
@@ -205,9 +209,9 @@ def test_failure_is_an_outage_and_its_cleanup_is_none(cluster: KeptCluster) -> N
     assert last_line(cluster) == (
         "web failed on b (declared as failed) -> started web on b; web down for 400 ms"
     )
-    cluster.ask("a", ClearHistory(only_failed=False))
+    cluster.ask("a", ClearHistory(only_failed=False, resources=("web",), user="ann", origin="a"))
     cluster.rest()
-    assert last_line(cluster) == "a resource cleanup or refresh was requested"
+    assert last_line(cluster) == "ann (on a) ran a refresh of web"
 
 
 def test_fencing_that_fails_is_shown_while_it_goes_on(cluster: KeptCluster) -> None:
@@ -226,6 +230,66 @@ def test_episode_is_over_for_a_node_that_has_left(cluster: KeptCluster) -> None:
     for node in cluster.nodes:
         last = cluster.past(node).episodes()[-1]
         assert (last.causes[-1].text, last.ended_ms > 0) == (f"{node} left", True)
+
+
+def test_node_that_was_stopped_tells_the_same_story_as_the_others(cluster: KeptCluster) -> None:
+    cluster.ask("b", Shutdown())
+    cluster.rest()
+    own = episode_line(cluster.past("b").episodes()[-1])
+    assert "stayed down" not in own and own.endswith("this node did not see the end")
+    cluster.crash("b")
+    cluster.rest()
+    told = last_line(cluster)
+    assert told.endswith("started ip, web on c; web down for 800 ms, ip for 400 ms")
+    cluster.start("b")
+    cluster.rest()
+    on_b = Prompt(cluster, "b")
+    assert on_b.ok("history").count("b was asked to stop") == 1 and told in on_b.ok("history")
+    assert "web down, then running on c" in on_b.ok("history show 5")
+
+
+def test_outage_that_a_later_incident_ends_did_not_stay(cluster: KeptCluster) -> None:
+    for verb in ("disable", "enable", "disable"):
+        cluster.pcs.ok(f"resource {verb} web")
+    first, _, last = cluster.pcs.ok("history").splitlines()[-3:]
+    assert first.endswith("web down until incident 6") and last.endswith("web stayed down")
+
+
+def test_changes_are_shown_with_their_values_except_secrets(cluster: KeptCluster) -> None:
+    cluster.pcs.ok("resource update web trace_file=/a password=sesame-1 --force")
+    cluster.pcs.ok("resource update web trace_file=/b password=sesame-2 --force")
+    shown = cluster.pcs.ok("history show 6")
+    assert (
+        "Changed by root (pcs on a):\n  resource web password changed (the values are secret)\n"
+        "  resource web trace_file: /a -> /b\n"
+    ) in shown
+    _, listed, live = cluster.pcs("config checkpoint")
+    assert re.fullmatch(
+        r"checkpoint 5: date .* UTC  after a change by root \(pcs on a\): .*\(not set\) -> /a",
+        listed.splitlines()[-1],
+    )
+    assert live.endswith("trace_file: /a -> /b\n")
+    records = cluster.pcs.ok("history show 6 --json") + cluster.pcs.ok("config checkpoint --json")
+    assert '"/b"' in records and "sesame" not in shown + listed + live + records
+
+
+def test_fencing_test_is_told_as_a_test(cluster: KeptCluster) -> None:
+    def set_marks(problem: str, until_ms: int = 0) -> None:
+        read = cluster.pcs.read()
+        root = parse_cib(read.document)
+        mark(root, "c", problem=problem, standby_until_ms=until_ms)
+        cluster.pcs.push(serialize(root), based_on=read.version)
+
+    set_marks(NOT_OVER, cluster.wall_ms + 60_000)
+    cluster.ask("a", FenceNode(target="c", task="reboot", client="stonith test"))
+    cluster.settle()
+    cluster.tick(300)
+    cluster.crash("c")
+    cluster.rest()
+    set_marks("")
+    told = cluster.pcs.ok("history")
+    assert re.search("test of c started.*c went down as it was fenced.*of c ended", told, re.DOTALL)
+    assert "was lost" not in told and "standby" not in told
 
 
 def test_exported_input_has_no_password_and_gives_the_same_decision(cluster: KeptCluster) -> None:

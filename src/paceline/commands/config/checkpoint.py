@@ -1,7 +1,11 @@
 """`config checkpoint`: older versions of the configuration, shown, compared and brought back."""
 
+from contextlib import suppress
 from copy import deepcopy
 from datetime import UTC, datetime
+from itertools import pairwise
+
+from msgspec import to_builtins
 
 from paceline.cib.access.acl import Access, new_unenforceable
 from paceline.cib.diff.compare import difference_records, differences, things_of
@@ -19,27 +23,58 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.recent_past import kept_versions
 from paceline.commands.request.waiting import check_wait, wait_if_asked
-from paceline.model.errors import refusal
+from paceline.display.changes import author_text, change_summary
+from paceline.history.changes import changes_of
+from paceline.model.config_change import ConfigChange
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
 
 LIVE = "live"
+COMPARED_BYTES_MAX = 4_000_000
+"""Of a large configuration only the newest checkpoints are compared, to keep the list quick."""
 
 
 def listing(request: Request, ports: Ports) -> Outcome:
     """List what is kept: `config checkpoint [list]`."""
     if request.arguments:
         raise UsageError
+    kept, made_by = ports.open_checkpoints().all_kept(), _changes(ports)
     if wants_json(request):
-        return as_json(
-            {"checkpoints": [one._asdict() for one in ports.open_checkpoints().all_kept()]}
-        )
-    lines = [
-        f"checkpoint {one.number}: date {_date(one.replaced_ms)}"
-        for one in ports.open_checkpoints().all_kept()
-    ]
+        records = [
+            {**one._asdict(), "change": to_builtins(made_by.get(one.number))} for one in kept
+        ]
+        return as_json({"checkpoints": records})
+    lines = []
+    for one in kept:
+        line = f"checkpoint {one.number}: date {_date(one.replaced_ms)}"
+        if change := made_by.get(one.number):
+            line += f"  after {_change_text(change)}"
+        lines.append(line)
+    if kept and (change := made_by.get(0)):
+        text = f"The live configuration is the result of {_change_text(change)}"
+        request.findings.inform("live-configuration", text)
     return Outcome(text="\n".join(lines or ["No checkpoints"]))
+
+
+def _change_text(change: ConfigChange) -> str:
+    return f"a change by {author_text(change)}: {change_summary(change)}"
+
+
+def _changes(ports: Ports) -> dict[int, ConfigChange]:
+    """Return the change that led to each checkpoint, and under 0 to the live configuration."""
+    versions: list[tuple[int, bytes]] = []
+    with suppress(UnreachableError, InvalidRequestError):
+        versions.append((0, ports.cib.read().document))
+    found: dict[int, ConfigChange] = {}
+    with suppress(InvalidRequestError):  # An older one is damaged, or not for this user.
+        versions.extend(kept_versions(ports, COMPARED_BYTES_MAX))
+    next_of = {older: newer for (newer, _), (older, _) in pairwise(versions)}
+    with suppress(InvalidRequestError):
+        found.update((next_of[each.checkpoint], each) for each in changes_of(versions))
+    return found
 
 
 def _date(moment_ms: int) -> str:
@@ -153,7 +188,7 @@ COMMANDS = (
         right=Right.READ,
         options=(JSON,),
         help="List the checkpoints: earlier versions of the configuration that this node has "
-        "saved.",
+        "saved, each with the change that led to it.",
         aliases=(Alias(words="config checkpoint", takes_arguments=False),),
     ),
     Command(

@@ -14,13 +14,17 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.history import Source, get_episode, is_within, read_time_ms, sources
+from paceline.commands.request.history import Source, get_episode, read_time_ms
+from paceline.commands.request.incidents import all_episodes, whole_episode
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.changes import author_text, change_lines
 from paceline.display.dates import length_text
 from paceline.display.history import episode_line, time_line, time_text
 from paceline.display.reasons.explanation import node_text, short_reason
+from paceline.history.changes import ParsedVersion, change_between
+from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.history import PROBE, Episode, Span
+from paceline.model.history import PROBE, Episode
 from paceline.model.identifiers import base_name
 from paceline.model.plain_text import as_plain_text
 from paceline.model.rights import Right
@@ -33,8 +37,7 @@ LINES = 50
 """Episodes that are shown where no time is named."""
 SINCE_MAX = 100_000
 DECISIONS_EXPLAINED_MAX, SECTION_LINES_MAX = 3, 10
-COMINGS = ("began", "node-joined", "quorum-gained")
-"""Causes at the very edge of the time that a node has."""
+CHANGES_COMPARED_MAX = 10
 SINCE = "since=<time>"
 
 
@@ -58,48 +61,9 @@ def chosen_episodes(request: Request, ports: Ports) -> list[tuple[Source, Episod
     since, now_ms = request.value("since"), ports.now_ms()
     since_ms = 0 if since is None else read_time_ms(since, now_ms)
     limit = LINES if since is None else SINCE_MAX
-    found: list[tuple[Source, Episode]] = []
-    seen: list[Span] = []
-    for source, spans in sources(request, ports):
-        episodes = source.past.episodes(since_ms=since_ms, limit=limit)
-        whole = {each.key for _, each in found if each.ended_ms}
-        new = [
-            e for e in episodes if not source.node or (e.key not in whole and _is_missed(e, seen))
-        ]
-        keys = {each.key for each in new}
-        found = [pair for pair in found if pair[1].key not in keys] + [(source, e) for e in new]
-        seen += _with_quorum(spans, episodes)
-        if not source.node and len(episodes) == limit:
-            since_ms = episodes[0].began_ms
-        if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
-            break
+    found = all_episodes(request, ports, since_ms=since_ms, limit=limit)
     _warn_if_not_kept(request, ports)
-    return sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
-
-
-def _is_missed(episode: Episode, seen: Sequence[Span]) -> bool:
-    """Say whether another node's episode has news: that it merely came or was alone is none."""
-    if not episode.had_quorum or (episode.kind == "began" and not episode.deeds):
-        return False
-    times_ms = [each.time_ms for each in episode.causes if each.kind not in COMINGS]
-    times_ms.append(episode.ended_ms or episode.causes[-1].time_ms)
-    return not all(is_within(each, seen) for each in times_ms)
-
-
-def _with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:
-    """Yield the parts of a node's times in which it knew what the cluster did."""
-    for span in spans:
-        since_ms: int | None = span.began_ms
-        for episode in episodes:
-            if not is_within(episode.causes[0].time_ms, (span,)):
-                continue
-            if since_ms is None and episode.had_quorum:
-                since_ms = episode.began_ms
-            elif since_ms is not None and not episode.had_quorum:
-                yield Span(began_ms=since_ms, ended_ms=episode.began_ms)
-                since_ms = None
-        if since_ms is not None:
-            yield Span(began_ms=since_ms, ended_ms=span.ended_ms)
+    return found
 
 
 def _warn_if_not_kept(request: Request, ports: Ports) -> None:
@@ -116,19 +80,38 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) != 1:
         raise UsageError()
     is_json = wants_json(request)
-    source, episode = get_episode(ports, request.arguments[0])
+    source, episode = whole_episode(request, ports, *get_episode(ports, request.arguments[0]))
     name = source.name_of(episode)
     reasons = _reasons(request, source, episode)
+    changes = list(_changes(source, episode))
     if is_json:
-        return as_json({"name": name, **to_builtins(episode), "reasons": list(reasons)})
+        more = {"reasons": list(reasons), "changes": to_builtins(changes)}
+        return as_json({"name": name, **to_builtins(episode), **more})
     lines = [f"Incident {name} began at {time_text(episode.began_ms, has_ms=True)}."]
     lines += time_line(episode, is_full=request.has("full"))
-    if changes := [change for cause in episode.causes for change in cause.changes]:
-        lines += _section(request, "Changed:", changes)
+    for change in changes:
+        lines += _section(request, f"Changed by {author_text(change)}:", [*change_lines(change)])
+    told = [cause for cause in episode.causes if cause.changes][len(changes) :]
+    if untold := [change for cause in told for change in cause.changes]:
+        lines += _section(request, "Changed:", untold)
     if reasons:
         lines += _section(request, "Why:", reasons)
         lines += [f"All reasons:  {request.program} why RESOURCE [NODE] --at {name}"]
     return Outcome(text="\n".join(lines))
+
+
+def _changes(source: Source, episode: Episode) -> Iterator[ConfigChange]:
+    """Yield the episode's first changes with their values, as far as the versions are kept."""
+    for cause in [each for each in episode.causes if each.changes][:CHANGES_COMPARED_MAX]:
+        try:
+            before, after = map(source.past.moment, (cause.time_ms - 1, cause.time_ms))
+        except InvalidRequestError:
+            return
+        if before is None or after is None:
+            return
+        yield change_between(
+            ParsedVersion(before.configuration), ParsedVersion(after.configuration)
+        )
 
 
 def _section(request: Request, title: str, texts: Sequence[str]) -> list[str]:

@@ -5,7 +5,7 @@ They only add to an answer about the present. What cannot be read, or not by thi
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from itertools import islice
+from itertools import chain, islice
 
 from paceline.commands.request.contract import Ports
 from paceline.commands.request.history import Source
@@ -15,7 +15,7 @@ from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError
 from paceline.model.history import Episode, Fencing
 
-VERSIONS_MAX = 20
+VERSIONS_MAX, BYTES_MAX = 20, 500_000
 """Each one is parsed, and the web UI asks again and again while a problem lasts."""
 
 
@@ -26,19 +26,19 @@ def recent_changes(ports: Ports, document: bytes, first_failed_ms: int) -> tuple
     """
     found: list[ConfigChange] = []
     if ports.cib.is_live:
-        versions = islice(kept_versions(ports, document), VERSIONS_MAX)
+        versions = chain([(0, document)], islice(kept_versions(ports, BYTES_MAX), VERSIONS_MAX))
         with suppress(InvalidRequestError, OSError):
             found.extend(changes_of(versions, since_ms=first_failed_ms - BEFORE_FAILURE_MS_MAX))
     return tuple(found)
 
 
-def kept_versions(ports: Ports, document: bytes) -> Iterator[tuple[int, bytes]]:
-    """Yield the live document, then this node's checkpoints with their numbers, newest first."""
-    yield 0, document
+def kept_versions(ports: Ports, bytes_max: int) -> Iterator[tuple[int, bytes]]:
+    """Yield this node's numbered checkpoints, newest first, until `bytes_max` are read."""
     checkpoints = ports.open_checkpoints()
     for each in reversed(checkpoints.all_kept()):
-        if (kept := checkpoints.read(each.number)) is None:
+        if bytes_max <= 0 or (kept := checkpoints.read(each.number)) is None:
             return
+        bytes_max -= len(kept)
         yield each.number, kept
 
 

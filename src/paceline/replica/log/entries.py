@@ -186,6 +186,8 @@ class HistoryCleared(Struct, frozen=True, gc=False, kw_only=True, tag="HistoryCl
     only_failed: bool
     task: str
     interval_ms: int | None
+    user: str = ""
+    origin: str = ""
 
 
 class FailureDeclared(Struct, frozen=True, gc=False, kw_only=True, tag="FailureDeclared"):

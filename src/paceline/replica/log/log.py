@@ -106,6 +106,8 @@ class Log:
         self.awaited: tuple[NodeName, ...] = ()
         self.last_entry = ""
         """The kind of what was delivered last."""
+        self.last_cleanup: HistoryCleared | None = None
+        """For the history only. It is not replicated, and decides nothing."""
         self._forming: Proposal | None = None
         self._donor: NodeId | None = None
         self._laggards: tuple[NodeId, ...] = ()
@@ -230,6 +232,8 @@ class Log:
                 | ConfirmedOff()
             ):
                 code = apply_request(self.state, view, entry, self._happened)
+                if isinstance(entry, HistoryCleared) and not code:
+                    self.last_cleanup = entry
         self._happened.extend(self.plans.take_happenings())
         after = self.state.core.value
         if (after.lineage.number, after.lineage.forced) != (

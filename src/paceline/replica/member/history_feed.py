@@ -14,7 +14,7 @@ from paceline.model.history import SIGN_MS
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.model.status import ClusterStatus, HistoryEntry
-from paceline.replica.log.entries import Flight
+from paceline.replica.log.entries import Flight, HistoryCleared
 from paceline.replica.log.log import Log
 from paceline.replica.member.status import RowsOf
 from paceline.replica.steps import in_portions
@@ -66,6 +66,7 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
     configuration: bytes | None = None
     based_position: int | None = None
     records: Records = ()
+    cleanup: HistoryCleared | None = None
 
 
 Sight = RowsSeen | FlightsSeen | ActionsSeen | Glance
@@ -91,6 +92,7 @@ class Witness:
         self._plan = ("", 0)
         self._standing = ("", "", False)
         self._told_ms = 0
+        self._cleanup = log.last_cleanup
 
     def look(self, wall_ms: int) -> Iterator[Sight]:
         """Yield what has changed, if anything. No event may be handled before the last of it."""
@@ -113,8 +115,11 @@ class Witness:
         records = self._find_new_records()
         outline, configuration = self._find_new_outline(), self._find_new_configuration()
         wanted = core.wanted_why if log.plans.is_wanted else ""
+        cleanup = None if log.last_cleanup is self._cleanup else log.last_cleanup
+        self._cleanup = log.last_cleanup
         if (
             has_changed
+            or cleanup
             or records
             or (based, outline, configuration) != (None, None, None)
             or (view, wanted, is_at_rest) != self._standing
@@ -131,6 +136,7 @@ class Witness:
                 configuration=configuration,
                 based_position=based,
                 records=records,
+                cleanup=cleanup,
             )
 
     def _tables(self) -> Iterator[Sight]:

@@ -253,6 +253,8 @@ def make_entry(
                 only_failed=request.only_failed,
                 task=request.task,
                 interval_ms=request.interval_ms,
+                user=request.user,
+                origin=request.origin,
             )
         case DeclareFailed():
             return FailureDeclared(

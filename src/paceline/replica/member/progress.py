@@ -5,10 +5,11 @@ or changes a decision. Counting begins again whenever the cluster comes to rest 
 change, and for one resource whenever it gets an operation that it did not have since then.
 """
 
-from collections import Counter
+from collections import deque
 
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind
+from paceline.model.replan_reasons import replan_text
 from paceline.model.status import OperationOutcome, Repetition
 from paceline.replica.log.happenings import (
     AttributeChanged,
@@ -28,6 +29,8 @@ PLANS_FORGOTTEN_AFTER = 10
 """A report ends when so many plans in a row did not repeat the operation."""
 REPORTS_MAX = 20
 CAUSES_MAX = 100
+PLANS_KEPT = 20
+"""For each cause, the last plans that it interrupted."""
 
 _COUNTED_APART = ("attributes of ", " did not end as planned")
 """Reasons for a plan that are counted where they happen, because more is known there."""
@@ -44,7 +47,9 @@ class ProgressWatch:
         self._log = log
         self._outlet = outlet
         self._runs: dict[str, dict[_Operation, int]] = {}
-        self._causes: Counter[str] = Counter()
+        self._first_plans: dict[str, int] = {}
+        """By resource, the plan since which its operations are counted."""
+        self._causes: dict[str, deque[int]] = {}
         self._reported: dict[str, tuple[Repetition, int]] = {}
         """By resource, with the number of the last plan that repeated an operation of it."""
 
@@ -69,7 +74,7 @@ class ProgressWatch:
         if core.wanted_why == "the configuration changed" and change.client:
             self._count_cause(f"{change.client} on {change.node} changed the configuration")
         elif not any(part in core.wanted_why for part in _COUNTED_APART):
-            self._count_cause(core.wanted_why)
+            self._count_cause(replan_text(core.wanted_why))
         self._reported = {
             name: report
             for name, report in self._reported.items()
@@ -99,13 +104,14 @@ class ProgressWatch:
         name = base_name(action.resource)
         operation = (action.task, action.notify, action.node, action.interval_ms)
         runs = self._runs.setdefault(name, {})
+        core = self._log.state.core.value
         if operation not in runs:
+            self._first_plans[name] = core.plans
             self._reported.pop(name, None)
             runs.update(dict.fromkeys(runs, 1))
         runs[operation] = runs.get(operation, 0) + 1
         if runs[operation] < RUNS_MAX:
             return
-        core = self._log.state.core.value
         if name in self._reported:
             self._reported[name] = (self._reported[name][0], core.plans)
         elif len(self._reported) < REPORTS_MAX:
@@ -115,14 +121,25 @@ class ProgressWatch:
                 resource=name,
                 task="probe" if is_probe else task,
                 node=action.node,
-                cause=max(self._causes, key=self._causes.__getitem__, default=""),
+                cause=self._find_cause(name),
             )
             self._reported[name] = (repetition, core.plans)
             self._outlet.note("warning", "no-progress", repetition.describe())
 
     def _count_cause(self, cause: str) -> None:
+        """Count a cause once for each plan, however often it occurs meanwhile."""
         if cause in self._causes or len(self._causes) < CAUSES_MAX:
-            self._causes[cause] += 1
+            plans = self._causes.setdefault(cause, deque(maxlen=PLANS_KEPT))
+            if (plan := self._log.state.core.value.plans) not in plans:
+                plans.append(plan)
+
+    def _find_cause(self, resource: str) -> str:
+        """Return what came with at least half of the repetitions; its own failure comes first."""
+        first = self._first_plans[resource]
+        counts = {cause: sum(at >= first for at in plans) for cause, plans in self._causes.items()}
+        frequent = [cause for cause, count in counts.items() if count >= RUNS_MAX // 2]
+        own = [each for each in frequent if f" of {resource} on " in each]
+        return max(own or frequent, key=counts.__getitem__, default="")
 
     def _forget(self) -> None:
-        self._runs, self._causes, self._reported = {}, Counter(), {}
+        self._runs, self._first_plans, self._causes, self._reported = {}, {}, {}, {}

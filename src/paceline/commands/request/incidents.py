@@ -1,0 +1,81 @@
+"""Merge the members' records of incidents, so that every node tells the same story."""
+
+from collections.abc import Iterator, Sequence
+
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.history import Source, is_within, sources
+from paceline.history.lookup import with_later_ends
+from paceline.model.history import Episode, Span
+
+COMINGS = ("began", "node-joined", "quorum-gained")
+"""Causes at the very edge of the time that a node has."""
+CLOCK_SKEW_MS = 60_000
+"""Another node's record of the same incident is looked for from this much earlier."""
+SEARCHED_MAX = 1000
+
+
+def all_episodes(
+    request: Request, ports: Ports, *, since_ms: int = 0, limit: int = SEARCHED_MAX
+) -> list[tuple[Source, Episode]]:
+    """Return this node's episodes, and the others' that it missed or saw only in part."""
+    now_ms = ports.now_ms()
+    found: list[tuple[Source, Episode]] = []
+    seen: list[Span] = []
+    for source, spans in sources(request, ports):
+        episodes = source.past.episodes(since_ms=since_ms, limit=limit)
+        known = {each.key: each for _, each in found}
+        new = [e for e in episodes if not source.node or _has_news(e, known.get(e.key), seen)]
+        keys = {each.key for each in new}
+        found = [pair for pair in found if pair[1].key not in keys] + [(source, e) for e in new]
+        seen += _with_quorum(spans, episodes)
+        if not source.node and len(episodes) == limit:
+            since_ms = episodes[0].began_ms
+        if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
+            break
+    found = sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
+    linked = with_later_ends([(source.name_of(each), each) for source, each in found])
+    return [(source, each) for (source, _), each in zip(found, linked, strict=True)]
+
+
+def whole_episode(
+    request: Request, ports: Ports, source: Source, episode: Episode
+) -> tuple[Source, Episode]:
+    """Return another node's record of an episode whose end this node missed, if there is one."""
+    if episode.is_cut and not source.node:
+        since_ms = max(0, episode.began_ms - CLOCK_SKEW_MS)
+        for other, head in all_episodes(request, ports, since_ms=since_ms):
+            if head.key == episode.key and (whole := other.past.episode(head.number)):
+                return other, whole
+    return source, episode
+
+
+def _has_news(episode: Episode, known: Episode | None, seen: Sequence[Span]) -> bool:
+    if known is not None and known.is_cut:
+        is_longer = len(episode.causes) > len(known.causes)
+        return episode.had_quorum and (is_longer or not episode.is_cut)
+    return (known is None or not known.ended_ms) and _is_missed(episode, seen)
+
+
+def _is_missed(episode: Episode, seen: Sequence[Span]) -> bool:
+    """Say whether another node's episode has news: that it merely came or was alone is none."""
+    if not episode.had_quorum or (episode.kind == "began" and not episode.deeds):
+        return False
+    times_ms = [each.time_ms for each in episode.causes if each.kind not in COMINGS]
+    times_ms.append(episode.ended_ms or episode.causes[-1].time_ms)
+    return not all(is_within(each, seen) for each in times_ms)
+
+
+def _with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:
+    """Yield the parts of a node's times in which it knew what the cluster did."""
+    for span in spans:
+        since_ms: int | None = span.began_ms
+        for episode in episodes:
+            if not is_within(episode.causes[0].time_ms, (span,)):
+                continue
+            if since_ms is None and episode.had_quorum:
+                since_ms = episode.began_ms
+            elif since_ms is not None and not episode.had_quorum:
+                yield Span(began_ms=since_ms, ended_ms=episode.began_ms)
+                since_ms = None
+        if since_ms is not None:
+            yield Span(began_ms=since_ms, ended_ms=span.ended_ms)
