@@ -1,18 +1,35 @@
-"""What the cluster would do if the configuration were another one: for `--dry-run`.
+"""What the cluster would do after the steps of a command: for `--dry-run` and `cluster plan`.
 
-The changed configuration is decided upon with the status as it is now. What would be done in any
-case, changed or not, is told apart from what the change brings.
+Actions that are pending in any case are told apart from those that the command causes. Where the
+outage depends on something that cannot be known, each case is forecast with its condition.
 """
 
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from paceline.cib.fencing.ability import Obstacle, Unfenceable
+from paceline.display.dates import length_text
 from paceline.display.reasons.explanation import is_hindered, short_reason
-from paceline.foresight.duration import estimate, estimate_line
-from paceline.foresight.outage import expect_outages, outage_lines
+from paceline.foresight.agent_effects import is_promotable
+from paceline.foresight.course import Change, Course
+from paceline.foresight.duration import Estimate, estimate_line
+from paceline.foresight.events import Events, OperationResult, apply_events
+from paceline.foresight.known_failures import known_failures
+from paceline.foresight.outage import ExpectedOutage, outage_lines
 from paceline.foresight.report import summary_lines
+from paceline.foresight.summary import Change as Action
 from paceline.foresight.summary import changes
+from paceline.foresight.survey.ring import present_ring
+from paceline.model.configuration import Configuration
 from paceline.model.history import Timings
 from paceline.model.identifiers import base_name
-from paceline.model.serving import serving_in
+from paceline.model.plan import PlannedAction
+from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
+from paceline.model.votes import Votes
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan
@@ -27,37 +44,193 @@ THEN = "The cluster would then:"
 ANYWAY = "Actions that are pending with or without this change:"
 REASONS_MAX = 10
 """For so many resources it is said why; `paceline why` has all."""
+HIGHEST_SCORE = "999999"
+_OBSTACLES = {
+    Obstacle.NO_DEVICE: "no enabled fence device can fence it",
+    Obstacle.BANNED: "no remaining node is allowed to use {}",
+    Obstacle.FAILED: "fence device {} has failed",
+}
 
 
-def foresee(before: Snapshot, after: Snapshot, timings: Timings | None = None) -> list[str]:
-    """Return the lines that say what would be done if one state became another, and why."""
-    if not any(node.is_online for node in before.status.nodes):
+class Risk(NamedTuple):
+    """The outages under a `condition`, which begins with "if" or "when"."""
+
+    condition: str
+    outages: tuple[ExpectedOutage, ...]
+
+
+class Forecast(Struct, frozen=True, kw_only=True):
+    """What a command would lead to. `pending` are the actions that are due without it."""
+
+    actions: tuple[Action, ...]
+    pending: tuple[Action, ...]
+    estimate: Estimate
+    outages: tuple[ExpectedOutage, ...]
+    risks: tuple[Risk, ...]
+    unfenced: tuple[tuple[str, Unfenceable], ...]
+    reasons: tuple[str, ...]
+
+
+def configure(configuration: Configuration) -> Change:
+    """Return the step that replaces the configuration."""
+    return lambda cluster: replace(cluster, configuration=configuration)
+
+
+def foresee(
+    before: Snapshot,
+    after: Snapshot,
+    timings: Timings | None = None,
+    *,
+    then: Sequence[Change] = (),
+    votes: Votes | None = None,
+) -> list[str]:
+    """Return the forecast as lines, for a command that makes `after` and `then` goes on."""
+    return forecast_lines(forecast(before, (lambda _: after, *then), timings, votes))
+
+
+def forecast(
+    now: Snapshot,
+    steps: Sequence[Change],
+    timings: Timings | None = None,
+    votes: Votes | None = None,
+) -> Forecast | None:
+    """Return what the steps would lead to; None if no node is online.
+
+    Without `votes`, quorum is counted as `cluster setup` configures it.
+    """
+    if not any(node.is_online for node in now.status.nodes):
+        return None
+    timings, votes = timings or Timings(), votes or present_ring(now)
+    course = Course(now, timings, votes).follow(steps)
+    untouched = run(now, with_reasons=True)
+    due = frozenset(changes(untouched))
+    rounds = [(each.work, changes(each.work)) for each in course.rounds]
+    actions = dict.fromkeys(action for _, found in rounds for action in found)
+    deciding = {
+        base_name(action.resource): work
+        for work, found in rounds
+        for action in found
+        if action not in due
+    }
+    risks = (
+        *_if_failures_recur(now, steps, course, timings, votes),
+        *_if_scores_change(now, steps, course, timings, votes),
+        *_later(untouched, course, timings, votes),
+    )
+    return Forecast(
+        actions=tuple(each for each in actions if each not in due),
+        pending=tuple(each for each in actions if each in due),
+        estimate=course.estimate,
+        outages=course.outages(),
+        risks=tuple(each for each in risks if each.outages),
+        unfenced=tuple(course.unfenced.items()),
+        reasons=_reasons(untouched, course.rounds[-1].work, deciding),
+    )
+
+
+def forecast_lines(found: Forecast | None) -> list[str]:
+    """Return a forecast as people read it."""
+    if found is None:
         return [NO_STATUS]
-    works = [run(snapshot, with_reasons=True) for snapshot in (before, after)]
-    now, then = frozenset(changes(works[0])), changes(works[1])
-    brought = [each for each in then if each not in now]
-    anyway = [each for each in then if each in now]
-    lines = [THEN, *(f"  * {line}" for line in summary_lines(brought))] if brought else [NOTHING]
-    moved = {base_name(each.resource) for each in brought}
-    if brought:
-        plan, timings = make_plan(works[1]), timings or Timings()
-        lines.append(estimate_line(estimate(plan, after.status, timings)))
-        lost = serving_in(before.status).keys() - serving_in(after.status).keys()
-        concerned = moved | {base_name(each.resource) for each in lost}
-        outages = expect_outages(plan, after.status, timings, away=lost)
-        lines += outage_lines([each for each in outages if base_name(each.resource) in concerned])
-    lines += _reasons(works[0], works[1], moved)
-    if anyway:
-        lines += [ANYWAY, *(f"  * {line}" for line in summary_lines(anyway))]
+    lines = [THEN, *_bullets(found.actions)] if found.actions else [NOTHING]
+    for node, (obstacle, devices) in found.unfenced:
+        why = _OBSTACLES[obstacle].format(", ".join(devices))
+        lines.append(f"But {node} cannot be fenced, so its resources are not recovered: {why}.")
+    if found.actions and not found.unfenced:
+        lines.append(estimate_line(found.estimate))
+    if found.outages or (found.actions and not found.risks):
+        lines += outage_lines(found.outages)
+    for risk in found.risks:
+        lines += outage_lines(risk.outages, risk.condition)
+    if found.risks and not found.outages:
+        lines.append("Otherwise no outage is expected.")
+    if found.reasons:
+        lines += ["Why:", *(f"  {each}" for each in found.reasons)]
+    if found.pending:
+        lines += [ANYWAY, *_bullets(found.pending)]
     return lines
 
 
-def _reasons(before: Work, after: Work, moved: set[str]) -> list[str]:
-    """Return why something happens to resources, and what newly hinders others."""
+def _bullets(actions: Sequence[Action]) -> list[str]:
+    return [f"  * {line}" for line in summary_lines(actions)]
+
+
+def _if_failures_recur(
+    now: Snapshot, steps: Sequence[Change], hoped: Course, timings: Timings, votes: Votes
+) -> Iterator[Risk]:
+    """Nobody knows whether the cause of a failure was fixed before the operation is tried again."""
+    failing = known_failures(now.status)
+    tried = {_key(step.action) for each in hoped.rounds for step in each.steps}
+    if not tried.intersection(map(_key, failing)):
+        return
+    course = Course(now, timings, votes, failing=failing).follow(steps)
+    places: dict[str, dict[str, None]] = {}
+    for action in (step.action for each in course.rounds for step in each.steps if step.lines):
+        places.setdefault(f"{action.resource} fails to {action.task}", {})[action.node] = None
+    failures = (f"{what} again on {', '.join(nodes)}" for what, nodes in places.items())
+    condition = f"if {' and '.join(failures)}"
+    gained = serving_in(hoped.snapshot.status).keys() - serving_in(now.status).keys()
+    missed = sorted(gained - serving_in(course.snapshot.status).keys())
+    still_down = (ExpectedOutage(*each, None) for each in missed)
+    if (outages := (*still_down, *course.outages())) != hoped.outages():
+        yield Risk(condition, outages)
+
+
+def _key(operation: PlannedAction | OperationResult) -> tuple[str, str, str]:
+    return operation.resource, operation.task, operation.node
+
+
+def _if_scores_change(
+    now: Snapshot, steps: Sequence[Change], hoped: Course, timings: Timings, votes: Votes
+) -> Iterator[Risk]:
+    """Only its agent knows the promotion score of an instance that has not run yet."""
+    scored = {(name, node.name) for node in now.status.nodes for name, _ in node.attributes}
+    new = dict.fromkeys(
+        f"{action.resource} on {action.node}"
+        for action in (step.action for each in hoped.rounds for step in each.steps)
+        if action.task == "start" and action.agent is not None and is_promotable(action)
+        if (f"master-{action.resource}", action.node) not in scored
+    )
+    if new:
+        outages = Course(now, timings, votes, promotion_score=HIGHEST_SCORE).follow(steps).outages()
+        if _services(outages) - _services(hoped.outages()):
+            yield Risk(f"if {', '.join(new)} gets the highest promotion score", outages)
+
+
+def _services(outages: Sequence[ExpectedOutage]) -> set[Service]:
+    return {Service(each.resource, each.is_promotion) for each in outages}
+
+
+def _later(untouched: Work, course: Course, timings: Timings, votes: Votes) -> Iterator[Risk]:
+    """Yield the outages of what the command leaves to happen: a node's return, an expiry."""
+    end = course.snapshot
+    events: list[tuple[str, Change]] = []
+    if back := tuple(name for name in dict.fromkeys(course.fenced) if name in votes.votes):
+        rejoin = Events(nodes_up=back, quorum=votes.keeps_quorum())
+        events.append((f"when {', '.join(back)} rejoins", lambda c: apply_events(c, rejoin)[0]))
+    at_ms = course.rounds[-1].plan.recheck_at_ms
+    if at_ms > end.status.now_ms and at_ms != make_plan(untouched).recheck_at_ms:
+        wait = length_text(at_ms - end.status.now_ms)
+        when = f"when a lifetime or date rule ends, in {wait}"
+        events.append((when, lambda c: replace(c, status=replace(c.status, now_ms=at_ms))))
+    for when, step in events:
+        hoped = Course(end, timings, votes).follow((step,))
+        yield Risk(when, hoped.outages())
+        for risk in _if_scores_change(end, (step,), hoped, timings, votes):
+            yield Risk(f"{when}, {risk.condition}", risk.outages)
+
+
+def _reasons(before: Work, last: Work, deciding: dict[str, Work]) -> tuple[str, ...]:
+    """Return why something happens to resources, and what newly hinders others.
+
+    `deciding` has the last decision that acts on each resource.
+    """
     known = {each.resource: each for each in explanations(before)}
     told = [
-        f"  {each.resource}: {short_reason(each)}"
-        for each in explanations(after)
-        if base_name(each.resource) in moved or is_hindered(each, known.get(each.resource))
+        f"{each.resource}: {short_reason(each)}"
+        for work in {id(work): work for work in (*deciding.values(), last)}.values()
+        for each in explanations(work)
+        if deciding.get(name := base_name(each.resource), last) is work
+        and (name in deciding or is_hindered(each, known.get(each.resource)))
     ]
-    return ["Why:", *told[:REASONS_MAX]] if told else []
+    return tuple(told[:REASONS_MAX])

@@ -19,4 +19,5 @@ def foresee_loss(now: Snapshot, lost: str, ring: Ring, timings: Timings) -> list
     has_quorum = now.status.is_quorate and ring.keeps_quorum((lost,))
     then, _ = apply_events(now, Events(nodes_failed=(lost,), quorum=has_quorum))
     notice = f"Corosync would take about {length_text(ring.notice_ms)} to detect the failure."
-    return [notice if has_quorum else f"{notice} {NO_QUORUM}", *foresee(now, then, timings)]
+    lines = foresee(now, then, timings, votes=ring)
+    return [notice if has_quorum else f"{notice} {NO_QUORUM}", *lines]

@@ -27,7 +27,7 @@ class ExpectedOutage(NamedTuple):
     unknown: int = 0
 
 
-class _Turn(NamedTuple):
+class Turn(NamedTuple):
     """A node begins or ends to offer a service. At one time, ends come first."""
 
     at_ms: int
@@ -63,53 +63,79 @@ def outages_by(
     away: Collection[Service],
 ) -> tuple[ExpectedOutage, ...]:
     """Return the same as `expect_outages`, for who knows on which nodes each service is."""
-    turns: dict[Service, list[_Turn]] = {service: [] for service in away}
+    turns: dict[Service, list[Turn]] = {service: [] for service in away}
     for action in plan.actions:
-        for service, turn in _turns_of(action, times[action.id]):
+        for service, turn in turns_of(action, times[action.id]):
             turns.setdefault(service, []).append(turn)
+    return find_outages({each: sorted(own) for each, own in turns.items()}, serving, away=away)
+
+
+def find_outages(
+    turns: Mapping[Service, Sequence[Turn]],
+    serving: Mapping[Service, Collection[str]],
+    *,
+    away: Collection[Service] = (),
+    at_least: Collection[Service] = (),
+) -> tuple[ExpectedOutage, ...]:
+    """Return the outages that turns in their order make, the longest first.
+
+    The services of `at_least` have one even if the estimated times leave no gap.
+    """
     found = [
         outage
         for service in sorted(turns)
         if service in serving or service in away
-        if (outage := _find_outage(service, serving.get(service, ()), sorted(turns[service])))
+        if (
+            outage := _find_outage(service, serving.get(service, ()), turns[service])
+            or (ExpectedOutage(*service, 0) if service in at_least else None)
+        )
     ]
     return tuple(sorted(found, key=lambda each: (each.away_ms is not None, -(each.away_ms or 0))))
 
 
-def _turns_of(action: PlannedAction, times: Times) -> Iterator[tuple[Service, _Turn]]:
+def turns_of(action: PlannedAction, times: Times) -> Iterator[tuple[Service, Turn]]:
+    """Yield what an action does to the services of its resource."""
     task = task_of(action)
     service = Service(action.resource, is_promotion=task in ("promote", "demote"))
-    if task in ("stop", "demote"):
-        yield service, _Turn(times.begins_ms, False, action.node, times.unknown_before)
+    if task in ("stop", "demote") and action.kind is ActionKind.RESOURCE:
+        ends = Turn(times.begins_ms, False, action.node, times.unknown_before)
+        for each in dict.fromkeys((service, service._replace(is_promotion=True))):
+            yield each, ends
     elif task in ("start", "promote") and action.kind is ActionKind.RESOURCE:
-        yield service, _Turn(times.ends_ms, True, action.node, times.unknown)
+        yield service, Turn(times.ends_ms, True, action.node, times.unknown)
     elif task == "migrate_from":  # It arrives alive, before it is stopped where it was.
-        yield service, _Turn(times.begins_ms - 1, True, action.node, times.unknown)
+        yield service, Turn(times.begins_ms - 1, True, action.node, times.unknown)
 
 
 def _find_outage(
-    service: Service, at_first: Collection[str], turns: Sequence[_Turn]
+    service: Service, at_first: Collection[str], turns: Sequence[Turn]
 ) -> ExpectedOutage | None:
     nodes = set(at_first)
     since_ms = unknown_before = 0
+    gaps: list[tuple[int, int]] = []
     for turn in turns:
         if turn.is_offered and not nodes:
-            unknown = max(0, turn.unknown - unknown_before)
-            return ExpectedOutage(*service, turn.at_ms - since_ms, unknown)
+            gaps.append((turn.at_ms - since_ms, max(0, turn.unknown - unknown_before)))
         if turn.is_offered:
             nodes.add(turn.node)
         elif turn.node in nodes:
             nodes.remove(turn.node)
             since_ms, unknown_before = turn.at_ms, turn.unknown
-    return None if nodes else ExpectedOutage(*service, None)
+    if not nodes:
+        return ExpectedOutage(*service, None)
+    away_ms, unknown = sum(gap[0] for gap in gaps), sum(gap[1] for gap in gaps)
+    return ExpectedOutage(*service, away_ms, unknown) if gaps else None
 
 
-def outage_lines(outages: Sequence[ExpectedOutage]) -> list[str]:
+def outage_lines(outages: Sequence[ExpectedOutage], condition: str = "") -> list[str]:
     """Return the outages as people read them."""
+    head = f"Expected outage{condition and ' '}{condition}:"
     if not outages:
-        return ["Expected outage: none."]
-    more = [f"  and {len(outages) - LINES_MAX} more"] if len(outages) > LINES_MAX else []
-    return ["Expected outage:", *map(_outage_line, outages[:LINES_MAX]), *more]
+        return [f"{head} none."]
+    rest = outages[LINES_MAX:]
+    lost = sum(each.away_ms is None for each in rest)
+    more = [f"  and {len(rest)} more{f'; {lost} of them stay down' * bool(lost)}"] if rest else []
+    return [head, *map(_outage_line, outages[:LINES_MAX]), *more]
 
 
 def _outage_line(outage: ExpectedOutage) -> str:
@@ -117,6 +143,6 @@ def _outage_line(outage: ExpectedOutage) -> str:
     if outage.away_ms is None:
         return f"{head} stays down"
     if not outage.unknown:
-        return f"{head} about {length_text(outage.away_ms)}"
+        return f"{head} about {length_text(outage.away_ms)}" if outage.away_ms else f"{head} brief"
     least = f"more than {length_text(outage.away_ms)}" if outage.away_ms else "unknown"
     return f"{head} {least}; no timing data for {outage.unknown} of the steps that it depends on"

@@ -65,6 +65,13 @@ def carry_out(snapshot: Snapshot, plan: Plan, failing: Sequence[OperationResult]
     return World(snapshot=replace(snapshot, status=status), steps=tuple(steps))
 
 
+def without_fenced_guests(snapshot: Snapshot, plan: Plan) -> Snapshot:
+    """Return the cluster without what ran in the guest nodes that a plan fences."""
+    fenced = {action.node for action in plan.actions if action.task == "guest-fenced"}
+    nodes = (replace(n, history=()) if n.name in fenced else n for n in snapshot.status.nodes)
+    return replace(snapshot, status=replace(snapshot.status, nodes=tuple(nodes)))
+
+
 def _leaves_trace(action: PlannedAction) -> bool:
     if action.kind is ActionKind.CLUSTER:
         return action.task in ("lrm_delete", "clear_failcount")

@@ -2,10 +2,11 @@
 
 import shlex
 from collections.abc import Sequence
+from functools import partial
 
 from paceline.cib.diff.compare import Difference, difference_records, differences, things_of
 from paceline.cib.edit.option_messages import bad_value
-from paceline.cib.edit.resources import find_resource
+from paceline.cib.edit.resources import find_resource, is_stonith
 from paceline.cib.parse.legacy_syntax import UPGRADED, has_old_words, in_todays_words, upgrade
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.commands.cluster.declarative.commands import (
@@ -17,10 +18,12 @@ from paceline.commands.cluster.declarative.commands import (
 from paceline.commands.cluster.declarative.script import begins_with_command, read_commands
 from paceline.commands.corosync.options import choice
 from paceline.commands.dispatch.run import Session
+from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib, read_cib, tell_upgrade
+from paceline.commands.request.edit import edit_cib, forecast_of, read_cib, tell_upgrade
 from paceline.commands.request.output_format import JSON, as_json, asked_format, wants_json
-from paceline.commands.request.snapshots import cluster_of, timings_of, with_configuration
+from paceline.commands.request.places import places_of, states_in
+from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.waiting import (
     check_wait,
     is_stopped,
@@ -32,11 +35,13 @@ from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
 from paceline.model.file_text import unpacked_name
 from paceline.model.rights import Right
+from paceline.ports.cib_store import CibSnapshot
 
 YAML_ENDINGS = (".yaml", ".yml")
 FILE_ENDINGS = (".pcs", ".sh", *YAML_ENDINGS)
 FORMATS = ("cmd", "json", "yaml")
 NOTHING = "The cluster already matches the files; nothing to do."
+REMOVES = "Applying this stops and deletes the following, because the files leave them out:"
 OTHERS_WORDS = ("cluster", "host", "quorum", "config", "status")
 """First words of commands that describe no configuration: they are told of, and passed over."""
 
@@ -139,39 +144,55 @@ def plan(request: Request, ports: Ports) -> Outcome:
     snapshot = ports.cib.read()
     current = in_todays_words(parse_cib(snapshot.document))
     wanted = _wanted(request, ports, commands, current)
+    found = _differences(current, wanted, commands)
+    going = _going(found) if ports.cib.is_live else []
+    steps = [wanted]
+    if going:
+        steps.insert(0, parse_cib(serialize(current)))
+        _disable(going, steps[0])
     if wants_json(request):
-        from paceline.foresight.records import action_records  # brings the scheduler
+        from paceline.foresight.records import action_records, forecast_record  # the scheduler
 
         sections = sections_of(commands)
         records = difference_records(things_of(current, sections), things_of(wanted, sections))
+        if (follows := forecast_of(ports, snapshot, steps)) is not None:
+            return as_json({"differences": records, **forecast_record(follows)})
         then = with_configuration(cluster_of(snapshot, ports.now_ms()), wanted)
         return as_json({"differences": records, "actions": action_records(then)})
-    found = _differences(current, wanted, commands)
     if not found:
         return Outcome(text=NOTHING)
-    from paceline.foresight.dry_run import foresee  # brings the scheduler, which loads slowly
+    from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
 
-    now = cluster_of(snapshot, ports.now_ms())
-    follows = foresee(now, with_configuration(now, wanted), timings_of(ports))
-    return Outcome(text="\n".join((*difference_lines(found), "", *follows)))
+    lines = (
+        *difference_lines(found),
+        *_removal_lines(ports, snapshot, going),
+        "",
+        *forecast_lines(forecast_of(ports, snapshot, steps)),
+    )
+    return Outcome(text="\n".join(lines))
 
 
 def apply(request: Request, ports: Ports) -> Outcome:
-    """Make the cluster what is described: `cluster apply FILE|DIR [--wait]`.
+    """Make the cluster what is described: `cluster apply FILE|DIR [--wait] [--yes]`.
 
     The differences are shown first. What goes is stopped before it is deleted; all else is one
     change, so that nobody sees half of it.
     """
     commands = _read(request, ports)
     check_wait(request, ports)
-    current = in_todays_words(read_cib(ports))
+    snapshot = ports.cib.read()
+    current = in_todays_words(parse_cib(snapshot.document))
     wanted = _wanted(request, ports, commands, current)
     found = _differences(current, wanted, commands)
     if not found:
         return Outcome(text=NOTHING)
-    request.progress("\n".join(difference_lines(found)))
-    if ports.cib.is_live and not request.has("dry-run"):
-        _stop_what_goes(request, ports, found)
+    going = _going(found) if ports.cib.is_live else []
+    removals = _removal_lines(ports, snapshot, going)
+    request.progress("\n".join((*difference_lines(found), *removals)))
+    if going and not request.has("dry-run"):
+        if removals and request.is_terminal and not request.has("yes"):
+            _confirm(request, ports, snapshot)
+        _stop_what_goes(request, ports, going)
     sections = sections_of(commands)
 
     def change(root: Element) -> str:
@@ -182,25 +203,52 @@ def apply(request: Request, ports: Ports) -> Outcome:
             _replace(root, again, section)
         return ""
 
-    edit_cib(request, ports, change)
+    edit_cib(request, ports, change, first=partial(_disable, going) if going else None)
     wait_if_asked(request, ports)
     return Outcome()
 
 
-def _stop_what_goes(request: Request, ports: Ports, found: Sequence[Difference]) -> None:
+def _going(found: Sequence[Difference]) -> list[str]:
+    """Return the resources that are deleted."""
+    return [one.thing.name for one in found if one.mark == "-" and one.thing.kind == "resource"]
+
+
+def _removal_lines(ports: Ports, read: CibSnapshot, going: Sequence[str]) -> list[str]:
+    """Return the list of the running resources and the fence devices among those that go."""
+    if not going:
+        return []
+    root = parse_cib(read.document)
+    running, devices = [], []
+    for name, states in zip(going, states_in(read, ports.now_ms(), going), strict=True):
+        element = find_resource(root, name)
+        if element is not None and is_stonith(element):
+            devices.append(f"  fence device {name}")
+        elif places := places_of(states):
+            running.append(f"  resource {name}, running on {', '.join(places)}")
+    return ["", REMOVES, *running, *devices] if running or devices else []
+
+
+def _confirm(request: Request, ports: Ports, shown: CibSnapshot) -> None:
+    """Ask before anything is stopped. Raises InvalidRequestError unless the answer is yes."""
+    if not says_yes(request, "Stop and delete them? [y/N] "):
+        advice = "  to keep them, add them to the file; 'pcs cluster export' shows their settings"
+        raise refusal("not-confirmed", "canceled; nothing was changed", advice=advice)
+    if ports.cib.read().version != shown.version:
+        message = "someone else changed the configuration meanwhile; nothing was done, try again"
+        raise refusal("version-moved", message)
+
+
+def _disable(names: Sequence[str], root: Element) -> str:
+    for name in names:
+        element = find_resource(root, name)
+        if element is not None:
+            disable_wholly(root, element)
+    return ""
+
+
+def _stop_what_goes(request: Request, ports: Ports, names: Sequence[str]) -> None:
     """Disable the resources that are to be deleted, and wait until they have stopped."""
-    names = [one.thing.name for one in found if one.mark == "-" and one.thing.kind == "resource"]
-    if not names:
-        return
-
-    def disable(root: Element) -> str:
-        for name in names:
-            element = find_resource(root, name)
-            if element is not None:
-                disable_wholly(root, element)
-        return ""
-
-    edit_cib(request, ports, disable)
+    edit_cib(request, ports, partial(_disable, names))
     answer = wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     if not answer.is_ok:
         message = (
@@ -272,11 +320,15 @@ COMMANDS = (
         right=Right.WRITE,
         is_in_place=True,
         arguments="<file or folder>",
-        options=("force", "wait"),
-        help="Apply configuration files to the cluster; what they do not mention is kept.",
+        options=("force", "wait", "yes"),
+        help="Make the cluster match configuration files. Resources, fence devices and "
+        "constraints that the files leave out are stopped and deleted.",
         details="The files are YAML (.yaml or .yml; see docs/guide/yaml-configuration.md), or "
-        "contain commands as written by '--output-format cmd'. Running it a second time changes "
-        "nothing. --force is passed to each command that would be refused without it.",
+        "contain commands as written by '--output-format cmd'. If they define any resource, they "
+        "must define all. Only areas that they do not mention at all, such as alerts, are kept. "
+        "The running resources and the fence devices that would be deleted are listed first; on a "
+        "terminal you are asked to confirm, unless --yes is given. Running it a second time "
+        "changes nothing. --force is passed to each command that would be refused without it.",
     ),
     Command(
         words="cluster export",

@@ -175,16 +175,16 @@ def _find_hosts(
     return {one.name: remote_host.find_facts(request, ports, one.name) for one in chosen}
 
 
+def _disable(names: Sequence[str], root: Element) -> str:
+    for one in remote_nodes(root):
+        if one.name in names:
+            set_meta(root, one.resource, {"target-role": "Stopped"})
+    return ""
+
+
 def _close_first(request: Request, ports: Ports, names: Sequence[str]) -> None:
     """Have all stopped on the nodes. Raises InvalidRequestError where something may run on."""
-
-    def disable(root: Element) -> str:
-        for one in remote_nodes(root):
-            if one.name in names:
-                set_meta(root, one.resource, {"target-role": "Stopped"})
-        return ""
-
-    edit_cib(request, ports, disable)
+    edit_cib(request, ports, partial(_disable, names))
     wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     status = ports.cib.read().status
     for node in status.nodes if status is not None else ():
@@ -303,7 +303,8 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
         return _the_one(request, found, wanted, "remote")
 
     hosts = _find_hosts(request, ports, choose)
-    if hosts and not any(map(request.has, ("force", "no-stop", "dry-run"))):
+    stops_first = bool(hosts) and not request.is_forced and not request.has("no-stop")
+    if stops_first and not request.has("dry-run"):
         _close_first(request, ports, list(hosts))
 
     def change(root: Element) -> str:
@@ -325,7 +326,7 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
         _drop_entries(root, hosts)
         return ""
 
-    edit_cib(request, ports, change)
+    edit_cib(request, ports, change, first=partial(_disable, list(hosts)) if stops_first else None)
     for name in filter(hosts.get, hosts):
         remote_host.empty(request, ports, name)
     wait_if_asked(request, ports)

@@ -107,9 +107,8 @@ def stop(request: Request, ports: Ports) -> Outcome:
         )
     if request.has("dry-run"):
         deeds = [deed("stop", _shown(services), where)]
-        leaving = where if Service.PACELINE in services else ()
-        keeps_corosync = Service.COROSYNC not in services
-        show_deeds(request, ports, deeds, leaving=leaving, keeps_corosync=keeps_corosync)
+        keeps_corosync = Service.COROSYNC not in services  # The daemon stops in either case.
+        show_deeds(request, ports, deeds, leaving=where, keeps_corosync=keeps_corosync)
         return Outcome()
     with saying_obstacles(request, ports):
         if names:

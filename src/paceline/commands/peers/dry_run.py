@@ -65,15 +65,14 @@ def _what_follows(
 
     notes: list[str] = []
 
-    def change(before: "Snapshot") -> "Snapshot":
-        ring = ring_of(ports, before)
+    def change(before: "Snapshot", ring: "Ring") -> "Snapshot":
         up, left, lost = (
             [known for name in names if (known := find_name(name, ring.votes))]
             for names in (starting, leaving, fenced)
         )
         quorum = None
         if ring.loses_quorum(*((lost, left) if keeps_corosync else ([*lost, *left], ()))):
-            quorum = False
+            quorum = False if lost else None  # Nodes that leave hand their resources over first.
             notes.append(NO_QUORUM)
         elif up and not before.status.is_quorate:
             active = [name for name in ring.members if name not in ring.without_daemon]
@@ -92,7 +91,7 @@ def _what_follows(
     return [*notes, *lines]
 
 
-def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> list[str]:
+def what_follows(ports: Ports, change: Callable[["Snapshot", "Ring"], "Snapshot"]) -> list[str]:
     """Return the lines that say what the running cluster would do if `change` happened to it."""
     from paceline.foresight.dry_run import foresee  # brings the scheduler, which loads slowly
 
@@ -100,12 +99,13 @@ def what_follows(ports: Ports, change: Callable[["Snapshot"], "Snapshot"]) -> li
         before = cluster_of(ports.cib.read(), ports.now_ms())
     except UnreachableError:
         return [NOT_RUNNING]
-    return foresee(before, change(before), timings_of(ports))
+    ring = ring_of(ports, before)
+    return foresee(before, change(before, ring), timings_of(ports), votes=ring)
 
 
 def ring_of(ports: Ports, now: "Snapshot") -> "Ring":
     """Return the votes: from Corosync, else from corosync.conf, else as setup gives them."""
-    from paceline.foresight.survey.ring import assumed_ring, find_ring
+    from paceline.foresight.survey.ring import find_ring, present_ring
 
     ids = {each.id: str(each.name) for each in now.configuration.nodes if each.kind == "member"}
     members = list(ids.values())
@@ -114,12 +114,7 @@ def ring_of(ports: Ports, now: "Snapshot") -> "Ring":
         conf = read_cluster_conf(ports)
     ring = find_ring(conf, members, ids)
     running = find_running_here(ports, ring, conf) if ring and ports.cib.is_live else None
-    if running is None:
-        ring = ring or assumed_ring(members)
-        present = [str(each.name) for each in now.status.nodes if each.is_member]
-        side = tuple(name for name in ring.votes if name in present)
-        running = replace(ring, members=side, has_quorum=now.status.is_quorate)
-    return with_daemons(running, now.status)
+    return with_daemons(running or present_ring(now, ring), now.status)
 
 
 def _leaving(node: NodeStatus) -> NodeStatus:

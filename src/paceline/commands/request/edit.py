@@ -1,7 +1,7 @@
 """Change the configuration: read, change, check, push; again where it moved meanwhile."""
 
 import difflib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from paceline.cib.diff.preserve import (
@@ -15,13 +15,13 @@ from paceline.cib.parse.legacy_syntax import raise_schema
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.validate import find_errors, new_errors
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.snapshots import cluster_of, timings_of, with_configuration
+from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.model.errors import refusal
 from paceline.model.rights import ENABLE
 from paceline.ports.cib_store import CibSnapshot, VersionMovedError
 
 if TYPE_CHECKING:
-    from paceline.model.snapshot import Snapshot
+    from paceline.foresight.dry_run import Forecast
 
 ATTEMPTS_MAX = 10
 """How often a change is begun again because somebody else was faster."""
@@ -42,12 +42,17 @@ def edit_cib(
     brought: Brought = NOTHING_BROUGHT,
     *,
     stored: Element | None = None,
+    first: Change | None = None,
+    then: Change | None = None,
 ) -> str:
     """Let `change` edit the configuration and push the result; return what `change` returned.
 
     Nothing is pushed when an error was found, or when nothing was changed. `stored` is an earlier
-    configuration that `change` brings back: its errors are only warned about. Raises
-    InvalidRequestError, UnreachableError.
+    configuration that `change` brings back: its errors are only warned about.
+
+    `first` and `then` are the edits that the command makes before and after this one, each time
+    waiting for the cluster. They are not made here; `--dry-run` includes them in its forecast.
+    Raises InvalidRequestError, UnreachableError.
     """
     for _attempt in range(ATTEMPTS_MAX):
         kept = request.findings.reports
@@ -66,7 +71,8 @@ def edit_cib(
         if request.has("dry-run"):
             _check_permitted(ports, snapshot, after)
             request.progress(_difference(before, after))
-            _show_what_follows(request, ports, after, cluster_of(snapshot, ports.now_ms()))
+            steps = [_edited(before, first), parse_cib(after), _edited(after, then)]
+            _show_what_follows(request, ports, snapshot, [s for s in steps if s is not None])
             return text
         if not ports.cib.is_live:
             count_up(root, before)
@@ -137,12 +143,29 @@ def _difference(before: bytes, after: bytes) -> str:
     return "\n".join(lines)
 
 
-def _show_what_follows(request: Request, ports: Ports, after: bytes, now: "Snapshot") -> None:
-    """Show what the cluster would do after the change."""
-    from paceline.foresight.dry_run import foresee  # brings the scheduler, which loads slowly
+def _edited(document: bytes, change: Change | None) -> Element | None:
+    if change is None:
+        return None
+    root = parse_cib(document)
+    change(root)
+    return root
 
-    lines = foresee(now, with_configuration(now, parse_cib(after)), timings_of(ports))
-    request.progress("\n".join(lines))
+
+def forecast_of(ports: Ports, read: CibSnapshot, steps: Sequence[Element]) -> "Forecast | None":
+    """Return what the cluster would do if it got these configurations, one after the other."""
+    from paceline.cib.parse.document import read_configuration
+    from paceline.foresight.dry_run import configure, forecast  # the scheduler loads slowly
+
+    changes = [configure(read_configuration(root)) for root in steps]
+    return forecast(cluster_of(read, ports.now_ms()), changes, timings_of(ports))
+
+
+def _show_what_follows(
+    request: Request, ports: Ports, read: CibSnapshot, steps: Sequence[Element]
+) -> None:
+    from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
+
+    request.progress("\n".join(forecast_lines(forecast_of(ports, read, steps))))
 
 
 def _push(

@@ -27,6 +27,7 @@ from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
 from paceline.model.status import NodeStatus
+from paceline.model.votes import Votes
 
 SETTLE_MS = 60_000
 """How long the new look at resources may take before the command says so and ends."""
@@ -87,12 +88,8 @@ def _clear(request: Request, ports: Ports, *, only_failed: bool) -> Outcome:
 def _foresee(ports: Ports, meant: Failures, places: Sequence[str], *, only_failed: bool) -> Outcome:
     """Say what would be forgotten, and what the cluster would then do."""
     what = quoted(meant.resources) if meant.resources else "all resources"
-    if not only_failed:
-        return Outcome(
-            text=f"Would probe {what} again on {quoted(places)}, and act on the results."
-        )
 
-    def forget(before: Snapshot) -> Snapshot:
+    def forget(before: Snapshot, _votes: Votes) -> Snapshot:
         nodes = tuple(
             _without_failures(each, meant) if each.name in places else each
             for each in before.status.nodes
@@ -101,6 +98,8 @@ def _foresee(ports: Ports, meant: Failures, places: Sequence[str], *, only_faile
 
     failures = f"failures of '{meant.task}'" if meant.task else "failures"
     head = f"Would clear the {failures} of {what} on {quoted(places)}"
+    if not only_failed:
+        head = f"Would probe {what} again on {quoted(places)}, and act on the results."
     return Outcome(text="\n".join((head, *what_follows(ports, forget))))
 
 

@@ -1,6 +1,7 @@
 """`resource delete`, `stonith delete`: a resource goes, with everything that names it."""
 
 from collections.abc import Iterable, Sequence
+from functools import partial
 
 from paceline.cib.edit.constraints import COLOCATION, LOCATION, ORDER, TAGS, TICKET
 from paceline.cib.edit.option_messages import quoted_sorted
@@ -55,7 +56,8 @@ def delete(request: Request, ports: Ports) -> Outcome:
     if not request.arguments:
         raise UsageError
     refuse_twice(request.arguments)
-    if ports.cib.is_live and not request.is_forced and not request.has("no-stop"):
+    stops_first = ports.cib.is_live and not request.is_forced and not request.has("no-stop")
+    if stops_first and not request.has("dry-run"):
         _stop_first(request, ports)
 
     def change(root: Element) -> str:
@@ -72,7 +74,7 @@ def delete(request: Request, ports: Ports) -> Outcome:
         carry_out(root, removal)
         return ""
 
-    edit_cib(request, ports, change)
+    edit_cib(request, ports, change, first=partial(_disable, request) if stops_first else None)
     return Outcome()
 
 
@@ -176,24 +178,23 @@ def _by_kind(elements: Sequence[Element], indent: str) -> Iterable[str]:
         yield f"{indent}{kind}{'' if len(names) == 1 else 's'}: {quoted_sorted(names)}"
 
 
+def _disable(request: Request, root: Element) -> str:
+    elements = _get_resources(request, root)
+    _report_nodes(request, root, plan_removal(root, elements))
+    check_fencing_left(request, root, elements)
+    for element in elements:
+        disable_wholly(root, element)
+    return ""
+
+
 def _stop_first(request: Request, ports: Ports) -> None:
     """Disable the resources and wait until they have stopped."""
-
-    def disable(root: Element) -> str:
-        elements = _get_resources(request, root)
-        _report_nodes(request, root, plan_removal(root, elements))
-        check_fencing_left(request, root, elements)
-        for element in elements:
-            disable_wholly(root, element)
-        return ""
 
     def remove(root: Element) -> None:
         carry_out(root, plan_removal(root, _get_resources(request, root)))
 
     check_permitted(ports, remove)
-    edit_cib(request, ports, disable)
-    if request.has("dry-run"):
-        return
+    edit_cib(request, ports, partial(_disable, request))
     names = request.arguments
     answer = wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     if not answer.is_ok:

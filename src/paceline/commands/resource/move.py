@@ -299,8 +299,11 @@ def move(request: Request, ports: Ports) -> Outcome:
             _announce_ban(request, resource_id, where)
         return ""
 
+    def clear_constraint(root: Element) -> str:
+        return " ".join(_clear(root, resource_id, ""))
+
     if request.has("dry-run"):
-        edit_cib(request, ports, change)
+        edit_cib(request, ports, change, then=clear_constraint if lifetime_ms is None else None)
         return Outcome()
 
     def is_there(states: States) -> bool:
@@ -319,7 +322,7 @@ def move(request: Request, ports: Ports) -> Outcome:
 
     def lift() -> None:
         if not has_moved or lifetime_ms is None:
-            edit_cib(request, ports, lambda root: " ".join(_clear(root, resource_id, "")))
+            edit_cib(request, ports, clear_constraint)
 
     constraint = TemporaryChange(
         apply=lambda: edit_cib(request, ports, change),

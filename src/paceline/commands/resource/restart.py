@@ -3,7 +3,7 @@
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.edit import Change, edit_cib, read_cib
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.places import places_of, states_of
 from paceline.commands.request.restarting import find_obstacle, temporary_stop
@@ -44,10 +44,14 @@ def restart(request: Request, ports: Ports) -> Outcome:
     limit_ms = wait_limit_ms(request)
     if obstacle := find_obstacle(wanted, node, states):
         raise refusal("not-managed", obstacle)
-    stop = temporary_stop(root, wanted, node, lambda change: edit_cib(request, ports, change))
     if request.has("dry-run"):
-        stop.apply()
+        edits: list[Change] = []
+        planned = temporary_stop(root, wanted, node, edits.append)
+        planned.apply()
+        planned.undo()
+        edit_cib(request, ports, edits[0], then=edits[1])
         return Outcome(text=f"Once it has stopped, {wanted} would be allowed to run again.")
+    stop = temporary_stop(root, wanted, node, lambda change: edit_cib(request, ports, change))
     has_stopped = wait_with(
         stop,
         lambda: _comes_to(request, ports, limit_ms, wanted, node, is_running=False),

@@ -34,7 +34,7 @@ from paceline.commands.request.waiting import wait_until_idle
 from paceline.commands.stonith.fence import FENCE_MS_MAX
 from paceline.display.dates import length_text
 from paceline.display.reasons.fencing import record_line
-from paceline.foresight.dry_run import foresee
+from paceline.foresight.dry_run import configure, foresee
 from paceline.foresight.fence_test import (
     Objection,
     find_due,
@@ -140,7 +140,8 @@ def _begin(
         f"put {name} in standby, reboot it by fencing, and take it out of standby when it is back"
     )
     head = f"{'Would' if request.has('dry-run') else 'This will'} {deed}."
-    request.progress("\n".join((head, *foresee(now, emptied, timings_of(ports)))))
+    lines = foresee(now, emptied, timings_of(ports), then=[configure(now.configuration)])
+    request.progress("\n".join((head, *lines)))
     if request.has("dry-run"):
         return False
     if not (request.has("yes") or request.has("due") or says_yes(request, "Continue? [y/N] ")):

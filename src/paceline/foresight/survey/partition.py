@@ -17,8 +17,8 @@ from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.fencing import Fencing, fence
 from paceline.foresight.survey.ring import Side
-from paceline.foresight.survey.steady import Copy, Steady, without_fenced_guests
-from paceline.foresight.world import Step, carry_out
+from paceline.foresight.survey.steady import Copy, Steady
+from paceline.foresight.world import Step, carry_out, without_fenced_guests
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.scores import INFINITY

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from paceline.model.corosync_conf import (
     ConfNode,
@@ -12,10 +12,11 @@ from paceline.model.corosync_conf import (
     with_nodes,
 )
 from paceline.model.node_name import find_name
-from paceline.model.ring_timers import read_timers
+from paceline.model.ring_timers import AS_SET_UP, read_timers, with_step
+from paceline.model.snapshot import Snapshot
 from paceline.model.votes import Side, Votes, by_preference, configured_votes
 
-__all__ = ["Ring", "Side", "assumed_ring", "find_ring"]
+__all__ = ["Ring", "Side", "assumed_ring", "find_ring", "present_ring"]
 
 
 class Ring(Votes, frozen=True, kw_only=True):
@@ -37,12 +38,22 @@ class Ring(Votes, frozen=True, kw_only=True):
 
 
 def assumed_ring(members: Sequence[str]) -> Ring:
-    """Return what `pcs cluster setup` makes of these nodes, with Corosync's default timers."""
+    """Return what `pcs cluster setup` makes of these nodes on bare metal."""
     nodes = {
         name: ConfNode(name=name, nodeid=number, addresses=())
         for number, name in enumerate(members, start=1)
     }
-    return _ring(with_nodes(Section(), tuple(nodes.values())), nodes, links=())
+    conf = with_nodes(Section(), tuple(nodes.values()))
+    return _ring(with_step(conf, AS_SET_UP) if len(nodes) > 1 else conf, nodes, links=())
+
+
+def present_ring(now: Snapshot, configured: Ring | None = None) -> Ring:
+    """Return the ring with the members that a status shows, where Corosync cannot be asked."""
+    names = [str(each.name) for each in now.configuration.nodes if each.kind == "member"]
+    ring = configured or assumed_ring(names)
+    present = [str(each.name) for each in now.status.nodes if each.is_member]
+    side = tuple(name for name in ring.votes if name in present)
+    return replace(ring, members=side, has_quorum=now.status.is_quorate)
 
 
 def find_ring(conf: Section, members: Sequence[str], ids: Mapping[str, str]) -> Ring | None:

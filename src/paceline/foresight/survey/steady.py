@@ -7,14 +7,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import number_or
+from paceline.foresight.agent_effects import attribute_of_agent
 from paceline.foresight.duration import Length, measured_lengths
 from paceline.foresight.events import Events, apply_events
 from paceline.foresight.survey.ring import Ring, Side
-from paceline.foresight.world import carry_out
+from paceline.foresight.world import carry_out, without_fenced_guests
 from paceline.model.configuration import ConfiguredNode, TicketConstraint
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import ActionKind, Plan
+from paceline.model.plan import ActionKind
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
 from paceline.scheduler.options import Options
@@ -116,27 +117,6 @@ def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
         sole=frozenset(name for rsc in serving for name in _sole(rsc)),
         monitors=dict(_monitors(work)),
     )
-
-
-def without_fenced_guests(snapshot: Snapshot, plan: Plan) -> Snapshot:
-    """Return the cluster without what ran in the guest nodes that a plan fences."""
-    fenced = {action.node for action in plan.actions if action.task == "guest-fenced"}
-    nodes = (replace(n, history=()) if n.name in fenced else n for n in snapshot.status.nodes)
-    return replace(snapshot, status=replace(snapshot.status, nodes=tuple(nodes)))
-
-
-def attribute_of_agent(agent_type: str, name: str, given: Mapping[str, str]) -> dict[str, str]:
-    """Return the node attribute that an agent sets while all is well. Source: their metadata."""
-    match agent_type:
-        case "ping" | "pingd":
-            hosts = max(1, len(given.get("host_list", "").split()))
-            return {given.get("name", "pingd"): str(hosts * number_or(given.get("multiplier"), 1))}
-        case "ethmonitor":
-            default = f"ethmonitor-{given.get('interface', '')}"
-            return {given.get("name", default): given.get("multiplier", "1")}
-        case "attribute":
-            return {given.get("name", f"opa-{name}"): given.get("active_value", "1")}
-    return {}
 
 
 def _all_up(snapshot: Snapshot, ring: Ring) -> Snapshot:

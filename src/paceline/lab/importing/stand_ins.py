@@ -9,7 +9,8 @@ from typing import NamedTuple
 
 from paceline.cib.fencing.devices import FenceDevice, HostCheck
 from paceline.cib.parse.attributes import duration_ms_or
-from paceline.foresight.survey.steady import Steady, attribute_of_agent
+from paceline.foresight.agent_effects import attribute_of_agent
+from paceline.foresight.survey.steady import Steady
 from paceline.lab.layout import PUBLIC
 from paceline.model.identifiers import ActionId, ResourceId, base_name
 from paceline.model.node_name import find_name

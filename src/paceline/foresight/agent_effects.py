@@ -1,0 +1,62 @@
+"""The node attributes that well-known agents set when they start, and remove when they stop."""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+
+from msgspec.structs import replace
+
+from paceline.cib.parse.attributes import number_or
+from paceline.foresight.events import change_node
+from paceline.foresight.world import Step
+from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import NodeStatus
+
+
+def attribute_of_agent(agent_type: str, name: str, given: Mapping[str, str]) -> dict[str, str]:
+    """Return the node attribute that an agent sets while all is well. Source: their metadata."""
+    match agent_type:
+        case "ping" | "pingd":
+            hosts = max(1, len(given.get("host_list", "").split()))
+            return {given.get("name", "pingd"): str(hosts * number_or(given.get("multiplier"), 1))}
+        case "ethmonitor":
+            default = f"ethmonitor-{given.get('interface', '')}"
+            return {given.get("name", default): given.get("multiplier", "1")}
+        case "attribute":
+            return {given.get("name", f"opa-{name}"): given.get("active_value", "1")}
+    return {}
+
+
+def is_promotable(action: PlannedAction) -> bool:
+    """Say whether an action is for an instance of a promotable clone."""
+    return any(name == "promoted_max" for name, _ in action.meta)
+
+
+def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_score: str) -> Snapshot:
+    """Return the cluster with the attributes that these steps leave behind.
+
+    A promotable instance that starts without a score gets `promotion_score`, unless that is empty.
+    """
+    for step in steps:
+        action = step.action
+        if action.kind is not ActionKind.RESOURCE or action.agent is None or step.lines:
+            continue
+        given = dict(action.parameters)
+        own = attribute_of_agent(action.agent.agent_type, action.resource, given)
+        if action.task == "start" and promotion_score and is_promotable(action):
+            own[f"master-{action.resource}"] = promotion_score
+        if own and action.task in ("start", "stop"):
+            snapshot = change_node(snapshot, action.node, partial(_after, action, own))
+    return snapshot
+
+
+def _after(action: PlannedAction, own: Mapping[str, str], node: NodeStatus) -> NodeStatus:
+    values = dict(node.attributes)
+    if action.agent is not None and action.agent.agent_type == "attribute":
+        inactive = dict(action.parameters).get("inactive_value", "0")
+        values |= own if action.task == "start" else dict.fromkeys(own, inactive)
+    elif action.task == "start":
+        values = {**own, **values}
+    else:
+        values = {name: value for name, value in values.items() if name not in own}
+    return replace(node, attributes=tuple(sorted(values.items())))

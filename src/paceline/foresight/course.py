@@ -1,0 +1,166 @@
+"""Follow a cluster through the steps of a command: every plan, until it is at rest again.
+
+A command that stops resources first, or lifts a constraint afterwards, has several steps. One step
+can take several plans: the cluster decides again after a failure, a fencing or a new attribute.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from paceline.cib.fencing.ability import Unfenceable, find_unfenceable
+from paceline.foresight.agent_effects import with_agent_effects
+from paceline.foresight.duration import Estimate, estimate, times_of
+from paceline.foresight.events import Events, OperationResult, apply_events
+from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
+from paceline.foresight.world import Step, carry_out, without_fenced_guests
+from paceline.model.history import Timings
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.serving import Service, serving_in
+from paceline.model.snapshot import Snapshot
+from paceline.model.votes import Votes
+from paceline.scheduler.run import run
+from paceline.scheduler.transition.plan import make_plan
+from paceline.scheduler.work import Work
+
+ROUNDS_MAX = 12
+"""The number of plans that one step is followed for. A start can fail once on each node."""
+
+Change = Callable[[Snapshot], Snapshot]
+"""One step of a command: what it does to the configuration or the status."""
+
+
+class Round(NamedTuple):
+    """One decision, and the actions of it that were carried out."""
+
+    work: Work
+    plan: Plan
+    steps: tuple[Step, ...]
+
+
+class Course:
+    """A cluster that is followed from its present state. Times are milliseconds since then."""
+
+    def __init__(
+        self,
+        now: Snapshot,
+        timings: Timings,
+        votes: Votes,
+        *,
+        failing: Sequence[OperationResult] = (),
+        promotion_score: str = "",
+    ) -> None:
+        """The `failing` operations fail. A new promotable instance gets `promotion_score`."""
+        self.snapshot = now
+        self.rounds: list[Round] = []
+        self.estimate = Estimate(0, 0, 0)
+        self.fenced: list[str] = []
+        """The nodes that were rebooted by fencing."""
+        self.unfenced: dict[str, Unfenceable] = {}
+        self._now, self._timings, self._votes = now, timings, votes
+        self._failing, self._promotion_score = failing, promotion_score
+        self._at_first = serving_in(now.status)
+        self._turns: dict[Service, list[Turn]] = {}
+        self._handed_over: set[Service] = set()
+        self._unknown = 0
+
+    def follow(self, changes: Sequence[Change]) -> "Course":
+        """Make each change when the cluster has come to rest after the one before."""
+        for change in changes:
+            self._take(change(self.snapshot))
+            for _ in range(ROUNDS_MAX):
+                if not self._play_round():
+                    break
+        return self
+
+    def outages(self) -> tuple[ExpectedOutage, ...]:
+        """Return the outages of the services that were up at first, the longest first."""
+        return find_outages(self._turns, self._at_first, at_least=self._handed_over)
+
+    def _take(self, changed: Snapshot) -> None:
+        """Go on from a state that no action has led to."""
+        before, after = serving_in(self.snapshot.status), serving_in(changed.status)
+        self.snapshot = changed
+        for service in sorted(before.keys() | after.keys()):
+            old, new = before.get(service, set()), after.get(service, set())
+            self._turns.setdefault(service, []).extend(
+                Turn(self.estimate.likely_ms, node in new, node, self._unknown)
+                for node in (*sorted(new - old), *sorted(old - new))
+            )
+
+    def _play_round(self) -> bool:
+        """Decide and act once; say whether the cluster would decide again."""
+        before = self.snapshot
+        work = run(before, with_reasons=True)
+        plan = make_plan(work)
+        able = replace(plan, actions=tuple(a for a in plan.actions if self._is_possible(a, work)))
+        start = before if self.unfenced else without_fenced_guests(before, plan)
+        world = carry_out(start, able, self._failing)
+        self.rounds.append(Round(work, plan, world.steps))
+        self._note_steps(world.steps)
+        self.snapshot = with_agent_effects(world.snapshot, world.steps, self._promotion_score)
+        has_news = self.snapshot != world.snapshot or any(step.lines for step in world.steps)
+        return self._note_departures(world.steps) or has_news or plan.has_more
+
+    def _is_possible(self, action: PlannedAction, work: Work) -> bool:
+        if not _is_fencing(action):
+            return True
+        found = find_unfenceable(
+            self.snapshot.configuration,
+            self.snapshot.status,
+            action.node,
+            next((tuple(n.attributes.items()) for n in work.nodes if n.name == action.node), ()),
+        )
+        if found is not None:
+            self.unfenced[action.node] = found
+        return found is None
+
+    def _note_steps(self, steps: Sequence[Step]) -> None:
+        """Record when services begin and cease, and advance the clock."""
+        done = Plan(actions=tuple(step.action for step in steps))
+        times = times_of(done, self._now.status, self._timings)
+        serving, turns = serving_in(self.snapshot.status), dict[Service, list[Turn]]()
+        for step in steps:
+            action, at = step.action, times[step.action.id]
+            found = list(turns_of(action, at))
+            if _is_fencing(action) or action.task == "guest-fenced":
+                ceases = Turn(at.begins_ms, False, action.node, at.unknown_before)
+                found = [(each, ceases) for each in serving if action.node in serving[each]]
+            for service, turn in found:
+                if not (step.lines and turn.is_offered):
+                    turns.setdefault(service, []).append(turn)
+        migrated = {Service(each.resource) for each in done.actions if each.task == "migrate_from"}
+        for service, own in turns.items():
+            ended = {turn.node for turn in own if not turn.is_offered}
+            if service in serving and serving[service] <= ended and service not in migrated:
+                self._handed_over.add(service)  # Nothing makes the stops wait for a start.
+            self._turns.setdefault(service, []).extend(
+                t._replace(
+                    at_ms=t.at_ms + self.estimate.likely_ms, unknown=t.unknown + self._unknown
+                )
+                for t in sorted(own)
+            )
+        self._unknown += max((each.unknown for each in times.values()), default=0)
+        more = estimate(done, self._now.status, self._timings)
+        self.estimate = Estimate(*(a + b for a, b in zip(self.estimate, more, strict=True)))
+
+    def _note_departures(self, steps: Sequence[Step]) -> bool:
+        """Count the votes after nodes have left; say whether that leads to another decision."""
+        fencings = [step.action for step in steps if _is_fencing(step.action)]
+        self.fenced += [each.node for each in fencings if each.task == "reboot"]
+        left = tuple(step.action.node for step in steps if step.action.task == "do_shutdown")
+        if not fencings and not left:
+            return False
+        self.snapshot, _ = apply_events(self.snapshot, Events(nodes_down=left))
+        status = self.snapshot.status
+        online = {node.name for node in status.nodes if node.is_online}
+        gone = [name for name in self._votes.members if NodeName(name) not in online]
+        if status.is_quorate and not self._votes.keeps_quorum(gone):
+            self.snapshot = replace(self.snapshot, status=replace(status, is_quorate=False))
+        return bool(online) and (bool(fencings) or self.snapshot.status != status)
+
+
+def _is_fencing(action: PlannedAction) -> bool:
+    return action.kind is ActionKind.FENCE and action.task != "on"
