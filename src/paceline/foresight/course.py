@@ -51,6 +51,7 @@ class Course:
         *,
         failing: Sequence[OperationResult] = (),
         promotion_score: str = "",
+        with_reasons: bool = False,
     ) -> None:
         """The `failing` operations fail. A new promotable instance gets `promotion_score`."""
         self.snapshot = now
@@ -65,6 +66,7 @@ class Course:
         self._turns: dict[Service, list[Turn]] = {}
         self._handed_over: set[Service] = set()
         self._unknown = 0
+        self._with_reasons = with_reasons
 
     def follow(self, changes: Sequence[Change]) -> "Course":
         """Make each change when the cluster has come to rest after the one before."""
@@ -93,7 +95,7 @@ class Course:
     def _play_round(self) -> bool:
         """Decide and act once; say whether the cluster would decide again."""
         before = self.snapshot
-        work = run(before, with_reasons=True)
+        work = run(before, with_reasons=self._with_reasons)
         plan = make_plan(work)
         able = replace(plan, actions=tuple(a for a in plan.actions if self._is_possible(a, work)))
         start = before if self.unfenced else without_fenced_guests(before, plan)

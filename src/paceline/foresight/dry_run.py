@@ -101,7 +101,7 @@ def forecast(
     if not any(node.is_online for node in now.status.nodes):
         return None
     timings, votes = timings or Timings(), votes or present_ring(now)
-    course = Course(now, timings, votes).follow(steps)
+    course = Course(now, timings, votes, with_reasons=True).follow(steps)
     untouched = run(now, with_reasons=True)
     due = frozenset(changes(untouched))
     rounds = [(each.work, changes(each.work)) for each in course.rounds]

@@ -4,6 +4,7 @@ Read in this order:
 
     ring        what Corosync does: links, votes, who has quorum
     steady      the cluster at rest, before any fault
+    placements  where else its resources can come to run
     faults      what can break in it
     fencing     whether, and when, a node is confirmed off
     decisions   the scheduler, asked once for what cases have in common

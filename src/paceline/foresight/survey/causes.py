@@ -5,11 +5,11 @@ from shlex import quote
 
 from msgspec import Struct
 
-from paceline.cib.fencing.devices import levels_for
+from paceline.cib.fencing.devices import levels_for, read_devices
 from paceline.display.reasons.causes import HELD, cause_text, leaving_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.scores import contribution_text
-from paceline.foresight.survey.faults import FaultKind, subjects
+from paceline.foresight.survey.faults import FaultKind, is_bmc, subjects
 from paceline.foresight.survey.fencing import Fencing
 from paceline.foresight.survey.partition import Partition
 from paceline.foresight.survey.play import Played, broken_copies, has_no_link
@@ -26,6 +26,10 @@ LEFT_BY_MOVES = ("cli-ban-", "cli-prefer-")
 SENTENCES_MAX = 6
 _ON_PURPOSE = frozenset({"target-role", "stop-all-resources", "ticket", "may-not-be-promoted"})
 _SAID_ELSEWHERE = ("no-node", "fail-count", "failed-first")
+_FAILED_THERE = ("failures", "hard-failure")
+_ENABLE_FENCING = (
+    "Create a fence device for each node, then run `pcs property set stonith-enabled=true`."
+)
 _SECOND_WAY = (
     "Add a second fencing method that does not share the node's power supply: a switched PDU, sbd"
     " or a watchdog (`pcs stonith level add 2 {node} DEVICE`)."
@@ -72,8 +76,7 @@ def why_twice(steady: Steady) -> Reason:
         code="fencing-off",
         why="With stonith-enabled=false, an unreachable node is assumed to be down even if it is"
         " still running (split brain).",
-        advice="Create a fence device for each node, then run `pcs property set"
-        " stonith-enabled=true`.",
+        advice=_ENABLE_FENCING,
     )
 
 
@@ -86,8 +89,8 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
         return _NO_NODE
     if not main.snapshot.status.is_quorate and steady.options.no_quorum_policy != "ignore":
         return _no_quorum(steady, played, main)
-    for fencing in main.unfenced.values():
-        return _not_fenced(steady, played, fencing)
+    if reason := find_unfenced(steady, played):
+        return reason
     broken = broken_copies(played.faults)
     if {copy.node for copy in broken} >= {*main.left, *steady.remotes}:
         return _NO_NODE
@@ -106,7 +109,19 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
     found = [each for each in explained if each.names & set(lost)]
     tops = [each.resource.top for each in found]
     company = [each for each in explained if each.resource.top in tops]
-    return _find_old_ban(company, broken) or _decided(found, broken)
+    if blocked := next((each for each in explained if "blocked" in each.codes), None):
+        return _blocked(steady, blocked)
+    return (
+        _find_old_ban(company, broken)
+        or _find_old_failure(steady, company)
+        or _decided(found, broken)
+    )
+
+
+def find_unfenced(steady: Steady, played: Played) -> Reason | None:
+    """Return why a node cannot be fenced, if the survivors try in vain."""
+    fencings = played.survivors[0].unfenced.values() if played.survivors else ()
+    return next((_not_fenced(steady, played, each) for each in fencings), None)
 
 
 def why_interrupted(played: Played) -> Reason:
@@ -204,12 +219,30 @@ def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
     node, devices = fencing.target, ", ".join(fencing.tried)
     waits = f"Nothing is recovered until {node} is fenced"
     second_way = _SECOND_WAY.format(node=quote(node))
+    known = {device for device, _ in steady.device_failures.get(node, ())}
+    if fencing.tried and known >= set(fencing.tried):
+        return Reason(
+            code="fence-device-broken",
+            subject=node,
+            why=f"{waits}, and {node} cannot be fenced: its fence device {devices} has failed.",
+            advice=f"`paceline why {quote(fencing.tried[0])}` shows the failure. Fix its cause,"
+            f" then run `pcs stonith cleanup {quote(fencing.tried[0])}` and `pcs stonith test"
+            f" {quote(node)}`.",
+            is_mistake=True,
+        )
     if set(fencing.tried) & set(subjects(played.faults, FaultKind.DEVICE)):
         why = f"{waits}, and no working fence device remains for it ({devices})."
         return Reason(code="fence-device-failed", why=why, advice=second_way)
     if fencing.tried:
         why = f"{waits}, and its fence device {devices} fails together with the node."
-        return Reason(code="fence-device-dies-too", why=why, advice=second_way, is_mistake=True)
+        is_mistake = not _is_bmc_without_power(steady, played, fencing)
+        return Reason(
+            code="fence-device-dies-too",
+            subject="" if is_mistake else "bmc",
+            why=why,
+            advice=second_way,
+            is_mistake=is_mistake,
+        )
     attributes = tuple(steady.attributes.get(node, {}).items())
     if levels := levels_for(steady.snapshot.configuration, NodeName(node), attributes):
         device = levels[0][0].id
@@ -228,6 +261,12 @@ def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
         " pcmk_host_map of an existing one.",
         is_mistake=True,
     )
+
+
+def _is_bmc_without_power(steady: Steady, played: Played, fencing: Fencing) -> bool:
+    """Fencing by BMC alone is a common, sound design. That it needs power is its known limit."""
+    devices = [d for d in read_devices(steady.snapshot.configuration) if d.id in fencing.tried]
+    return fencing.target in subjects(played.faults, FaultKind.POWER) and any(map(is_bmc, devices))
 
 
 def _unwatched(steady: Steady, copy: Copy) -> Reason:
@@ -329,6 +368,46 @@ def _find_old_ban(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason
     return None
 
 
+def _find_old_failure(steady: Steady, found: Sequence[_Explained]) -> Reason | None:
+    """Return the fail count, known before the fault, that keeps a resource off a node."""
+    counted = {
+        (base_name(name.removeprefix("fail-count-").partition("#")[0]), node)
+        for node, attributes in steady.attributes.items()
+        for name in attributes
+        if name.startswith("fail-count-")
+    }
+    for each in found:
+        name = base_name(each.resource.agent_id)
+        for verdict, ban in each.bans:
+            if ban.code in _FAILED_THERE and (name, verdict.node) in counted:
+                return Reason(
+                    code="old-failure",
+                    subject=name,
+                    why=f"{name} has failed on {verdict.node}, and is not tried there again.",
+                    advice=f"`paceline why {quote(name)}` shows the failure. Fix its cause, then"
+                    f" run `pcs resource cleanup {quote(name)}`.",
+                )
+    return None
+
+
+def _blocked(steady: Steady, blocked: _Explained) -> Reason:
+    """Return why a resource is left as it is after a failure. More nodes would not help."""
+    if steady.options.fencing_enabled:
+        return Reason(
+            code="settings",
+            subject="blocked",
+            why=blocked.text,
+            advice="Remove on-fail=block from its operations.",
+            resource=blocked.resource.top.id,
+        )
+    return Reason(
+        code="stop-needs-fencing",
+        why=f"{blocked.resource.agent_id} is blocked after its failure. It may still be running,"
+        " and without fencing the cluster cannot make sure that it is not.",
+        advice=_ENABLE_FENCING,
+    )
+
+
 def _find_promoted_leader(resource: Resource) -> str | None:
     ties = (tie for part in resource.top.walk() for tie in part.this_with if tie.score > 0)
     return next((tie.primary.id for tie in ties if tie.primary_role is Role.PROMOTED), None)
@@ -367,6 +446,8 @@ def _decided(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason:
         code="settings",
         subject=held[0] if held else root.resource.top.id,
         why=root.text,
-        advice="Allow it to run on one more node.",
+        advice="Allow it to run on one more node."
+        if "no-node" in root.codes and not held
+        else f"For details, run `paceline why {quote(name)}` when it happens.",
         resource=root.resource.top.id,
     )

@@ -155,5 +155,14 @@ def _boards_of(steady: Steady, node: str) -> tuple[str, ...]:
 
 def needs_power_of_target(device: FenceDevice) -> bool:
     """Say whether a fence device is a part of the machine that it fences."""
-    name = device.agent_type.removeprefix("fence_").removeprefix("external/")
-    return name.startswith((*BOARD_AGENTS, *LOGIN_AGENTS)) and name != "ilo_moonshot"
+    return is_bmc(device) or _agent_name(device).startswith(LOGIN_AGENTS)
+
+
+def is_bmc(device: FenceDevice) -> bool:
+    """Say whether a fence device is the BMC of the machine that it fences."""
+    name = _agent_name(device)
+    return name.startswith(BOARD_AGENTS) and name != "ilo_moonshot"
+
+
+def _agent_name(device: FenceDevice) -> str:
+    return device.agent_type.removeprefix("fence_").removeprefix("external/")

@@ -10,6 +10,10 @@ from paceline.foresight.survey.steady import Steady, watchdog_ms
 from paceline.model.plan import PlannedAction
 from paceline.replica.member.fencing.orders import TWO_NODE_DELAY_MS
 
+NO_ANSWER_MS = 20_000
+"""When fence agents give up on a device that does not answer: their default power_timeout."""
+REFUSAL_MS = 1_000
+
 
 class Fencing(Struct, frozen=True, kw_only=True):
     """One fencing: `wait_ms` pass before what succeeds begins. `tried` are the devices asked."""
@@ -28,11 +32,12 @@ def fence(
     target, configuration = action.node, steady.snapshot.configuration
     attributes = tuple(steady.attributes.get(target, {}).items())
     wait_ms, tried = action.fencing_delay_ms, list[str]()
+    failed = steady.device_failures.get(target, frozenset())
     for member in action.fencers:
         for level in levels_for(configuration, target, attributes, executor=member):
-            dead = [each for each in level if _is_dead(each, target, faults)]
+            dead = [d for d in level if _is_dead(d, target, faults) or (d.id, member) in failed]
             if dead and dead[0].id not in tried:
-                wait_ms += dead[0].timeout_ms(action.task, steady.options.fencing_timeout_ms)
+                wait_ms += _failing_ms(steady, dead[0], action.task, faults)
             tried += [each.id for each in level if each.id not in tried]
             if not dead:
                 wait_ms += _delay_ms(steady, level, target, member, side)
@@ -46,6 +51,15 @@ def fence(
         is_by_watchdog=is_reset,
         tried=tuple(tried),
     )
+
+
+def _failing_ms(steady: Steady, device: FenceDevice, task: str, faults: Faults) -> int:
+    """Return how long a device takes to fail. One that is there usually refuses at once."""
+    limit_ms = device.timeout_ms(task, steady.options.fencing_timeout_ms)
+    is_silent = any(device.id in f.devices for f in faults if f.kind is not FaultKind.DEVICE)
+    if steady.is_typical:
+        return min(limit_ms, NO_ANSWER_MS if is_silent else REFUSAL_MS)
+    return limit_ms
 
 
 def _is_dead(device: FenceDevice, target: str, faults: Faults) -> bool:

@@ -13,6 +13,7 @@ from paceline.foresight.events import (
     count_failure,
     with_entry,
 )
+from paceline.foresight.known_failures import RC_ERROR
 from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.fencing import Fencing, fence
@@ -29,7 +30,6 @@ ROUNDS_MAX = 25
 """What is still tried after so many decisions counts as tried for ever."""
 UNMEASURED_MS = 1000
 """What a fencing, or an operation that changes something, takes that was never measured."""
-RC_ERROR = 1
 RISES = ("start", "promote", "migrate_from")
 _CHANGES = (*RISES, "stop", "demote", "migrate_to")
 
@@ -64,7 +64,7 @@ class Partition:
         self.retried: Copy | None = None
         """What is started again and again where it cannot run."""
         self._failed_starts: set[Copy] = set()
-        self._failing: list[OperationResult] = []
+        self._failing: list[OperationResult] = list(steady.failing)
         lost = tuple(name for name in steady.online if name not in side)
         self.now_ms = steady.ring.notice_ms if lost else 0
         self.snapshot, _ = apply_events(steady.snapshot, Events(nodes_failed=lost))
@@ -151,7 +151,7 @@ class Partition:
             return count_failure(node, copy.resource, result, now_ms, is_fatal=False)[0]
 
         self.snapshot = change_node(self.snapshot, copy.node, fail)
-        self.now_ms = max(self.now_ms, monitor.interval_ms)
+        self.now_ms = max(self.now_ms, monitor.interval_ms // (2 if steady.is_typical else 1))
 
     def _carry_out(self, plan: Plan) -> tuple[Step, ...]:
         """Do what can be done of a plan: nothing that waits for a fencing which fails."""
@@ -189,7 +189,7 @@ class Partition:
             return fencing.wait_ms
         if action.kind is ActionKind.PSEUDO or action.interval_ms:
             return 0
-        if step.lines and action.task == "stop":
+        if step.lines and action.task == "stop" and not self._steady.is_typical:
             return action.timeout_ms
         took_ms = self._steady.length_of(action)
         if took_ms is None and (fencing is not None or action.task in _CHANGES):

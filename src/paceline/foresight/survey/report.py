@@ -5,6 +5,7 @@ from html import escape
 
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import COMMAND, paragraph
+from paceline.foresight.survey.fencing import NO_ANSWER_MS
 from paceline.foresight.survey.partition import UNMEASURED_MS
 from paceline.foresight.survey.survey import Case, Finding, Level, Survey
 from paceline.model.json import JsonRecord
@@ -34,7 +35,7 @@ def survey_text(survey: Survey, *, is_full: bool) -> str:
     for level, found in _by_level(survey):
         lines += ["", f"{HEADINGS[level]}:"]
         for each in found:
-            lines += _finding_lines(each, is_full=is_full)
+            lines += _finding_lines(survey, each, is_full=is_full)
     lines += ["", "Assumptions:", *(_wrap("  * ", each) for each in _assumptions(survey))]
     return "\n".join(lines)
 
@@ -45,6 +46,7 @@ def survey_record(survey: Survey) -> JsonRecord:
         "format": FORMAT,
         "single_faults": survey.singles,
         "double_faults": survey.doubles,
+        "placements": len(survey.placements.found),
         "mistakes": survey.mistakes,
         "assumptions": list(_assumptions(survey)),
         "findings": [
@@ -53,7 +55,8 @@ def survey_record(survey: Survey) -> JsonRecord:
                 "code": str(each.reason.code),
                 "why": each.reason.why,
                 "change": each.reason.advice,
-                "cases": [_case_record(case) for case in each.cases],
+                "typical_ms": each.typical_ms,
+                "cases": [_case_record(survey, case) for case in each.cases],
             }
             for each in survey.findings
         ],
@@ -71,9 +74,9 @@ def survey_page(survey: Survey) -> str:
     for level, found in _by_level(survey):
         lines.append(f"<h2>{HEADINGS[level]}</h2>")
         for each in found:
-            cases = _list([_case_text(case, is_full=True) for case in each.cases])
+            cases = _list([_case_text(survey, case, is_full=True) for case in each.cases])
             lines += [
-                f'<article class="{level}">\n<h3>{escape(_case_text(each.cases[0]))}</h3>',
+                f'<article class="{level}">\n<h3>{escape(_case_text(survey, each.cases[0], each.typical_ms))}</h3>',
                 *(f"<p><b>{label}</b> {_marked(text)}</p>" for label, text in _reasons(each)),
                 f"<details><summary>All cases ({len(each.cases)})</summary>{cases}</details>",
                 "</article>",
@@ -98,13 +101,15 @@ def _verdict(survey: Survey) -> str:
     )
 
 
-def _finding_lines(finding: Finding, *, is_full: bool) -> Iterator[str]:
+def _finding_lines(survey: Survey, finding: Finding, *, is_full: bool) -> Iterator[str]:
     first, *others = finding.cases
-    yield _wrap("  * ", _case_text(first, is_full=is_full))
+    yield _wrap("  * ", _case_text(survey, first, finding.typical_ms, is_full=is_full))
     for label, text in _reasons(finding):
         yield _wrap(f"    {label:<8}", text)
     if is_full:
-        yield from (_wrap("    Also:   ", _case_text(each, is_full=True)) for each in others)
+        yield from (
+            _wrap("    Also:   ", _case_text(survey, each, is_full=True)) for each in others
+        )
     elif others:
         told = [_faults_text(each) if each.faults else each.effect.lost[0] for each in others]
         more = f"; {len(told) - OTHERS_MAX} more (--full)" if len(told) > OTHERS_MAX else ""
@@ -120,7 +125,7 @@ def _faults_text(case: Case) -> str:
     return " and ".join(fault.text for fault in case.faults)
 
 
-def _case_text(case: Case, *, is_full: bool = False) -> str:
+def _case_text(survey: Survey, case: Case, typical_ms: int = 0, *, is_full: bool = False) -> str:
     def say(names: Sequence[str], one: str, many: str) -> str:
         shown = names if is_full else names[:NAMES_MAX]
         more = f" and {len(names) - len(shown)} more" if len(shown) < len(names) else ""
@@ -135,11 +140,17 @@ def _case_text(case: Case, *, is_full: bool = False) -> str:
         parts.append(f"{say(effect.lost, 'stays', 'stay')} down until an administrator intervenes")
     if effect.away_ms and (is_full or not parts):
         names = sorted(effect.away_ms, key=lambda name: -effect.away_ms[name])
-        parts.append(f"{say(names, 'is', 'are')} down for up to {length_text(effect.longest_ms)}")
-    return f"If {_faults_text(case)}: {'; '.join(parts)}."
+        usual, worst = length_text(typical_ms), length_text(effect.longest_ms)
+        typically = f", typically {usual}" if typical_ms and usual != worst else ""
+        parts.append(f"{say(names, 'is', 'are')} down for up to {worst}{typically}")
+    if case.unfenced and not effect.lost:
+        parts.append(f"{', '.join(case.unfenced)} cannot be fenced")
+    moves = survey.placements.found[case.placement].moves
+    after = f" after {', then '.join(moves)}" if moves else ""
+    return f"If {_faults_text(case)}{after}: {'; '.join(parts)}."
 
 
-def _case_record(case: Case) -> JsonRecord:
+def _case_record(survey: Survey, case: Case) -> JsonRecord:
     return {
         "faults": [
             {"kind": f.kind.value, "subject": f.subject, "nodes": list(f.nodes), "text": f.text}
@@ -148,6 +159,8 @@ def _case_record(case: Case) -> JsonRecord:
         "lost": list(case.effect.lost),
         "twice": list(case.effect.twice),
         "away_ms": dict(case.effect.away_ms),
+        "unfenced": list(case.unfenced),
+        "after": list(survey.placements.found[case.placement].moves),
     }
 
 
@@ -160,9 +173,23 @@ def _assumptions(survey: Survey) -> Iterator[str]:
         )
     if not steady.ring.links:
         yield (
-            "Corosync uses its default quorum and token settings, and link failures are not"
-            " simulated (to change that, use --corosync_conf FILE)."
+            "Corosync has the quorum settings and timers that `cluster setup` chooses for bare"
+            " metal, and link failures are not simulated (to change that, use --corosync_conf"
+            " FILE)."
         )
+    count = len(survey.placements.found)
+    if not survey.placements.is_complete:
+        yield (
+            f"Single failures were simulated from {count} placements of the resources. The cluster"
+            " can reach more, which were not tried."
+        )
+    elif count > 1:
+        yield (
+            f"Single failures were simulated from all {count} placements that the resources reach"
+            " through reboots, standby and failovers."
+        )
+    if steady.failing or any(steady.device_failures.values()):
+        yield "Operations and fence devices that have failed, and not worked since, fail again."
     if not survey.racks:
         yield "No nodes share a rack (`pcs node attribute NODE rack=NAME`, or --racks ATTRIBUTE)."
     if any(copy.is_promoted for copy in steady.copies):
@@ -173,9 +200,14 @@ def _assumptions(survey: Survey) -> Iterator[str]:
             " can still reach them."
         )
     yield (
-        f"A node failure is detected after {length_text(steady.ring.notice_ms)}, and a resource"
-        " failure after its monitor interval. Operations take as long as they did before on this"
-        f" cluster, or {UNMEASURED_MS // 1000} s if they were never measured."
+        f"A node failure is detected after {length_text(steady.ring.notice_ms)}. Operations take as"
+        f" long as they did before on this cluster, or {UNMEASURED_MS // 1000} s if they were never"
+        " measured."
+    )
+    yield (
+        '"Up to" counts a whole monitor interval, and the whole timeout of a stop or fence device'
+        ' that fails. "Typically" counts half the interval, a quick failure, and'
+        f" {NO_ANSWER_MS // 1000} s for a fence device that has lost power."
     )
 
 

@@ -1,17 +1,19 @@
 """The cluster at rest, before any fault: all that is pending is done, and what serves is known."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.cib.fencing.ability import DeviceFailures, device_failures
 from paceline.cib.parse.attributes import number_or
 from paceline.foresight.agent_effects import attribute_of_agent
+from paceline.foresight.course import Change, Course
 from paceline.foresight.duration import Length, measured_lengths
-from paceline.foresight.events import Events, apply_events
+from paceline.foresight.events import Events, OperationResult, apply_events
+from paceline.foresight.known_failures import known_failures
 from paceline.foresight.survey.ring import Ring, Side
-from paceline.foresight.world import carry_out, without_fenced_guests
 from paceline.model.configuration import ConfiguredNode, TicketConstraint
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName, base_name
@@ -20,10 +22,8 @@ from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
 from paceline.scheduler.options import Options
 from paceline.scheduler.reading import read_state
-from paceline.scheduler.run import run
 from paceline.scheduler.state.failures import find_operation
 from paceline.scheduler.state.parameters import resource_parameters
-from paceline.scheduler.transition.plan import make_plan
 from paceline.scheduler.work import Resource, Role, Work
 
 SETTLING_ROUNDS_MAX = 8
@@ -60,6 +60,14 @@ class Steady(Struct, frozen=True, kw_only=True):
     """The services that must not be there twice."""
     monitors: Mapping[Copy, HistoryEntry]
     """The quickest monitor of all that is watched."""
+    failing: tuple[OperationResult, ...]
+    """The operations that have failed, and are taken to fail again."""
+    device_failures: Mapping[str, DeviceFailures]
+    """By the node to be fenced, the fence devices that are known not to work."""
+    moves: tuple[str, ...] = ()
+    """What leads from the present placement to this one."""
+    is_typical: bool = False
+    """Detection and failing steps take their usual time, instead of the longest possible."""
 
     def service_of(self, copy: Copy) -> str:
         """Return what is away when no such copy is left."""
@@ -89,16 +97,55 @@ def watchdog_ms(options: Options) -> int:
 
 def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
     """Return the cluster when it has done what it wants to do now."""
-    length_of = measured_lengths(snapshot.status, timings)
-    is_assumed = not any(node.is_online for node in snapshot.status.nodes)
+    status = snapshot.status
+    is_assumed = not any(node.is_online for node in status.nodes)
     snapshot = _with_agents_attributes(_all_up(snapshot, ring) if is_assumed else snapshot)
+    failing = known_failures(snapshot.status)
+    names = [str(node.name) for node in snapshot.status.nodes]
+    return _steady(
+        _settled(snapshot, ring, failing),
+        ring,
+        length_of=measured_lengths(status, timings),
+        is_assumed=is_assumed,
+        failing=failing,
+        devices={name: device_failures(snapshot.status, name) for name in names},
+    )
+
+
+def after_changes(steady: Steady, changes: Sequence[Change]) -> Steady:
+    """Return the cluster at rest after some changes, each made when it was at rest."""
+    snapshot = steady.snapshot
+    for change in changes:
+        snapshot = _settled(change(snapshot), steady.ring, steady.failing)
+    return _steady(
+        snapshot,
+        steady.ring,
+        length_of=steady.length_of,
+        is_assumed=steady.is_assumed,
+        failing=steady.failing,
+        devices=steady.device_failures,
+    )
+
+
+def _settled(snapshot: Snapshot, ring: Ring, failing: Sequence[OperationResult]) -> Snapshot:
+    course = Course(snapshot, Timings(), ring, failing=failing)
     for _ in range(SETTLING_ROUNDS_MAX):
-        plan = make_plan(run(snapshot))
-        if all(action.kind is ActionKind.PSEUDO for action in plan.actions):
+        steps = course.follow((lambda same: same,)).rounds[-1].steps
+        is_idle = all(step.action.kind is ActionKind.PSEUDO for step in steps)
+        if is_idle or any(step.lines for step in steps):
             break
-        snapshot = carry_out(without_fenced_guests(snapshot, plan), plan).snapshot
-        if left := tuple(each.node for each in plan.actions if each.task == "do_shutdown"):
-            snapshot, _ = apply_events(snapshot, Events(nodes_down=left))
+    return course.snapshot
+
+
+def _steady(
+    snapshot: Snapshot,
+    ring: Ring,
+    *,
+    length_of: Length,
+    is_assumed: bool,
+    failing: tuple[OperationResult, ...],
+    devices: Mapping[str, DeviceFailures],
+) -> Steady:
     work, _ = read_state(snapshot)
     serving = [rsc for rsc in work.primitives() if _is_service(rsc)]
     up = {str(node.name): node for node in work.nodes if node.is_online}
@@ -116,6 +163,8 @@ def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
         copies=tuple(dict.fromkeys(copy for rsc in serving for copy in _copies(rsc))),
         sole=frozenset(name for rsc in serving for name in _sole(rsc)),
         monitors=dict(_monitors(work)),
+        failing=failing,
+        device_failures=devices,
     )
 
 

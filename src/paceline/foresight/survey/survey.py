@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from paceline.foresight.survey.causes import (
     Reason,
+    find_unfenced,
     why_interrupted,
     why_lost,
     why_moved_back,
@@ -17,7 +18,16 @@ from paceline.foresight.survey.causes import (
     why_twice,
 )
 from paceline.foresight.survey.decisions import Decisions, is_restart
-from paceline.foresight.survey.faults import CUTS, HIDDEN, FaultKind, Faults, all_faults, can_meet
+from paceline.foresight.survey.faults import (
+    CUTS,
+    HIDDEN,
+    Fault,
+    FaultKind,
+    Faults,
+    all_faults,
+    can_meet,
+)
+from paceline.foresight.survey.placements import Placements, find_placements
 from paceline.foresight.survey.play import Effect, play
 from paceline.foresight.survey.remedies import find_remedy
 from paceline.foresight.survey.steady import Steady
@@ -27,6 +37,7 @@ REMEDIES_MAX = 20
 """For so many findings, the worst, settings are tried."""
 BATCH = 40
 """So many pairs share their decisions; neighbours have one fault in common."""
+_OF_MACHINES = (FaultKind.CRASH, FaultKind.POWER, FaultKind.RACK, *CUTS)
 Item = TypeVar("Item")
 Result = TypeVar("Result")
 
@@ -55,7 +66,8 @@ class Case(Struct, frozen=True, kw_only=True):
     """Faults and what comes of them. Without a `reason` there is nothing to tell.
 
     `newly_lost` is what neither fault takes alone. A single fault keeps for its pairs what was
-    `needed` (see `Partition`) and its `restart` (see `Decisions`).
+    `needed` (see `Partition`) and its `restart` (see `Decisions`). `placement` is an index into
+    the survey's placements, and `unfenced` are the nodes that cannot be fenced.
     """
 
     faults: Faults
@@ -64,20 +76,27 @@ class Case(Struct, frozen=True, kw_only=True):
     newly_lost: tuple[str, ...] = ()
     needed: frozenset[str] = frozenset()
     restart: Plan | None = None
+    placement: int = 0
+    unfenced: tuple[str, ...] = ()
 
 
 class Finding(Struct, frozen=True, kw_only=True):
-    """Cases with one reason; that is told for the first, the worst of the likeliest."""
+    """Cases with one reason; that is told for the first, the worst of the likeliest.
+
+    `typical_ms` is the usual downtime of that case, whose `away_ms` are the worst.
+    """
 
     level: Level
     reason: Reason
     cases: tuple[Case, ...]
+    typical_ms: int = 0
 
 
 class Survey(Struct, frozen=True, kw_only=True):
     """What was found, in how many cases."""
 
     steady: Steady
+    placements: Placements
     racks: tuple[str, ...]
     singles: int
     doubles: int
@@ -104,14 +123,61 @@ def survey(
     played = [pair for pair in pairs if can_differ(*pair)]
     batches = [played[at : at + BATCH] for at in range(0, len(played), BATCH)]
     doubles = chain(*spread("double failures", lambda batch: judge_pairs(steady, batch), batches))
-    found = _gather([*_before_any_fault(steady), *singles, *doubles])
+    placements = find_placements(steady)
+    elsewhere = _from_other_placements(placements.found, racks, spread, singles)
+    found = _gather([*_before_any_fault(steady), *singles, *elsewhere, *doubles])
+    findings = _with_remedies(placements.found, found, spread)
     return Survey(
         steady=steady,
+        placements=placements,
         racks=tuple(racks),
         singles=len(singles),
         doubles=len(pairs),
-        findings=tuple(_with_remedies(steady, found, spread)),
+        findings=tuple(_with_typical_time(placements.found, each) for each in findings),
     )
+
+
+def _from_other_placements(
+    placements: Sequence[Steady],
+    racks: Mapping[str, tuple[str, ...]],
+    spread: Spread,
+    present: Sequence[Case],
+) -> Iterator[Case]:
+    """Yield the single faults that do harm only after resources have moved.
+
+    A service is let fail once on each node, and the machines fail in every placement.
+    """
+    played = {case.faults[0] for case in present}
+    trials: list[tuple[int, Fault]] = []
+    for place, steady in enumerate(placements[1:], start=1):
+        for fault in all_faults(steady, racks):
+            if fault.kind in _OF_MACHINES or (
+                fault.kind is FaultKind.SERVICE and fault not in played
+            ):
+                played.add(fault)
+                trials.append((place, fault))
+
+    def judge_there(trial: tuple[int, Fault]) -> Case:
+        return replace(judge(placements[trial[0]], (trial[1],), ()), placement=trial[0])
+
+    def harms(case: Case) -> set[tuple[Faults, str]]:
+        return {(case.faults, name) for name in (*case.effect.lost, *case.effect.twice)}
+
+    known = {harm for case in present for harm in harms(case)}
+    for case in spread("other placements", judge_there, trials):
+        if harms(case) - known:
+            known |= harms(case)
+            yield case
+
+
+def _with_typical_time(placements: Sequence[Steady], finding: Finding) -> Finding:
+    case = finding.cases[0]
+    if not case.effect.away_ms:
+        return finding
+    usual = play(replace(placements[case.placement], is_typical=True), case.faults).effect
+    worst_ms = case.effect.longest_ms
+    is_same = usual.away_ms.keys() == case.effect.away_ms.keys()
+    return replace(finding, typical_ms=min(usual.longest_ms, worst_ms) if is_same else worst_ms)
 
 
 def can_differ(first: Case, second: Case) -> bool:
@@ -136,15 +202,19 @@ def judge(
     effect, reason = played.effect, None
     lost = tuple(n for n in effect.lost if not any(n in each.effect.lost for each in alone))
     is_longer = effect.longest_ms > max((each.effect.longest_ms for each in alone), default=0)
+    unfenced = tuple(played.survivors[0].unfenced) if played.survivors else ()
+    is_stuck = bool(unfenced) and faults[0].kind is FaultKind.CRASH
     if set(effect.twice).difference(*(each.effect.twice for each in alone)):
         reason = why_twice(steady)
     elif lost:
         reason = why_lost(steady, played, lost)
+    elif is_stuck and not alone:  # Nothing runs there now, but the node never comes back.
+        reason = find_unfenced(steady, played)
     elif is_longer and faults[0].kind is FaultKind.RETURN:
         reason = why_moved_back(steady, faults[0].subject, tuple(effect.away_ms))
     elif is_longer and not effect.lost and not effect.twice:
         reason = Reason(code="two-faults") if alone else why_interrupted(played)
-    case = Case(faults=faults, effect=effect, reason=reason, newly_lost=lost)
+    case = Case(faults=faults, effect=effect, reason=reason, newly_lost=lost, unfenced=unfenced)
     if alone or not played.partitions:
         return case
     plan = played.partitions[0].first_plan if faults[0].kind is FaultKind.SERVICE else None
@@ -176,23 +246,26 @@ def _gather(cases: Iterable[Case]) -> list[Finding]:
 def _rank(case: Case) -> tuple[int, ...]:
     effect = case.effect
     cuts = sum(fault.kind in CUTS for fault in case.faults)  # a crash is easier to follow
-    return len(case.faults), -len(effect.twice), -len(effect.lost), -effect.longest_ms, cuts
+    harm = (-len(effect.twice), -len(effect.lost), case.placement, -effect.longest_ms)
+    return len(case.faults), *harm, cuts
 
 
 def _level(case: Case, reason: Reason) -> Level:
     if reason.is_mistake:
         return Level.MISTAKE
-    if not case.effect.lost and not case.effect.twice:
+    if not case.effect.lost and not case.effect.twice and not case.unfenced:
         return Level.RECOVERED
     return Level.MISTAKE if reason.is_mistake is None and len(case.faults) < 2 else Level.LIMIT
 
 
-def _with_remedies(steady: Steady, found: Sequence[Finding], spread: Spread) -> list[Finding]:
+def _with_remedies(
+    placements: Sequence[Steady], found: Sequence[Finding], spread: Spread
+) -> list[Finding]:
     """Add what was tried to help; findings with one remedy are one."""
 
     def remedy(place: int) -> str:
         case, resource = found[place].cases[0], found[place].reason.resource
-        return find_remedy(steady, case.faults, resource, case.newly_lost)
+        return find_remedy(placements[case.placement], case.faults, resource, case.newly_lost)
 
     places = [place for place, each in enumerate(found) if each.reason.resource][:REMEDIES_MAX]
     remedies = dict(zip(places, spread("remedies", remedy, places), strict=True))
