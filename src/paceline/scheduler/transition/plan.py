@@ -79,7 +79,8 @@ def make_plan(work: Work) -> Plan:
         # An instance whose promotion failed can be promoted again once it has restarted.
         or any(rsc.promotion_failed and _is_stopped(rsc) for rsc in work.primitives())
         or any(_is_provisional(each) for each in chosen if each.task == "start")
-        or any(_frees_promotion_score(each) for each in chosen if each.task == "stop"),
+        or any(_frees_promotion_score(each) for each in chosen if each.task == "stop")
+        or any(_ends_unmanaged(each) for each in work.fences.values() if each.in_graph),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
         stonith_timeout_ms=work.options.fencing_timeout_ms,
@@ -228,6 +229,11 @@ def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
             **common,  # type: ignore[arg-type]
         )
     return _operation(work, action, rsc, node, common)
+
+
+def _ends_unmanaged(fencing: Action) -> bool:
+    """Say whether a fencing ends resources that this plan may not touch, as in node maintenance."""
+    return fencing.node is not None and any(not rsc.is_managed for rsc in fencing.node.running)
 
 
 def _fencers(work: Work, target: Node) -> tuple[NodeName, ...]:

@@ -55,7 +55,19 @@ def can_probe(node: Node) -> bool:
     """
     if node.is_remote and not parse_flag(node.attributes.get(DISCOVERY_ATTRIBUTE), True):
         return False
-    return node.is_online and not node.is_unclean
+    return node.is_online and not node.is_unclean and not _has_left(node)
+
+
+def _has_left(node: Node) -> bool:
+    """Say whether its daemon has left cleanly, while its Corosync still runs.
+
+    Such a node is pending, but its daemon may stay away for good, and its activation records say
+    what it left running. Only a running cluster knows this: a file has no boot ids.
+    """
+    state = node.status
+    if state is None or not node.is_pending or not state.boot_id:
+        return False
+    return not (state.is_online or state.is_unheard or state.is_fenced)
 
 
 def _probe(work: Work, rsc: Resource, nodes: list[Node]) -> None:
