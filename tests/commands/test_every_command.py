@@ -75,7 +75,7 @@ def test_dry_run_tells_what_the_cluster_would_do_and_why() -> None:
         "Actions that are pending with or without this change:"
     )
     assert re.search(r"\* Stop +Address +\( +web1 +\)  due to node availability", brought)
-    assert "Web" not in brought
+    assert not re.search(r"\* \w+ +Web", brought)
     assert re.search(r"\* Restart +Web", anyway)
     assert pcs.cib.pushes == 0
 

@@ -1,6 +1,6 @@
 """`foresee`: what every single and double fault would do to this configuration."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from shlex import quote
 
 import msgspec
@@ -11,13 +11,15 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.output_format import as_json, output_format
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
-from paceline.foresight.survey.faults import RACK_ATTRIBUTES, find_racks
+from paceline.foresight.survey.faults import RACK_ATTRIBUTES, all_faults, find_racks
 from paceline.foresight.survey.report import survey_page, survey_record, survey_text
 from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
 from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
 from paceline.foresight.survey.survey import survey
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import Timings
+from paceline.model.identifiers import base_name
+from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.ports.processors import Item, Result
@@ -45,7 +47,10 @@ def foresee(request: Request, ports: Ports) -> Outcome:
                 done += [result]
         return done
 
-    found = survey(steady, racks, spread, has_doubles=not request.has("single"))
+    only = request.value("only")
+    if only is not None:
+        only = _subject(steady, racks, only)
+    found = survey(steady, racks, spread, has_doubles=not request.has("single"), only=only)
     status = 1 if found.mistakes else 0
     if wanted == "json":
         return as_json(survey_record(found), status=status)
@@ -82,6 +87,18 @@ def read_steady(
         advice = "  specify a corosync.conf that lists them:  --corosync_conf FILE"
         raise refusal("no-nodes", "the configuration has no nodes", advice=advice)
     return read.document, come_to_rest(snapshot, ring, _timings(ports, times))
+
+
+def _subject(steady: Steady, racks: Mapping[str, tuple[str, ...]], name: str) -> str:
+    """Return the node or resource that `--only` names. Raises InvalidRequestError."""
+    known = dict.fromkeys(base_name(f.subject) for f in all_faults(steady, racks) if f.subject)
+    if found := name if name in known else find_name(name, steady.online):
+        return found
+    raise refusal(
+        "no-such-subject",
+        f"'{name}' is not an online node, a running primitive resource or a fence device",
+        advice=f"  --only takes one of: {', '.join(known)}",
+    )
 
 
 def _bar(what: str, done: int, total: int) -> str:
@@ -143,6 +160,7 @@ COMMANDS = (
             "racks=<attribute>",
             "times=<file>",
             "single",
+            "only=<node or resource>",
             "full",
             "output-format=text|json|html",
         ),
@@ -150,7 +168,9 @@ COMMANDS = (
         "for how long, why, and what to change.",
         details="The cluster is not changed. Nodes with the same value of the --racks attribute "
         f"fail together (by default, each of {', '.join(RACK_ATTRIBUTES)}). --single skips double "
-        "failures, and --full shows every case. --times reads measured times from a file written "
+        "failures, and --full shows every case. --only simulates just the single failures of one "
+        "node or resource, from the present placement. "
+        "--times reads measured times from a file written "
         "by `history times --output-format=json`. The exit status is 1 if a configuration "
         "mistake is found.",
     ),

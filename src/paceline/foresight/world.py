@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from paceline.foresight.events import OperationResult, count_failure, is_fatal
 from paceline.foresight.node_history import NodeHistory
+from paceline.model.activation import ActiveRole
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
@@ -140,6 +141,17 @@ class _Node:
             self._history.forget(action.resource)
         else:
             _record(self._history, action, now_ms)
+            self._follow_records(action)
+
+    def _follow_records(self, action: PlannedAction) -> None:
+        """A stop ends the resource's activation record, and a demotion lowers it."""
+        records = self._status.activations
+        if action.task not in ("stop", "demote") or not records:
+            return
+        own = [each for each in records if each.resource == action.resource]
+        lowered = (replace(r, role=ActiveRole.STARTED) for r in own if action.task == "demote")
+        kept = (*(each for each in records if each not in own), *lowered)
+        self._status = replace(self._status, activations=kept)
 
 
 def _fenced(node: NodeStatus, task: str, now_ms: int) -> NodeStatus:
@@ -151,6 +163,7 @@ def _fenced(node: NodeStatus, task: str, now_ms: int) -> NodeStatus:
     return replace(
         node, is_member=False, is_online=False, is_expected=False, is_unclean=False, is_seen=True,
         is_pending=False, is_left_banned=False, is_fenced=True, history=(), attributes=(),
+        activations=(), is_lost=False,
     )  # fmt: skip
 
 

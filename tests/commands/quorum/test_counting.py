@@ -156,4 +156,5 @@ def test_status_and_dry_runs_know_whether_the_device_votes(tmp_path: Path, state
     for line in ("stop b --force", "kill", "destroy"):
         out = admin.ok(f"cluster {line} --dry-run")
         assert ("would have no quorum" in out) is is_dead
-        assert bool(re.search(r"Move +web", out)) is not is_dead, out
+        assert ("web: stays down" in out) is is_dead, out
+        assert is_dead or re.search(r"Move +web", out), out

@@ -1,4 +1,4 @@
-"""Ten good configurations, and mistakes planted in them, by the commands that make them."""
+"""Good configurations, and mistakes planted in them, by the commands that make them."""
 
 import json
 from typing import Any, NamedTuple
@@ -71,6 +71,7 @@ ROLES = "op monitor interval=10s role=Unpromoted monitor interval=9s role=Promot
 GOOD = {
     "pair": Design(2, (PDU, *SITE), TWO),
     "three": Design(3, (PDU, *SITE, "constraint location site prefers n1=50"), links=1),
+    "BMCs only": Design(2, (*BOARDS, *SITE), TWO),
     "levels": Design(2, (
         PDU, *BOARDS, *SITE,
         *(f"stonith level add 1 n{n} ipmi{n}" for n in (1, 2)),
@@ -111,7 +112,26 @@ PLANTED = {
         GOOD["uplink"].plus("resource defaults update migration-threshold="),
         "tried-for-ever", "migration-threshold",
     ),
-    "boards only": (Design(2, (*BOARDS, *SITE), TWO), "fence-device-dies-too", "ipmi"),
+    "login instead of a BMC": (
+        Design(2, (device("ssh", "fence_ssh"), *SITE), TWO), "fence-device-dies-too", "ssh",
+    ),
+    "idle node cannot be fenced": (
+        Design(2, (*BOARDS, *SITE, "constraint location ipmi2 avoids n1",
+                   "constraint location site prefers n1"), TWO),
+        "fence-device-banned", "ipmi2",
+    ),
+    "fits only as it is placed now": (
+        Design(3, (
+            PDU, STICKY, "property set placement-strategy=utilization",
+            "resource defaults update resource-stickiness=INFINITY",
+            *(f"node utilization n{n} memory=16" for n in (1, 2, 3)),
+            *(service(name) for name in ("big", "s1", "s2")),
+            "resource utilization big memory=12",
+            *(f"resource utilization s{n} memory=6" for n in (1, 2)),
+            *(f"constraint location s{n} prefers n2=10" for n in (1, 2)),
+        )),
+        "no-capacity", '"after": ["',
+    ),
     "device on the node": (
         Design(3, (device("kvm", "fence_virsh", "ip=10.0.0.2"), *SITE)),
         "fence-device-dies-too", "n2 crashes",

@@ -62,6 +62,38 @@ def test_dead_node_with_a_dead_device_is_a_limit() -> None:
     assert case["lost"] == ["ip", "web"]
 
 
+def test_bmc_that_loses_power_with_its_node_is_a_limit() -> None:
+    found = GOOD["BMCs only"].findings("limit", "--single")
+    assert [each["code"] for each in found] == ["fence-device-dies-too"]
+
+
+def test_node_that_cannot_be_fenced_is_reported_with_the_services_that_come_to_run_there() -> None:
+    design = GOOD["BMCs only"].plus("constraint location ipmi1 avoids n2")
+    pcs = design.plus("constraint location site prefers n2=10").made()
+    assert (
+        "If n1 crashes after n2 was rebooted or in standby: ip, web stay down" in pcs("foresee")[1]
+    )
+
+
+def test_failed_stop_without_fencing_is_not_cured_by_another_node() -> None:
+    design = GOOD["three"].plus("property set stonith-enabled=false --force")
+    found = {each["code"]: each for each in design.findings("limit")}
+    assert "stonith-enabled=true" in found["stop-needs-fencing"]["change"]
+    assert "one more node" not in json.dumps(found)
+
+
+def test_typical_downtime_is_shown_beside_the_worst() -> None:
+    pcs = Design(2, (PDU, STICKY, service("web", "op monitor interval=60s")), TWO).made()
+    out = pcs.ok("foresee --only web")
+    assert re.search(r"web is down for up to 64.0 s, typically 34.0 s", out), out
+    assert "only from the present placement" in out
+
+
+def test_assumed_timers_are_those_of_cluster_setup() -> None:
+    assert assumed_ring(["n1", "n2"]).notice_ms == 1000 + 400
+    assert assumed_ring(["n1", "n2", "n3"]).token_ms == 1000 + 650
+
+
 def test_both_settings_are_named_when_each_alone_keeps_it_away() -> None:
     design = GOOD["pair"].plus("node standby n1", "constraint location site avoids n1")
     (found,) = design.findings("mistake", "--single")
@@ -114,6 +146,7 @@ def test_page_has_the_worst_first_and_shows_names_as_they_are() -> None:
     ("words", "said"),
     [
         ("-f absent.xml", "file 'absent.xml' does not exist"),
+        ("--only nobody", "'nobody' is not an online node"),
         ("--racks shelf", "'shelf' does not divide the nodes"),
         ("--corosync_conf other", "does not list all of the nodes n1, n2"),
         ("--corosync_conf absent", "No such file"),

@@ -97,7 +97,9 @@ class Partition:
     def take_back(self, name: str) -> None:
         """Let a node join that has booted."""
         before = next(node for node in self._steady.snapshot.status.nodes if node.name == name)
-        self.snapshot = change_node(self.snapshot, name, lambda _: replace(before, history=()))
+        self.snapshot = change_node(
+            self.snapshot, name, lambda _: replace(before, history=(), activations=())
+        )
         self.left = (*self.left, name)
         self._count_votes()
 

@@ -75,8 +75,9 @@ def survey_page(survey: Survey) -> str:
         lines.append(f"<h2>{HEADINGS[level]}</h2>")
         for each in found:
             cases = _list([_case_text(survey, case, is_full=True) for case in each.cases])
+            title = _case_text(survey, each.cases[0], each.typical_ms)
             lines += [
-                f'<article class="{level}">\n<h3>{escape(_case_text(survey, each.cases[0], each.typical_ms))}</h3>',
+                f'<article class="{level}">\n<h3>{escape(title)}</h3>',
                 *(f"<p><b>{label}</b> {_marked(text)}</p>" for label, text in _reasons(each)),
                 f"<details><summary>All cases ({len(each.cases)})</summary>{cases}</details>",
                 "</article>",
@@ -178,7 +179,9 @@ def _assumptions(survey: Survey) -> Iterator[str]:
             " FILE)."
         )
     count = len(survey.placements.found)
-    if not survey.placements.is_complete:
+    if not survey.placements.is_complete and count == 1:
+        yield "Failures were simulated only from the present placement of the resources."
+    elif not survey.placements.is_complete:
         yield (
             f"Single failures were simulated from {count} placements of the resources. The cluster"
             " can reach more, which were not tried."

@@ -31,6 +31,7 @@ from paceline.foresight.survey.placements import Placements, find_placements
 from paceline.foresight.survey.play import Effect, play
 from paceline.foresight.survey.remedies import find_remedy
 from paceline.foresight.survey.steady import Steady
+from paceline.model.identifiers import base_name
 from paceline.model.plan import Plan
 
 REMEDIES_MAX = 20
@@ -109,10 +110,19 @@ class Survey(Struct, frozen=True, kw_only=True):
 
 
 def survey(
-    steady: Steady, racks: Mapping[str, tuple[str, ...]], spread: Spread, *, has_doubles: bool
+    steady: Steady,
+    racks: Mapping[str, tuple[str, ...]],
+    spread: Spread,
+    *,
+    has_doubles: bool,
+    only: str | None = None,
 ) -> Survey:
-    """Return what comes of every fault of a cluster, and of every two."""
-    faults = all_faults(steady, racks)
+    """Return what comes of every fault of a cluster, and of every two.
+
+    With `only`, just of the single faults of that node or resource in the present placement.
+    """
+    faults = [f for f in all_faults(steady, racks) if only in (None, base_name(f.subject))]
+    has_doubles = has_doubles and only is None
     singles = list(spread("single failures", lambda fault: judge(steady, (fault,), ()), faults))
     pairs = [
         (first, second)
@@ -123,7 +133,7 @@ def survey(
     played = [pair for pair in pairs if can_differ(*pair)]
     batches = [played[at : at + BATCH] for at in range(0, len(played), BATCH)]
     doubles = chain(*spread("double failures", lambda batch: judge_pairs(steady, batch), batches))
-    placements = find_placements(steady)
+    placements = find_placements(steady) if only is None else Placements((steady,), False)
     elsewhere = _from_other_placements(placements.found, racks, spread, singles)
     found = _gather([*_before_any_fault(steady), *singles, *elsewhere, *doubles])
     findings = _with_remedies(placements.found, found, spread)
