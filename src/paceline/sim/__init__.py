@@ -22,5 +22,6 @@ Begin with `run` and `world`.
                        the judge's rules on copies, on orders, and on the final placement
     rulebook, terms    a configuration as the judge reads it; which one applies to an action
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
+    forecasts          runs that compare `--dry-run`, `foresee` and the headline with what happens
     run, cli           one run of the product's own replica and scheduler; `paceline sim`
 """

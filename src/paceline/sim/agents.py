@@ -4,6 +4,7 @@ An agent is a process: it outlives the daemon that began it, and its effect may 
 of its run. A trouble (a fault) changes what the next runs do:
 
     fail    says 1; a start may have happened all the same, a stop has not
+    refuse  says 1, and does nothing
     hang    does not end before its time limit; its effect may have happened
     lie     says that all is done, and does nothing; a monitor says the opposite of the truth
     slow    takes many times as long, though not longer than its time limit
@@ -36,6 +37,8 @@ KILL_GRACE_US = 500_000
 """How long after its time limit an agent's process group may still be there."""
 
 DURATIONS_MS = {"start": (10, 1500), "stop": (10, 1500), "monitor": (5, 120)}
+REPORT_MS = 1_000
+"""How long a result may take to reach all nodes."""
 LATE_REASON = "a late result"
 """What a result says that was told a second time, long after; it must never be believed."""
 STONITH_CLASS = "stonith"
@@ -121,6 +124,11 @@ class AgentHost:
     def is_recurring(self, recurring: "Recurring") -> bool:
         """Say whether it was not cancelled or replaced."""
         return self._recurring.get(recurring.key) is recurring
+
+    def detection_ms(self, resource: str) -> int | None:
+        """Return by when a monitor has reported a failure of the resource; None if none runs."""
+        own = [each for each in self._recurring.values() if each.key[:2] == (resource, "monitor")]
+        return min((each.reported_by_ms for each in own), default=None)
 
     def drop_daemon(self) -> None:
         """The daemon is gone: nobody hears the agents' ends any more, and nothing recurs."""
@@ -246,7 +254,7 @@ class AgentHost:
         self._begin_next(str(run.operation.action.resource))
 
     def _exit_status(self, run: Run, trouble: str) -> int:
-        if trouble in ("fail", "hang"):
+        if trouble in ("fail", "refuse", "hang"):
             return OCF_ERROR
         action = run.operation.action
         if action.agent == CONNECTION_AGENT:  # Only an older release takes it for a program.
@@ -303,6 +311,8 @@ class Recurring:
         self._report = report
         self._last: tuple[OperationOutcome, int] | None = None
         self._changed_ms = 0
+        waits_ms = max(action.interval_ms, operation.first_after_ms)
+        self.reported_by_ms = waits_ms + 2 * DURATIONS_MS["monitor"][1] + REPORT_MS
         host.after(operation.first_after_ms * MS, self._begin)
 
     def _begin(self) -> None:

@@ -12,9 +12,11 @@ from paceline.sim.faults import KINDS, QDEVICE_KINDS, REMOTE_KINDS, read_kinds
 from paceline.sim.quorum_device import CHOICES
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
-from paceline.sim.wiring import KEEPS_ALL, PLANTS
+from paceline.sim.wiring import FORECAST_PLANTS, KEEPS_ALL, PLANTS
 from paceline.sim.world import RunOptions, RunResult
 
+TRIALS = 6
+"""With `--forecasts`: so many faults or sequences of commands. Later ones add little."""
 STORY_BEFORE_S = 60
 """How much of the story before the first broken promise is printed, in virtual seconds."""
 
@@ -94,7 +96,16 @@ def _parser() -> argparse.ArgumentParser:
         default=0,
         help="number of guest nodes; adds the same faults as --remotes",
     )
-    add("--count", type=int, default=RunOptions().count, help="number of faults per seed")
+    add(
+        "--count",
+        type=int,
+        help=f"faults per seed (default: {RunOptions().count}; {TRIALS} with --forecasts)",
+    )
+    add(
+        "--forecasts",
+        action="store_true",
+        help="compare --dry-run, foresee and the headline with what happens, one event at a time",
+    )
     add(
         "--faults",
         default="",
@@ -105,7 +116,8 @@ def _parser() -> argparse.ArgumentParser:
         "--plant",
         default="",
         metavar="NAME",
-        help=f"inject a bug, to test the invariant checks: {', '.join(PLANTS)}",
+        help=f"inject a bug, to test the invariant checks: {', '.join(PLANTS)}; with"
+        f" --forecasts: {', '.join(FORECAST_PLANTS)}",
     )
     add("--no-interlock", action="store_true", help="also disable the interlock")
     add("--watchdogs", action="store_true", help="use watchdog fencing instead of a fence device")
@@ -158,8 +170,17 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
     strange = [shape for shape in shapes or () if shape not in SHAPES]
     if strange:
         raise ValueError(f"no such shape: {', '.join(strange)} (valid shapes: {', '.join(SHAPES)})")
-    if chosen.plant and chosen.plant not in PLANTS:
-        raise ValueError(f"no such injected bug: {chosen.plant} (valid names: {', '.join(PLANTS)})")
+    plants = FORECAST_PLANTS if chosen.forecasts else PLANTS
+    if chosen.plant and chosen.plant not in plants:
+        raise ValueError(f"no such injected bug: {chosen.plant} (valid names: {', '.join(plants)})")
+    if chosen.forecasts and (kinds or chosen.basic or chosen.admins == "edits"):
+        raise ValueError(
+            "--forecasts has its own faults and commands: omit --faults, --basic and --admins"
+        )
+    if chosen.forecasts and (chosen.remotes or chosen.guests):
+        raise ValueError("--forecasts does not simulate remote or guest nodes")
+    wiring = FORECAST_PLANTS.get(chosen.plant, KEEPS_ALL)
+    count = TRIALS if chosen.forecasts else RunOptions().count
     if chosen.nodes and not 2 <= chosen.nodes <= 5:
         raise ValueError(f"{chosen.nodes} nodes: the simulator supports 2 to 5")
     plant = PLANTS.get(chosen.plant)
@@ -183,9 +204,10 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         remotes=remotes,
         guests=chosen.guests,
         nodes=chosen.nodes,
-        count=chosen.count,
+        count=count if chosen.count is None else chosen.count,
+        has_forecasts=chosen.forecasts,
         kinds=kinds or (plant.kinds if plant else ()),
-        wiring=replace(plant.wiring if plant else KEEPS_ALL, has_interlock=not chosen.no_interlock),
+        wiring=replace(plant.wiring if plant else wiring, has_interlock=not chosen.no_interlock),
         shapes=shapes,
         devices=chosen.devices,
         has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
@@ -215,6 +237,7 @@ def _add(totals: Counter[str], result: RunResult) -> None:
     totals["changes acknowledged"] += result.acknowledged
     totals["messages delivered in one partition only"] += result.one_sided
     totals["simulated seconds"] += result.virtual_ms // 1000
+    totals.update(dict(sorted(result.counts.items())))
 
 
 def _tell_failure(

@@ -120,7 +120,7 @@ class SimulatedEngine:
         self._clock = clock
         self._chance = chance
         self._token_us = token_ms * MS
-        self._waits_for_all = waits_for_all
+        self.waits_for_all = waits_for_all
         self._tell = tell
         self._node_ids = node_ids
         self.device = device
@@ -394,7 +394,7 @@ class SimulatedEngine:
 
     def _make_voter(self) -> Voter:
         votes = self.device.votes if self.device is not None else 0
-        return Voter(self._node_ids, waits_for_all=self._waits_for_all, device_votes=votes)
+        return Voter(self._node_ids, waits_for_all=self.waits_for_all, device_votes=votes)
 
     def _judge_quorum(self, corosync: Corosync) -> None:
         if corosync.is_up and corosync.ring is not None and not corosync.ring.awaits_vote:

@@ -34,7 +34,7 @@ class QuorumDevice:
 
     def __init__(self, algorithm: str, clock: Clock, chance: Chance) -> None:
         """Begin reachable, with no node connected."""
-        self._algorithm = algorithm
+        self.algorithm = algorithm
         self._clock = clock
         self._chance = chance
         self.node_count = 0
@@ -52,7 +52,7 @@ class QuorumDevice:
     @property
     def votes(self) -> int:
         """The number of votes that it gives."""
-        return 1 if self._algorithm == "ffsplit" else self.node_count - 1
+        return 1 if self.algorithm == "ffsplit" else self.node_count - 1
 
     def report(self, members: Members, answered: Act) -> None:
         """Take the report of a new ring; `answered` is called when Corosync may go on."""
@@ -125,7 +125,7 @@ class QuorumDevice:
                 self._waiting.pop(members)()
 
     def _choose(self, rings: list[Members]) -> Members:
-        if self._algorithm == "ffsplit":
+        if self.algorithm == "ffsplit":
             rings = [ring for ring in rings if 2 * len(ring) >= self.node_count]
         return max(
             rings,

@@ -10,6 +10,7 @@ from paceline.scheduler.explain.explanation import explain
 from paceline.sim.admins.world import CommandWorld
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
+from paceline.sim.forecasts.world import ForecastWorld
 from paceline.sim.planner import Planner
 from paceline.sim.shrink import shrink
 from paceline.sim.world import RunOptions, RunResult, World
@@ -29,6 +30,8 @@ def run_seed(
     planner = Planner(schedule, explain)
     was_enabled = gc.isenabled()
     world = CommandWorld if options.admins == "commands" and options.has_clients else World
+    if options.has_forecasts:
+        world = ForecastWorld
     gc.disable()
     try:
         return world(

@@ -70,6 +70,8 @@ class Services:
         self.on_promote: Callable[[Copy], None] = lambda copy: None
         self.on_end: Callable[[Copy, str], None] = lambda copy, what: None
         """Called when a copy without an excuse ends, with the reason."""
+        self.on_change: Callable[[], None] = lambda: None
+        """Called after every change to what runs."""
         self.on_agent_end: Callable[[PlannedAction, int | None], None] = lambda action, rc: None
         """Called with each agent's exit status; with None if nobody will ever learn it."""
         self.working: dict[tuple[str, NodeName], str] = {}
@@ -177,5 +179,6 @@ class Services:
     def _witness(self, copy: Copy, what: str) -> None:
         now_us = self._clock.now_us
         self.witnessed.append(Witnessed(now_us, copy.node, copy.life, what, copy.resource))
+        self.on_change()
         if copy.resource in self.watchers:
             self.watchers[copy.resource](what)

@@ -75,6 +75,12 @@ class Wiring:
     """A remote node tells a new holder the truth of what it did."""
     has_interlock: bool = True
     """A plan arrives with the limits that the interlock enforces."""
+    forecasts_see_placement: bool = True
+    """A forecast starts from where the resources run now."""
+    forecasts_see_failures: bool = True
+    """A forecast gets the failures and fail counts with the status."""
+    headline_is_fresh: bool = True
+    """Problems are looked for in the status as it is now."""
 
 
 KEEPS_ALL = Wiring()
@@ -228,6 +234,13 @@ PLANTS: dict[str, Plant] = {
     ),
 }
 """The plants by name."""
+
+FORECAST_PLANTS: dict[str, Wiring] = {
+    "stale-forecast": Wiring(forecasts_see_placement=False),
+    "hidden-failures": Wiring(forecasts_see_failures=False),
+    "stale-headline": Wiring(headline_is_fresh=False),
+}
+"""The injected bugs that only `--forecasts` finds."""
 
 
 def without_fencing(plan: Plan) -> Plan:

@@ -3,7 +3,7 @@
 boot --first quorum--> configured --faults and clients--> healed --settled, or time over--> judged
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -105,6 +105,8 @@ class RunOptions:
     """Administrators change things meanwhile."""
     admins: str = "edits"
     """How they do it: with six kinds of `edits`, or with the real `commands`."""
+    has_forecasts: bool = False
+    """Commands and faults come one at a time, and are compared with their forecasts."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -126,6 +128,8 @@ class RunResult:
     fencings: int
     one_sided: int
     plans: int
+    counts: Mapping[str, int] = field(default_factory=dict)
+    """How many forecasts were asked for and compared."""
 
 
 class World:

@@ -6,6 +6,7 @@ from typing import NoReturn
 from paceline.model.corosync_conf import parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
+from paceline.model.status import ClusterStatus
 from paceline.ports.node_calls import DestroyCluster, KnownHost, NodeAnswer, NodeRequest
 from paceline.ports.peers import (
     CALL_MS_MAX,
@@ -39,6 +40,10 @@ class Network:
         self.unused = [str(spare.name) for spare in spares]
         """Spares that were never members."""
         self.on_destroyed: Callable[[NodeName], None] = lambda name: None
+        self.quorum_report: Callable[[Machine], str] = lambda machine: ""
+        """Returns the output of corosync-quorumtool, in runs that simulate it."""
+        self.distort: Callable[[ClusterStatus], ClusterStatus] | None = None
+        """Changes the status that commands read, to inject a bug."""
         self._load_nodes = load_nodes
         self._processes: list[Process] = []
 
@@ -175,5 +180,7 @@ class EngineTools:
         return ""
 
     def quorum_text(self) -> str:
-        """Raise UnreachableError: commands then count the votes by corosync.conf."""
+        """Return the report. Without one, commands count the votes by corosync.conf."""
+        if report := self._network.quorum_report(self._host.machine):
+            return report
         raise UnreachableError("corosync-quorumtool is not simulated")

@@ -1,6 +1,6 @@
 """Run a command line on a simulated machine, through the real dispatch and the real handlers."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, cast
 
@@ -10,6 +10,8 @@ from paceline.commands.request.contract import Ports, UsageError
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import TOOLS, load_tool
+from paceline.model.status import ClusterStatus
+from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 from paceline.ports.daemon import Daemon
 from paceline.sim.admins.absent import Absent
 from paceline.sim.admins.host import Agents, Checkpoints, CibFile
@@ -26,6 +28,22 @@ class Exit:
     status: int
     out: str
     err: str
+
+
+class _DistortedCib:
+    """The running cluster's configuration, with another status than the daemon gave."""
+
+    is_live = True
+
+    def __init__(self, store: CibStore, distort: Callable[[ClusterStatus], ClusterStatus]) -> None:
+        self._store, self._distort = store, distort
+
+    def read(self) -> CibSnapshot:
+        read = self._store.read()
+        return read._replace(status=read.status and self._distort(read.status))
+
+    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
+        return self._store.push(document, based_on=based_on, is_forced=is_forced)
 
 
 class Shell:
@@ -73,8 +91,11 @@ class Shell:
 
     def _ports(self, places: Places) -> Ports:
         host, process, path = self._host, self._process, places.cib_file
+        live: CibStore = self._live_cib(places.session.program)
+        if self._network.distort is not None:
+            live = _DistortedCib(live, self._network.distort)
         return Ports(
-            cib=self._live_cib(places.session.program) if path is None else CibFile(host, path),
+            cib=live if path is None else CibFile(host, path),
             files=host,
             agents=Agents(),
             daemon=self._daemon,
