@@ -34,6 +34,8 @@ UNITS = {
     "missing.service": "[Service]\nExecStart=/usr/local/bin/not-there\n",
     "unmet.service": f"[Unit]\nConditionPathExists=/run/never\n{SLEEPS}",
     "brief.service": "[Service]\nExecStart=/bin/sleep 0.3\n",
+    "typo.service": "[Service]\nType=forking\n"
+    "ExecStart=/bin/sh -c 'echo syntax error in /etc/typo.conf:7 >&2; exit 1'\n",
     "slow.service": f"{SLEEPS}ExecStop=/bin/sh -c 'until [ -e /run/go ]; do sleep 0.1; done'\n",
     "disk.service": f"[Unit]\nBefore=pacemaker.service\n{SLEEPS}{RECORDS_ITS_STOP.format('')}",
     "first-half.target": "[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\n"
@@ -132,6 +134,13 @@ def test_start_fails_when_the_unit_does_not_stay_up(node: SystemdNode) -> None:
     for name in names:
         wait_for(node, f"paceline resource failcount show {name} | grep INFINITY")
     done(node, f"paceline resource disable {' '.join(names)} --wait=100; ! ls /run/fenced")
+
+
+def test_journal_of_a_failed_unit_reaches_the_overview_and_the_log(node: SystemdNode) -> None:
+    create(node, typo="systemd:typo")
+    assert "/etc/typo.conf, line 7," in " ".join(node.run("paceline overview").stdout.split())
+    wait_for(node, "paceline agent-log typo | grep 'syntax error in /etc/typo.conf:7'")
+    done(node, "paceline resource delete typo")
 
 
 def test_masked_and_removed_units_that_run_are_stopped(node: SystemdNode) -> None:

@@ -5,18 +5,21 @@ agents that nobody here has read. They are compiled when first used.
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from paceline.model.agent_output import EXIT_REASON_PREFIX, LEFT_OUT, TOOL_FAILED, find_tool_error
 from paceline.model.diagnosis import FailureKind
 
+INSPECTED = "paceline: "
+"""What a line begins with that the node added to an agent's output."""
 LINES_MAX = 8
 LINE_CHARACTERS_MAX = 240
 CHARACTERS_MAX = 1200
 """Of all lines kept for one failure. Every node holds them until the failure is cleaned up."""
 _SEARCHED_CHARACTERS_MAX = 1000
-"""Of one line. The patterns run in the daemon's loop."""
+_SEARCHED_LINES_MAX = 100
+"""How much of a line, and how many lines, are searched: this runs in the daemon's loop."""
 _ABSENT = (
     r"(?:not found|does ?n[o']t exis?t|no such (?:file|device)|not installed|is missing"
     r"|not (?:to be )?available)"
@@ -68,7 +71,10 @@ _TIME = (
 _NOISE = (
     r"DeprecationWarning|^from \w+ import |use '-h' for usage|\.pid\b.{0,3} No such file"
     r"|kill: .{0,20}No such process|dmesg\(1\) may have|AH00558"
+    r"|^(?:Start\w+|Stop\w+|Failed to start) .*Cluster-controlled|Failed with result 'exit-code'"
+    r"|: Consumed .* CPU time"
 )
+_PORT = r"(?i)(?:\bport |[\d\]*]:|\s:|', )(\d{1,5})\b(?![:.]\d)"
 _CHATTER = ("INFO:", "DEBUG:", "NOTICE:")
 _ERROR = r"(?i)\b(?:error|err|crit|critical|fatal|emerg|alert|failed|cannot|panic)\b"
 
@@ -87,6 +93,18 @@ def find_symptoms(lines: Iterable[str]) -> Iterator[Symptom]:
         yield from (Symptom(kind, line) for line in lines if re.search(pattern, line, re.I))
 
 
+def find_port(line: str, parameters: Mapping[str, str]) -> str:
+    """Return the port that a line names, or else the one among the parameters, or ""."""
+    named = re.findall(_PORT, re.sub(r"\b\d\d:\d\d:\d\d\b", "", line))
+    configured = (value for name, value in parameters.items() if name.endswith("port"))
+    return next((each for each in (*named, *configured) if re.fullmatch("[0-9]{1,5}", each)), "")
+
+
+def is_error(line: str) -> bool:
+    """Say whether a line reads like an error."""
+    return re.search(_ERROR, line) is not None
+
+
 def cleaned(line: str) -> str:
     """Return a line without its time stamp, and with single spaces."""
     return " ".join(re.sub(_TIME, "", line.strip().removeprefix(EXIT_REASON_PREFIX)).split())
@@ -101,27 +119,26 @@ def explaining_lines(output: str) -> tuple[str, ...]:
     for raw in output.replace(LEFT_OUT, "\n").splitlines():
         line = cleaned(raw[:_SEARCHED_CHARACTERS_MAX])
         if line and not line.startswith(TOOL_FAILED) and not re.search(_NOISE, line):
-            if raw.startswith(EXIT_REASON_PREFIX):
+            if raw.startswith((EXIT_REASON_PREFIX, INSPECTED)):
                 ranks[line] = 1
             elif line not in ranks:
-                ranks[line] = 4 if line.startswith(_CHATTER) else 3 - bool(re.search(_ERROR, line))
+                ranks[line] = 4 if line.startswith(_CHATTER) else 3 - is_error(line)
     if tool_error := find_tool_error(output):
         ranks[tool_error] = 1
-    shown = {line: _cut(line) for line in ranks}
-    first_of_kind: dict[FailureKind, str] = {}
-    for kind, line in find_symptoms(line for line, rank in ranks.items() if rank < 4):
-        first_of_kind.setdefault(kind, line)
-    ranks |= dict.fromkeys(first_of_kind.values(), 0)
     if any(rank < 4 for rank in ranks.values()):
         ranks = {line: rank for line, rank in ranks.items() if rank < 4}
     from_end = {line: min(at, len(ranks) - 1 - at) for at, line in enumerate(ranks)}
-    kept: set[str] = set()
+    best = sorted(ranks, key=lambda line: (ranks[line], from_end[line]))[:_SEARCHED_LINES_MAX]
+    first_of_kind: dict[FailureKind, str] = {}
+    for kind, line in find_symptoms(best):
+        first_of_kind.setdefault(kind, line)
+    kept: dict[str, str] = {}
     room = CHARACTERS_MAX
-    for line in sorted(ranks, key=lambda line: (ranks[line], from_end[line]))[:LINES_MAX]:
-        if len(shown[line]) <= room:
-            kept.add(line)
-            room -= len(shown[line])
-    return tuple(dict.fromkeys(shown[line] for line in ranks if line in kept))
+    for line in list(dict.fromkeys((*first_of_kind.values(), *best)))[:LINES_MAX]:
+        if len(cut := _cut(line)) <= room:
+            kept[line] = cut
+            room -= len(cut)
+    return tuple(dict.fromkeys(kept[line] for line in ranks if line in kept))
 
 
 def _cut(line: str) -> str:

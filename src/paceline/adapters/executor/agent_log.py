@@ -15,8 +15,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from paceline.adapters.executor.results import Answer
-from paceline.model.agent_output import AGENT_LOG_FILES, shortened
+from paceline.model.agent_output import AGENT_LOG_FILES, LEFT_OUT, shortened
 from paceline.model.plain_text import as_plain_text
+from paceline.model.symptoms import explaining_lines
 
 FILE_BYTES_MAX = 8 * 1024 * 1024
 """A larger file replaces the previous one, and a new one begins."""
@@ -31,6 +32,15 @@ _AGENTS_TIME = re.compile(r"^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d +", re.MULTILI
 def without_times(output: str) -> str:
     """Return an agent's output without the times of its lines, so that runs can be compared."""
     return _AGENTS_TIME.sub("", output)
+
+
+def _kept(output: str) -> str:
+    """Return the start and the end of a long output, and the explaining lines between them."""
+    kept = shortened(output, RUN_CHARACTERS_MAX)
+    if len(output) <= RUN_CHARACTERS_MAX:
+        return kept
+    between = [line for line in explaining_lines(output) if line not in kept]
+    return kept.replace(LEFT_OUT, LEFT_OUT.join(("", *between, "")), 1)
 
 
 class AgentLog:
@@ -49,7 +59,7 @@ class AgentLog:
         time = datetime.fromtimestamp(wall_ms / 1000, UTC).astimezone()
         head = f"{time.isoformat(timespec='milliseconds')} {resource} {task}"
         result = f"{answer.outcome.value}, rc={answer.rc}, {answer.exec_ms} ms"
-        self._writer.submit(self._write, head, result, shortened(answer.output, RUN_CHARACTERS_MAX))
+        self._writer.submit(self._write, head, result, _kept(answer.output))
 
     def flush(self) -> None:
         """Wait until all that is queued is written. Blocks."""

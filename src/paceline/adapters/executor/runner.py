@@ -21,6 +21,7 @@ from paceline.adapters.executor.fence import (
 from paceline.adapters.executor.fence_actions import METADATA_MS_MAX as FENCE_METADATA_MS_MAX
 from paceline.adapters.executor.fence_actions import FenceActions, why_skipped, with_node_id
 from paceline.adapters.executor.fence_plugins import PluginCallError
+from paceline.adapters.executor.inspection import Inspector
 from paceline.adapters.executor.lsb import lsb_command
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
 from paceline.adapters.executor.operation_log import (
@@ -35,6 +36,7 @@ from paceline.adapters.executor.results import (
     Answer,
     answer_of_fence_agent,
     answer_of_process,
+    is_failure,
     not_installed,
     not_run,
     not_runnable_here,
@@ -44,6 +46,7 @@ from paceline.adapters.executor.results import (
 from paceline.adapters.executor.service import ServiceClasses, script_path
 from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
+from paceline.adapters.executor.unit_journal import journal_commands
 from paceline.adapters.node_paths import STARTED_FOLDER
 from paceline.adapters.process import tool_calls
 from paceline.adapters.process.diagnosis import DiagnosisFolder
@@ -68,6 +71,7 @@ from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.masking import Secrets
 from paceline.model.operation import FenceOperation, Operation
+from paceline.model.plain_text import without_colours
 from paceline.model.plan import Agent
 from paceline.model.status import OperationOutcome
 from paceline.ports.clock import Clock
@@ -82,6 +86,7 @@ SERVICES_FOLDER = "service-classes"
 ORPHANED_JOB_SECONDS_MAX = 10.0
 _NOT_RUNNING = 7
 _MONITOR_TASKS = frozenset({"monitor", "status"})
+_INSPECTED_TASKS = frozenset({"start", "stop"})
 AnswerHandler = Callable[[Answer], None]
 
 
@@ -109,6 +114,7 @@ class AgentRunner:
         self._base = base_environment(folders, os.environ)
         self._programs = ProgramLinks(folders)
         self._diagnosis = DiagnosisFolder(folders.diagnosis)
+        self._inspector = Inspector(loop)
         self._systemd = SystemdUnits(folders.systemd)
         self._services = ServiceClasses(
             folders.runtime / SERVICES_FOLDER, folders.lsb, folders.systemd
@@ -359,9 +365,44 @@ class AgentRunner:
         def ended(how: Ended) -> None:
             answer = answer_of_process(how, task=task, timeout_ms=timeout_ms, is_lsb=is_lsb)
             is_bundles_start = task == "start" and "bundle" in dict(operation.action.meta)
-            on_answer(with_last_error(answer) if is_bundles_start else answer)
+            answer = with_last_error(answer) if is_bundles_start else answer
+            if task in _INSPECTED_TASKS and is_failure(answer, operation.action):
+                self._spawn_task(self._inspect(operation, answer, command.secrets, on_answer))
+            else:
+                on_answer(answer)
 
         self._start(operation.operation_id, task, command, ended, on_answer)
+
+    async def _inspect(
+        self, operation: Operation, answer: Answer, secrets: Secrets, on_answer: AnswerHandler
+    ) -> None:
+        action = operation.action
+        found = await self._inspector.inspect(action.task, dict(action.parameters), answer.output)
+        if found:
+            output = f"{answer.output.rstrip()}\n{without_colours(secrets.mask(found))}".lstrip()
+            answer = msgspec.structs.replace(answer, output=output)
+        on_answer(answer)
+
+    async def _read_journal(self, operation: Operation, unit: str, began_ms: int) -> str:
+        """Return what a unit logged during a run, or since the monitor before it."""
+        action, output = operation.action, b""
+        since_ms = began_ms - 2 * action.interval_ms
+        is_fresh = action.task not in _MONITOR_TASKS
+        for command in journal_commands(unit, self._base, since_ms=since_ms, is_fresh=is_fresh):
+            output = await self._output_of(f"{operation.operation_id} journal", command)
+        return without_colours(Secrets().mask_all(output).decode(errors="replace"))
+
+    def _output_of(self, operation_id: str, command: Command) -> asyncio.Future[bytes]:
+        """Run a program; the result is empty if it fails."""
+        result: asyncio.Future[bytes] = self._loop.create_future()
+        self._start(
+            operation_id,
+            "journal",
+            command,
+            lambda how: result.set_result(b"" if how.status else how.output),
+            lambda _answer: result.set_result(b""),
+        )
+        return asyncio.shield(result)
 
     async def _run_unit(self, operation: Operation, unit: str, on_answer: AnswerHandler) -> None:
         action, began = operation.action, self._loop.time()
@@ -376,17 +417,22 @@ class AgentRunner:
         except OSError as error:
             on_answer(self._no_room(error))
             return
-        answer = await self._systemd.run(unit, action.task, timeout_ms=action.timeout_ms)
-        if answer.outcome is not OperationOutcome.UNKNOWN:
+        began_ms = self._clock.wall_ms()
+        ended = await self._systemd.run(unit, action.task, timeout_ms=action.timeout_ms)
+        if ended.outcome is not OperationOutcome.UNKNOWN:
             self._log.ended(operation.operation_id)
-        on_answer(
-            Answer(
-                outcome=answer.outcome,
-                rc=answer.rc,
-                exit_reason=answer.reason,
-                exec_ms=round((self._loop.time() - began) * 1000),
-            )
+        answer = Answer(
+            outcome=ended.outcome,
+            rc=ended.rc,
+            exit_reason=ended.reason,
+            exec_ms=round((self._loop.time() - began) * 1000),
         )
+        if answer.outcome is OperationOutcome.NOT_INSTALLED or not is_failure(answer, action):
+            on_answer(answer)
+            return
+        output = await self._read_journal(operation, unit, began_ms)
+        answer = msgspec.structs.replace(answer, output=output)
+        await self._inspect(operation, answer, Secrets(), on_answer)
 
     def _run_device(self, operation: Operation, agent_type: str, on_answer: AnswerHandler) -> None:
         """Run a fence device as a resource: it is active where it is registered.

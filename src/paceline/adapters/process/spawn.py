@@ -13,6 +13,7 @@ gets TERM, then KILL; only when the group is gone is it certain that nothing mor
 import asyncio
 import contextlib
 import os
+import re
 import signal
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -20,12 +21,15 @@ from dataclasses import dataclass, field
 from paceline.adapters.process.diagnosis import DiagnosisFolder, find_process, list_processes
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
 from paceline.adapters.process.tool_calls import take_failed_calls
+from paceline.model.agent_output import EXIT_REASON_PREFIX
 from paceline.model.masking import Secrets
 
 OUTPUT_BYTES_MAX = 64 * 1024
 """How much of the end of an output is kept."""
 START_BYTES_MAX = 4 * 1024
 """And how much of the start of a longer one."""
+REASONS_MAX = 8
+"""And how many exit reasons from the part between them."""
 INPUT_BYTES_MAX = 60 * 1024
 """What a pipe takes at once, with room: the input is written before the process reads."""
 READ_BYTES = 64 * 1024
@@ -85,7 +89,7 @@ class Ended:
     is_gone: bool = True
     output: bytes = b""
     output_start: bytes = b""
-    """The start of an output of which `output` is only the end."""
+    """The start of an output of which `output` is only the end, and the exit reasons between."""
     exec_ms: int = 0
     diagnosis: str = ""
 
@@ -109,6 +113,7 @@ class RunningProcess:
         self._diagnosis = ""
         self._output = bytearray()
         self._output_start = b""
+        self._reasons: list[bytes] = []
         self._status: tuple[int, int] | None = None
         self._has_timed_out = False
         self._is_ending = False
@@ -138,7 +143,20 @@ class RunningProcess:
             # Twice as much, so that a secret is still whole when it is masked.
             self._output_start = bytes(self._output[: 2 * START_BYTES_MAX])
         if len(self._output) > 2 * self._command.output_bytes_max:
+            self._keep_reasons()
             del self._output[: -self._command.output_bytes_max]
+
+    def _keep_reasons(self) -> None:
+        """Keep the exit reasons from the part of the output that is about to be dropped."""
+        dropped = len(self._output) - self._command.output_bytes_max
+        for found in re.finditer(rb"\n(%b.*)" % EXIT_REASON_PREFIX.encode(), self._output):
+            if found.start() >= dropped or len(self._reasons) >= REASONS_MAX:
+                break
+            if (
+                found[1] not in self._reasons
+                and found[1] not in self._output_start[:START_BYTES_MAX]
+            ):
+                self._reasons.append(bytes(found[1]))
 
     def _exited(self) -> None:
         self._loop.remove_reader(self._pidfd)
@@ -217,7 +235,11 @@ class RunningProcess:
         if self._command.tool_errors and (calls := take_failed_calls(self._command.tool_errors)):
             self._keep(b"\n" + calls)
         output = self._command.mask_output(bytes(self._output), status)
-        start = self._command.mask_output(self._output_start, status)
+        start = self._command.mask_output(self._output_start, status)[:START_BYTES_MAX]
+        if start:
+            self._keep_reasons()
+            reasons = (self._command.mask_output(each, status) for each in self._reasons)
+            start = b"\n".join((start, *(each[:START_BYTES_MAX] for each in reasons)))
         self._on_end(
             Ended(
                 status=status,
@@ -225,7 +247,7 @@ class RunningProcess:
                 has_timed_out=self._has_timed_out,
                 is_gone=is_gone,
                 output=output[-self._command.output_bytes_max :],
-                output_start=start[:START_BYTES_MAX],
+                output_start=start,
                 exec_ms=round((self._loop.time() - self._began) * 1000),
                 diagnosis=self._diagnosis,
             )

@@ -12,6 +12,7 @@ from paceline.model.configuration import Operation
 from paceline.model.diagnosis import FailureKind
 from paceline.model.durations import format_duration, parse_duration_ms
 from paceline.model.problem import Remedy
+from paceline.model.symptoms import find_port
 
 Advice = tuple[str, tuple[Remedy, ...]]
 """The cause, and the remedies that come before the cleanup."""
@@ -134,14 +135,12 @@ def _address_in_use(case: Case) -> Advice:
 
 
 def _port_in_use(case: Case) -> Advice:
-    port = f"port {case.port}" if case.port else "its port"
-    lines = case.failure.evidence
-    holder = next(filter(None, (re.search(r"is in use by (.+)", each) for each in lines)), None)
-    if holder and len(case.nodes) == 1:
-        cause = f"{port} is already in use on {case.where}, by {holder[1]}"
-        return cause, _fix(case, f"stop {holder[1]}, and keep it from starting again")
-    fix = f"stop the program that uses {port} (ss -tulpn shows it)"
-    return f"{port} is already in use on {case.where}", _fix(case, fix)
+    number = find_port(case.line, case.parameters)
+    port = f"port {number}" if number else "its port"
+    cause = f"{port} is already in use on {case.where}"
+    if case.holders and len(case.nodes) == 1:
+        return f"{cause}, by {case.holders}", _fix(case, f"stop {case.holders}")
+    return cause, _fix(case, f"stop the program that uses {port} (ss -tulpn shows it)")
 
 
 def _permission_denied(case: Case) -> Advice:
@@ -170,6 +169,7 @@ def _syntax_error(case: Case) -> Advice:
 def _busy_mount(case: Case) -> Advice:
     path = case.path or case.parameters.get("directory", "")
     fix = f"stop the programs that use it (fuser -vm {path or 'DIRECTORY'} shows them)"
+    fix = f"stop {case.holders}" if case.holders else fix
     cause = f"{path or 'the file system'} is busy on {case.where} and cannot be unmounted"
     return cause, _fix(case, fix)
 

@@ -10,9 +10,9 @@ from paceline.model.identifiers import base_name
 from paceline.model.masking import Secrets
 from paceline.model.secret_names import is_secret_name
 from paceline.model.state import FailedOperation
+from paceline.model.symptoms import INSPECTED
 
 _PATH = r"(?<![\w/.:])/[\w.@+-][\w.@+/-]*"
-_PORT = r"(?i)(?:\bport |[\d\]*]:|\s:|', )(\d{1,5})\b(?![:.]\d)"
 _AGENT_FOLDERS = ("/usr/lib/ocf/", "/usr/share/fence/")
 """A shell begins its errors with the path of the script, which is not what is missing."""
 
@@ -74,11 +74,10 @@ class Case:
         return next((each for each in paths if each in values), paths[0] if paths else "")
 
     @property
-    def port(self) -> str:
-        """The port that the line names, or else the one among the parameters."""
-        named = re.findall(_PORT, re.sub(r"\b\d\d:\d\d:\d\d\b", "", self.line))
-        configured = (value for name, value in self.parameters.items() if name.endswith("port"))
-        return str(named[0]) if named else next(configured, "")
+    def holders(self) -> str:
+        """The programs that hold the port or the mount point, if the node found them."""
+        lines = (each for each in self.failure.evidence if each.startswith(INSPECTED))
+        return next(filter(None, (each.partition(" is held by ")[2] for each in lines)), "")
 
     def find_parameter(self, text: str | None = None) -> str:
         """Return the parameter whose value or name is in the text (by default the line), or ""."""

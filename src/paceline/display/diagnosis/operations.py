@@ -16,7 +16,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.problem import Remedy
 from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
-from paceline.model.symptoms import Symptom, cleaned, find_symptoms
+from paceline.model.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, is_error
 
 EVIDENCE_LINES_MAX = 3
 _NOT_RUNNING = 7
@@ -56,7 +56,8 @@ def diagnose_operation(
         case = replace(case, line=line)
     if not cause:
         cause = f"the agent gave no reason, only exit status {failure.rc} ({rc_text(failure.rc)})"
-    evidence = dict.fromkeys(filter(None, (case.line, *_lines(failure))))
+    inspected = (each for each in failure.evidence if each.startswith(INSPECTED))
+    evidence = dict.fromkeys(filter(None, (case.line, *inspected, *_lines(failure))))
     found = Diagnosis(
         kind=kind,
         cause=cause,
@@ -82,11 +83,21 @@ def _lines(failure: FailedOperation) -> tuple[str, ...]:
     return failure.evidence if is_kept or not reason else (*failure.evidence, reason)
 
 
+def _best_line(failure: FailedOperation) -> str:
+    """Return the first error, or else the exit reason. What systemd says itself comes last."""
+    reason = cleaned(failure.exit_reason)
+
+    def rank(line: str) -> tuple[bool, ...]:
+        is_added = line not in failure.evidence or "process exited, code=" in line
+        return is_added, not line.startswith("ERROR"), not is_error(line), line != reason
+
+    return min(_lines(failure), key=rank, default="")
+
+
 def _symptom(failure: FailedOperation) -> Symptom:
     lines = _lines(failure)
     symptoms = list(find_symptoms(lines))
-    errors = (each for each in lines if each.startswith("ERROR"))
-    best = next(errors, lines[0] if lines else "")
+    best = _best_line(failure)
     if failure.outcome == OperationOutcome.NOT_INSTALLED and "not installed" in failure.exit_reason:
         return Symptom(FailureKind.MISSING_AGENT, best)
     clear = (each for each in symptoms if each.kind not in _WHILE_WAITING)
