@@ -34,6 +34,7 @@ class MemorySystem:
     disks: dict[str, DiskState] = field(default_factory=dict)
     addresses: tuple[str, ...] = ()
     listeners: tuple[Listener, ...] = ()
+    neighbors: dict[str, str] = field(default_factory=dict)
     changes: list[HostChange] = field(default_factory=list)
     run: Callable[[RunProgram], HostChanged] = lambda _program: HostChanged()
 
@@ -55,6 +56,7 @@ class MemorySystem:
             units={name: self.units.get(name, UnitState()) for name in request.units},
             paths=paths | matching(request.files),
             disks={path: self.disks[path] for path in request.disks if path in self.disks},
+            neighbors={key: mac for key, mac in self.neighbors.items() if key in request.neighbors},
             addresses=self.addresses if request.with_network else (),
             listeners=self.listeners if request.with_network else (),
         )

@@ -28,6 +28,7 @@ from paceline.api.pcsd.contract import RoutePorts
 from paceline.api.pcsd.routes import PcsdRoutes
 from paceline.api.pcsd.tasks import PcsdTasks
 from paceline.api.server import NodeServer
+from paceline.api.service_checks import start_service_checks
 from paceline.api.tls import ServerTls
 from paceline.api.web.site import make_page
 from paceline.model.plain_text import as_plain_text
@@ -154,6 +155,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     await server.start(hosts=(), port=PORT)
     _serve_tasks(server, node, environment)
     start_fence_schedule(environment)
+    start_service_checks(environment)
     _tell_ready(environment)
     LOG.info("listening on port %d", PORT)
     await ended.wait()

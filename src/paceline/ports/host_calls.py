@@ -20,6 +20,7 @@ class InspectHost(Struct, frozen=True, kw_only=True):
 
     `programs` are names to find in the system's PATH, or absolute paths. `paths` and `files` may
     be glob patterns; of `files` the text is returned too. `disks` are block devices.
+    `neighbors` are addresses in the node's own networks, for which it asks who has them.
     """
 
     programs: tuple[str, ...] = ()
@@ -27,12 +28,13 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     paths: tuple[str, ...] = ()
     files: tuple[str, ...] = ()
     disks: tuple[str, ...] = ()
+    neighbors: tuple[str, ...] = ()
     with_network: bool = False
 
     @property
     def is_privileged(self) -> bool:
         """Say whether the answer can hold something that only root may see."""
-        return bool(self.paths or self.files or self.disks)
+        return bool(self.paths or self.files or self.disks or self.neighbors)
 
 
 class UnitState(Struct, frozen=True, kw_only=True):
@@ -93,7 +95,7 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     """What was found. Programs, paths and disks that do not exist are left out.
 
     `family` is `debian`, `redhat`, `suse` or "". `addresses` (`192.168.222.31/24`) and `listeners`
-    are set with `with_network`.
+    are set with `with_network`. `neighbors` has the hardware address of each one that answered.
     """
 
     family: str = ""
@@ -103,6 +105,7 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     disks: dict[str, DiskState] = {}
     addresses: tuple[str, ...] = ()
     listeners: tuple[Listener, ...] = ()
+    neighbors: dict[str, str] = {}
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):

@@ -71,7 +71,7 @@ RESOURCES = (
 )
 DISKS = ("/dev/watchdog", "/dev/disk/by-id/scsi-sbd")
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
-NOT_INSTALLED = {"controld": "", "booth-site": '<parameter name="config"/>'}
+NOT_INSTALLED = {"controld": "", "redis-server": "", "booth-site": '<parameter name="config"/>'}
 """The parameters of agents from packages that the tests do not install."""
 RING = RingRead(
     token_ms=3000, consensus_ms=3600, members=3, breaks=0,

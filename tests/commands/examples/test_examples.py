@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from tests.commands.adopt.two_managers import Cluster as PacemakerCluster
 from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.service.hosts_with_servers import install
 
 from paceline.commands.dispatch.examples import examples_by_command, read_examples
 from paceline.commands.dispatch.table import AREAS, PROGRAMS, SUMMARIES, all_commands
@@ -50,6 +51,11 @@ def edit(cluster: ExampleCluster) -> None:
 
 def wait_for_all(cluster: ExampleCluster) -> None:
     cluster.corosync.is_waiting = True
+
+
+def install_servers(cluster: ExampleCluster) -> None:
+    for host in cluster.network.nodes.values():
+        install(host.system, host.addresses[0])
 
 
 STOP = "cluster stop --all"
@@ -181,6 +187,12 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
         *(f"stonith level add 1 node{n} ipmi{n}" for n in (1, 2, 3)),
         *(f"stonith level add 2 node{n} pdu" for n in (1, 2, 3)),
     ),
+    "service add": (install_servers, "resource delete web"),
+    **{
+        f"service {verb}": (install_servers, "resource delete web", "service add web")
+        for verb in ("list", "show", "remove")
+    },
+    "service check remove": ("service check add",),
     "tag delete": ("tag create",),
     "tag update": ("tag create",),
     "release": ("resource move-with-constraint db node3", NO_FENCING, lose("node3")),

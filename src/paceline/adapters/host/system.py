@@ -7,8 +7,11 @@ import os
 import pwd
 import re
 import shutil
+import socket
 import stat
+import time
 from collections.abc import Mapping, Sequence
+from ipaddress import ip_address, ip_interface
 from pathlib import Path
 from typing import assert_never
 
@@ -36,6 +39,9 @@ from paceline.ports.host_calls import (
 )
 
 ASK_MS_MAX = 20_000
+NEIGHBOR_WAITS_S = (0.1, 0.4, 0.7)
+"""Together they cover the kernel's second ARP request, a second after the first."""
+DISCARD_PORT = 9
 _FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
 _BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
@@ -56,7 +62,10 @@ class LocalSystem:
     def inspect(self, request: InspectHost) -> HostInspected:
         """Look at what is named. Raises InvalidRequestError."""
         paths = (*request.paths, *request.files, *request.disks)
-        if max(len(request.programs), len(request.units), len(paths)) > ITEMS_MAX:
+        if (
+            max(len(request.programs), len(request.units), len(paths), len(request.neighbors))
+            > ITEMS_MAX
+        ):
             raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
         for path in paths:
             _check_path(path)
@@ -68,6 +77,9 @@ class LocalSystem:
             disks={path: self._disk(path) for path in request.disks if _is_disk(path)},
             addresses=self._addresses() if request.with_network else (),
             listeners=self._listeners() if request.with_network else (),
+            neighbors={
+                each: found for each in request.neighbors if (found := self._neighbor(each))
+            },
         )
 
     def change(self, change: HostChange) -> HostChanged:
@@ -176,6 +188,25 @@ class LocalSystem:
             for found in row.get("addr_info", ())
             if found.get("scope") == "global"
         )
+
+    def _neighbor(self, text: str) -> str:
+        """Have the kernel resolve an address anew. Unlike ping, no firewall hides the answer."""
+        try:
+            address = ip_address(text)
+        except ValueError as error:
+            raise refusal("no-address", f"'{text}' is not an IP address") from error
+        if not any(address in ip_interface(each).network for each in self._addresses()):
+            return ""
+        self._run("ip", "neighbor", "flush", "to", str(address))
+        family = socket.AF_INET6 if address.version == 6 else socket.AF_INET
+        with contextlib.suppress(OSError), socket.socket(family, socket.SOCK_DGRAM) as link:
+            link.sendto(b"", (str(address), DISCARD_PORT))
+        for wait_s in NEIGHBOR_WAITS_S:
+            time.sleep(wait_s)
+            shown = self._run("ip", "neighbor", "show", "to", str(address), "nud", "reachable")
+            if found := re.search(r"lladdr (\S+)", shown.out.decode(errors="replace")):
+                return found[1]
+        return ""
 
     def _listeners(self) -> tuple[Listener, ...]:
         return parse_listeners(self._run("ss", "-Hltnp").out.decode(errors="replace"))

@@ -140,19 +140,26 @@ class Steps:
         edit_cib(self._request, self._ports, change)
         self._request.progress("")
 
+    def check_configure(self, commands: Sequence[Sequence[str]]) -> None:
+        """Raise InvalidRequestError if `configure` would refuse these commands. It is silent."""
+        self._play(commands, self._dry_document or self._ports.cib.read().document, warns=False)
+
     def do(self, description: str, action: Callable[[], object]) -> None:
         """Print and do a step that is no pcs command: `worker2: systemctl disable apache2`."""
         self._request.progress(f"+ {description}")
         if not self.is_dry_run:
             action()
 
-    def _play(self, commands: Sequence[Sequence[str]], document: bytes) -> bytes:
+    def _play(
+        self, commands: Sequence[Sequence[str]], document: bytes, *, warns: bool = True
+    ) -> bytes:
         copy = CibInMemory(document)
         for words in commands:
             result = self._call(words, _StepTerminal(request=self._request, is_shown=False), copy)
             if not result.is_ok:
                 raise step_failure(words, result)
-            self._warn(result)
+            if warns:
+                self._warn(result)
         return copy.document
 
     def _call(

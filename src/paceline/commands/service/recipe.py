@@ -6,7 +6,7 @@ docs/internals/recipes.md shows how to add one.
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from paceline.commands.peers.hosts import Hosts
@@ -101,6 +101,8 @@ class Plan:
     resources: tuple[str, ...]
     commands: tuple[Words, ...]
     check: str = ""
+    detected: Mapping[str, str] = field(default_factory=dict)
+    """Answers that the recipe found out by itself. They are recorded like given ones."""
     ports: tuple[int, ...] = ()
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()

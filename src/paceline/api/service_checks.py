@@ -1,0 +1,207 @@
+"""Run the end-to-end checks that fall to this node, and publish their results.
+
+`model.service_checks` says which those are. Without a check in the configuration this only looks at
+one file's date every two seconds. With one, it sleeps until the cluster's state changes, and each
+check that runs here has a thread. A result is published only when it changes.
+"""
+
+import logging
+import threading
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+import msgspec
+
+from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.clients.service_probe import probe
+from paceline.adapters.node_paths import node_paths
+from paceline.adapters.storage.cib_mirror import CIB_NAME
+from paceline.cib.features.services import Checked, read_checked
+from paceline.cib.options.service_meta import CHECK
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
+from paceline.model.errors import UnreachableError
+from paceline.model.identifiers import base_name
+from paceline.model.service_checks import (
+    RESULT_PREFIX,
+    CheckResult,
+    Observer,
+    ServiceCheck,
+    checking_nodes,
+    choose_checkers,
+    parse_target,
+    results_in,
+    results_of,
+    verdict_of,
+)
+from paceline.model.serving import serving_in
+from paceline.model.status import ClusterStatus
+from paceline.ports.daemon import Daemon
+
+LOG = logging.getLogger("paceline.api")
+
+IDLE_S = 2.0
+PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
+"""After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
+WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
+
+Publish = Callable[[str, CheckResult | None], bool]
+
+
+def start_service_checks(environment: Mapping[str, str]) -> None:
+    """Keep checking, in threads that end with the process."""
+    watch = CheckWatch(DaemonClient(environment), node_paths(environment).state / CIB_NAME)
+    threading.Thread(target=watch.run, name="checks", daemon=True).start()
+
+
+class _Runner:
+    """One check on this node."""
+
+    def __init__(self, check: ServiceCheck, observer: Observer, publish: Publish) -> None:
+        self.check, self._observer, self._publish = check, observer, publish
+        self._wake, self._is_stopped = threading.Event(), False
+        self._published: CheckResult | None = None
+        self._holders: object = None
+        self.thread = threading.Thread(target=self._run, name="check", daemon=True)
+        self.thread.start()
+
+    def follow(self, published: CheckResult | None, holders: object) -> None:
+        """Take what the cluster has from this node; ask at once if the resource has moved."""
+        self._published = published
+        if holders != self._holders:
+            self._holders = holders
+            self._wake.set()
+
+    def stop(self) -> None:
+        self._is_stopped = True
+        self._wake.set()
+
+    def _run(self) -> None:
+        check, observer, target = self.check, self._observer, parse_target(self.check.url)
+        while not self._is_stopped:
+            self._wake.clear()
+            began_ms = _now_ms()
+            problem, is_local = probe(target, check.timeout_ms)
+            result = observer.see(problem, is_local=is_local, began_ms=began_ms, now_ms=_now_ms())
+            if result is not None and result != self._published and not self._is_stopped:
+                self._published = result if self._publish(check.resource, result) else None
+            self._wake.wait(observer.pause_ms(check.interval_ms, _now_ms()) / 1000)
+
+
+class CheckWatch:
+    """Starts and stops this node's runners as the cluster changes."""
+
+    def __init__(self, daemon: Daemon, cib_file: Path) -> None:
+        """`cib_file` is the daemon's copy of the configuration."""
+        self._daemon, self._cib_file = daemon, cib_file
+        self._file_mark: tuple[int, int] | None = None
+        self._file_has_checks = False
+        self._version, self._mark = "", ""
+        self._checked: tuple[Checked, ...] = ()
+        self._runners: dict[str, _Runner] = {}
+        self._stopping: list[_Runner] = []
+        self._is_clean = False
+        """No runner and no result of this node is left, not even from an earlier process."""
+
+    def run(self) -> None:
+        """Watch for ever."""
+        while True:
+            try:
+                time.sleep(self.step())
+            except Exception:  # The border: a bug in one look must not end all checks.
+                LOG.exception("running the end-to-end checks failed")
+                time.sleep(WATCH_MS / 1000)
+
+    def step(self) -> float:
+        """Wait for a change and act on it. Return how many seconds to pause before the next."""
+        if not self._has_checks() and (self._is_clean or self._file_mark is None):
+            return IDLE_S
+        try:
+            timeout_ms = WATCH_MS if self._checked else int(IDLE_S * 1000)
+            mark = self._daemon.watch(self._mark, timeout_ms=timeout_ms)
+            began = time.thread_time()
+            if mark != self._mark or self._stopping:
+                self._look()
+                self._mark = mark
+        except UnreachableError:
+            self._keep_only({})
+            self._version = self._mark = ""
+            self._is_clean = not self._file_has_checks
+            return IDLE_S
+        return max(PAUSE_S_MIN, PAUSE_FACTOR * (time.thread_time() - began))
+
+    def _has_checks(self) -> bool:
+        try:
+            status = self._cib_file.stat()
+            if (mark := (status.st_ino, status.st_mtime_ns)) != self._file_mark:
+                self._file_has_checks = CHECK.encode() in self._cib_file.read_bytes()
+                self._file_mark = mark
+        except OSError:
+            self._file_mark, self._file_has_checks = None, False
+            self._keep_only({})
+        return self._file_has_checks
+
+    def _look(self) -> None:
+        answer = self._daemon.state("status", with_private=True)
+        if not answer.status:
+            raise UnreachableError("the daemon has no status yet")
+        if answer.version != self._version:
+            stored = self._daemon.state("configuration")
+            document, self._version = stored.configuration, stored.version
+            has_checks = CHECK.encode() in document
+            self._checked = (
+                read_checked(read_configuration(parse_cib(document))) if has_checks else ()
+            )
+        status = msgspec.convert(answer.status, ClusterStatus)
+        local = status.local_node
+        own = results_in(
+            pair for node in status.nodes if node.name == local for pair in node.attributes
+        )
+        self._assign(status, {resource: found[0] for resource, found in own.items()})
+        self._stopping = [each for each in self._stopping if each.thread.is_alive()]
+        for resource in own.keys() - self._runners.keys():
+            self._publish(resource, None)
+        self._is_clean = not (own or self._runners or self._stopping)
+
+    def _assign(self, status: ClusterStatus, own: Mapping[str, CheckResult]) -> None:
+        serving: dict[tuple[str, bool], set[str]] = {}
+        for service, where in serving_in(status).items() if self._checked else ():
+            serving.setdefault((base_name(service.resource), service.is_promotion), set()).update(
+                where
+            )
+        nodes, results, local = checking_nodes(status), results_of(status), status.local_node
+        mine = {}
+        for each in self._checked:
+            check = each.check
+            holders = [serving.get((part, each.is_promotable), set()) for part in each.parts]
+            seen = [one for one in results.get(check.resource, ()) if one.url == check.url]
+            if local in choose_checkers(nodes, set().union(*holders), seen, is_up=all(holders)):
+                mine[check.resource] = check, holders, verdict_of(seen)
+        self._keep_only({resource: found[0] for resource, found in mine.items()})
+        for resource, (check, holders, verdict) in mine.items():
+            if resource not in self._runners:
+                observer = Observer(node=local, url=check.url, before=verdict)
+                self._runners[resource] = _Runner(check, observer, self._publish)
+            self._runners[resource].follow(own.get(resource), holders)
+
+    def _keep_only(self, wanted: Mapping[str, ServiceCheck]) -> None:
+        for resource, runner in tuple(self._runners.items()):
+            if wanted.get(resource) != runner.check:
+                runner.stop()
+                self._stopping.append(self._runners.pop(resource))
+
+    def _publish(self, resource: str, result: CheckResult | None) -> bool:
+        values = {
+            RESULT_PREFIX + resource: msgspec.json.encode(result).decode() if result else None
+        }
+        try:
+            return self._daemon.set_attributes(
+                values, private=True, timeout_ms=PUBLISH_MS_MAX
+            ).is_ok
+        except UnreachableError:
+            return False
+
+
+def _now_ms() -> int:
+    return time.time_ns() // 1_000_000

@@ -1,0 +1,156 @@
+"""Services and end-to-end checks in the configuration. Both are meta attributes of a resource."""
+
+import shlex
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from paceline.cib.options.service_meta import (
+    CHECK,
+    CHECK_INTERVAL,
+    CHECK_TIMEOUT,
+    KIND,
+    OPTIONS,
+    RESOURCES,
+    SERVICE,
+)
+from paceline.model.booleans import is_true
+from paceline.model.configuration import (
+    Bundle,
+    Clone,
+    Configuration,
+    ConfiguredResource,
+    Group,
+    Primitive,
+)
+from paceline.model.durations import parse_duration_ms
+from paceline.model.service_checks import (
+    DURATION_MS_MAX,
+    DURATION_MS_MIN,
+    INTERVAL_MS,
+    TIMEOUT_MS,
+    ServiceCheck,
+    parse_target,
+)
+from paceline.model.services import Service
+
+
+def with_inner(resources: Iterable[ConfiguredResource]) -> Iterator[ConfiguredResource]:
+    """Yield each resource, followed by those inside it."""
+    for resource in resources:
+        yield resource
+        if isinstance(resource, Group):
+            yield from resource.members
+        elif isinstance(resource, Clone | Bundle) and resource.child is not None:
+            yield from with_inner((resource.child,))
+
+
+def primitives_in(resources: Iterable[ConfiguredResource]) -> list[Primitive]:
+    """Return the primitives among and inside these resources."""
+    return [each for each in with_inner(resources) if isinstance(each, Primitive)]
+
+
+def own_meta(resource: ConfiguredResource) -> dict[str, str]:
+    """Return a resource's own meta attributes that depend on no rule."""
+    sets = reversed(resource.meta)
+    return {name: value for each in sets if each.rule is None for name, value in each.pairs}
+
+
+def record_of(service: Service) -> tuple[str, ...]:
+    """Return the `NAME=VALUE` arguments that record a service on its main resource."""
+    options = shlex.join(f"{name}={value}" for name, value in service.answers.items() if value)
+    return (
+        f"{SERVICE}={service.name}",
+        f"{KIND}={service.kind}",
+        *((f"{RESOURCES}={','.join(service.resources[1:])}",) if service.resources[1:] else ()),
+        *((f"{OPTIONS}={options}",) if options else ()),
+    )
+
+
+def read_services(configuration: Configuration) -> dict[str, Service]:
+    """Return the services by name. Resources that were deleted by hand are left out."""
+    resources = {str(each.id): each for each in with_inner(configuration.resources)}
+    found = {}
+    for resource_id, resource in resources.items():
+        meta = own_meta(resource)
+        if name := meta.get(SERVICE):
+            others = (each for each in meta.get(RESOURCES, "").split(",") if each in resources)
+            found[name] = Service(
+                name=name,
+                kind=meta.get(KIND, ""),
+                resources=(resource_id, *others),
+                answers=_read_answers(meta.get(OPTIONS, "")),
+            )
+    return found
+
+
+def _read_answers(text: str) -> dict[str, str]:
+    try:
+        words = shlex.split(text)
+    except ValueError:
+        return {}
+    return {name: value for name, _, value in (word.partition("=") for word in words)}
+
+
+def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
+    """Return the checks by resource."""
+    found = {}
+    for resource in with_inner(configuration.resources):
+        meta = own_meta(resource) if resource.meta else {}
+        if url := meta.get(CHECK):
+            interval, timeout = meta.get(CHECK_INTERVAL, ""), meta.get(CHECK_TIMEOUT, "")
+            found[str(resource.id)] = make_check(resource.id, url, interval, timeout)
+    return found
+
+
+def make_check(resource: str, url: str, interval: str = "", timeout: str = "") -> ServiceCheck:
+    """Return a check with these settings; its `fault` says which is invalid."""
+    try:
+        parse_target(url)
+        return ServiceCheck(
+            resource=resource,
+            url=url,
+            interval_ms=_duration_ms("interval", interval, INTERVAL_MS),
+            timeout_ms=_duration_ms("timeout", timeout, TIMEOUT_MS),
+        )
+    except ValueError as error:
+        # The URL is not kept: it may hold a password.
+        return ServiceCheck(resource=resource, url="", fault=str(error))
+
+
+def _duration_ms(what: str, text: str, default_ms: int) -> int:
+    try:
+        duration_ms = parse_duration_ms(text) if text else default_ms
+    except ValueError:
+        duration_ms = 0
+    if not DURATION_MS_MIN <= duration_ms <= DURATION_MS_MAX:
+        raise ValueError(f"the {what} '{text}' is not a duration from 100ms to 1h")
+    return duration_ms
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Checked:
+    """A check that is to be run, and the ids of the primitives of its resource."""
+
+    check: ServiceCheck
+    parts: tuple[str, ...]
+    is_promotable: bool
+
+
+def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
+    """Return the valid checks of resources that are not disabled."""
+    checks, found = read_checks(configuration), []
+    for top in configuration.resources:
+        family = tuple(with_inner((top,)))
+        for resource in (each for each in family if each.id in checks):
+            around = [each for each in family if resource in with_inner((each,))]
+            metas = [own_meta(each) for each in (*around, *with_inner((resource,)))]
+            is_disabled = any(meta.get("target-role", "").lower() == "stopped" for meta in metas)
+            if not is_disabled and not checks[resource.id].fault:
+                is_promotable = isinstance(top, Clone) and (
+                    top.is_master_element or is_true(own_meta(top).get("promotable"))
+                )
+                parts = tuple(each.id for each in primitives_in((resource,)))
+                found.append(
+                    Checked(check=checks[resource.id], parts=parts, is_promotable=is_promotable)
+                )
+    return tuple(found)

@@ -1,0 +1,167 @@
+"""`service add KIND`: check every node, prepare them, and configure the service in one change."""
+
+from collections.abc import Mapping
+from functools import partial
+
+from paceline.cib.features.services import read_services, record_of
+from paceline.cib.options.service_meta import CHECK
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import has_id
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.lookup import make_job
+from paceline.commands.service.preflight import check_nodes
+from paceline.commands.service.recipe import Job, Plan, Recipe, Words
+from paceline.commands.service.state import wait_for_check, wait_until_running
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+from paceline.model.services import Service
+from paceline.ports.host_calls import HostInspected, RunProgram
+
+
+def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
+    """Add a service, or finish adding it."""
+    job = _make_job(recipe, request, ports)
+    plan = recipe.plan(job)
+    if job.is_configured:
+        request.findings.stop_if_errors()
+        request.progress(f"Service '{job.name}' is already configured.")
+    else:
+        _set_up(recipe, job, plan)
+    if job.steps.is_dry_run:
+        return Outcome(text=DRY_RUN_NOTICE)
+    lines = [wait_until_running(job, plan.resources)]
+    if plan.finish is not None:
+        plan.finish()
+    if plan.check:
+        lines.append(wait_for_check(job, plan.resources[0]))
+    return Outcome(text="\n".join(filter(None, (*lines, *plan.notes))))
+
+
+def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
+    if len(request.arguments) > 1:
+        raise UsageError()
+    root, nodes, options = read_cib(ports), cluster_names(ports), (*recipe.options, NODES)
+    services = read_services(read_configuration(root))
+    name = request.arguments[0] if request.arguments else ""
+    answers = None
+    if not name and recipe.default_name is not None:
+        answers = read_answers(request, options, nodes, {})
+        name = recipe.default_name(answers)
+    name = name or recipe.kind
+    service = services.get(name)
+    if service is None and has_id(root, name):
+        raise refusal(
+            "name-in-use",
+            f"the name '{name}' is already used in the configuration",
+            advice=f"  Choose another: {request.program} service add {recipe.kind} NAME ...",
+        )
+    if service is not None:
+        _check_same(recipe, request, service)
+    if answers is None or service is not None:
+        answers = read_answers(request, options, nodes, service.answers if service else {})
+    return make_job(request, ports, name, answers, is_configured=service is not None)
+
+
+def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
+    """Refuse to repeat `add` with other options: they would be ignored."""
+    differences = [f"kind {service.kind}"] * (service.kind != recipe.kind)
+    for option in (*recipe.options, NODES):
+        given, saved = request.value(option.name), service.answers.get(option.name, "")
+        if option.is_saved and given is not None and (given or "yes") != saved:
+            differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
+    if differences:
+        raise refusal(
+            "service-exists",
+            f"service '{service.name}' already exists, with {', '.join(differences)}",
+            advice=f"  Give the new service another name, or remove this one first: "
+            f"{request.program} service remove {service.name}",
+        )
+
+
+def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
+    hosts = check_nodes(job, plan)
+    job.request.findings.stop_if_errors()
+    commands = (*plan.commands, *_bans(job, plan), _record(recipe, job, plan))
+    job.steps.check_configure(commands)
+    running = _agree_on_units(job, hosts)
+    # What can fail comes first: until its units are stopped, the old service is still up.
+    for node, change in plan.changes:
+        job.hosts.change(node, change)
+    for node, units in running.items():
+        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
+    if plan.prepare is not None:
+        plan.prepare()
+    job.steps.configure(commands)
+
+
+def _bans(job: Job, plan: Plan) -> list[Words]:
+    """Keep the service off the other nodes. They need not have its software: no probes there."""
+    return [
+        ("constraint", "location", "add", f"location-{resource}-{node}", resource, node,
+         "score=-INFINITY", "resource-discovery=never")
+        for node in cluster_names(job.ports)
+        if node not in job.nodes
+        for resource in plan.resources
+    ]  # fmt: skip
+
+
+def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:
+    names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
+    answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
+    service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
+    check = (f"{CHECK}={plan.check}",) if plan.check else ()
+    return ("resource", "meta", plan.resources[0], *record_of(service), *check)
+
+
+def _agree_on_units(job: Job, hosts: Mapping[str, HostInspected]) -> dict[str, list[str]]:
+    """Return the units to disable and stop, by node. Raises InvalidRequestError without consent."""
+    found = {
+        node: units
+        for node, host in hosts.items()
+        if (units := [n for n, unit in host.units.items() if unit.is_enabled or unit.is_active])
+    }
+    if not found:
+        return found
+    request = job.request
+    names = ", ".join(dict.fromkeys(unit for units in found.values() for unit in units))
+    fact = f"{names} is running or enabled outside the cluster on {', '.join(found)}"
+    if job.steps.is_dry_run and not request.has("take-over"):
+        request.progress(f"{fact}. A real run asks before it stops that, or needs --take-over.")
+        return found
+    question = f"{fact}.\nStop and disable it there, so that the cluster can run it?"
+    if not ask_yes_no(request, "take-over", question, default=True):
+        raise refusal(
+            "unit-enabled",
+            f"{fact}; nothing was changed",
+            advice="  To stop and disable it there, repeat the command with --take-over",
+        )
+    return found
+
+
+def _command(recipe: Recipe) -> Command:
+    options = (*recipe.options, NODES)
+    described = (
+        f"--{each.name}: {each.help}{f' (default: {each.default})' if each.default else ''}."
+        for each in options
+    )
+    return Command(
+        words=f"service add {recipe.kind}",
+        handler=partial(add, recipe),
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="[<name>]",
+        options=(*map(declaration, options), "take-over[=yes|no]", "wait", "dry-run"),
+        help=recipe.help,
+        details=" ".join(described) + " --take-over: Stop and disable units that run outside the "
+        "cluster, without asking. All nodes are checked before anything is changed. The command "
+        "waits until the service runs, and can be repeated after an interruption.",
+    )
+
+
+COMMANDS = tuple(map(_command, RECIPES.values()))

@@ -1,0 +1,76 @@
+"""A recipe's options: how they are declared on the command line, asked for and checked."""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from ipaddress import ip_interface
+
+from paceline.commands.request.contract import Request
+from paceline.commands.request.questions import ask_value
+from paceline.commands.service.recipe import Option, OptionType
+
+PORT_MAX = 65_535
+NODES = Option(
+    name="nodes", help="Nodes that may run the service, separated by commas (default: all)"
+)
+
+
+def declaration(option: Option) -> str:
+    """Return an option as a `Command` declares it."""
+    if option.type is OptionType.FLAG:
+        return option.name
+    word = option.name if option.type is OptionType.TEXT else option.type.value
+    return f"{option.name}={'|'.join(option.choices) or f'<{word}>'}"
+
+
+def read_answers(
+    request: Request, options: Sequence[Option], nodes: Sequence[str], saved: Mapping[str, str]
+) -> dict[str, str]:
+    """Return every option's value: given, `saved`, asked for or default.
+
+    Raises InvalidRequestError.
+    """
+    answers = {}
+    for option in options:
+        name = option.name
+        if option.type is OptionType.FLAG and request.has(name):
+            answers[name] = "yes"
+        elif request.has(name) or (option.is_required and name not in saved):
+            check = partial(find_problem, option, nodes)
+            answers[name] = ask_value(
+                request, name, option.help, choices=option.choices, find_problem=check
+            )
+        else:
+            answers[name] = saved.get(name, option.default)
+    return answers
+
+
+def find_problem(option: Option, nodes: Sequence[str], value: str) -> str:
+    """Return why a value is invalid, or ""."""
+    if option.type is OptionType.ADDRESS:
+        return _find_address_problem(value)
+    if option.type is OptionType.PORT:
+        is_port = value.isascii() and value.isdecimal() and 0 < int(value) <= PORT_MAX
+        return "" if is_port else f"'{value}' is not a port from 1 to {PORT_MAX}"
+    if option.type is OptionType.PATH:
+        # The agents are shell scripts that do not quote paths.
+        is_plain = all(each.isalnum() or each in "/._-+:@=" for each in value)
+        is_path = value.startswith("/") and is_plain and ".." not in value.split("/")
+        return "" if is_path else f"'{value}' is not an absolute path without spaces or wildcards"
+    if option.type is OptionType.NODE or option is NODES:
+        for name in value.split(",") if option is NODES else (value,):
+            if name not in nodes:
+                return f"'{name}' is not one of the nodes: {', '.join(nodes)}"
+    return ""
+
+
+def _find_address_problem(value: str) -> str:
+    _, has_prefix, prefix = value.partition("/")
+    try:
+        address = ip_interface(value).ip
+    except ValueError:
+        return f"'{value}' is not an IP address such as 192.168.222.30/24"
+    if has_prefix and not prefix.isdecimal():
+        return f"give the netmask as a prefix length: {ip_interface(value)}"
+    if address.is_multicast or address.is_loopback or address.is_unspecified:
+        return f"{address} cannot be a virtual IP"
+    return ""

@@ -1,0 +1,52 @@
+"""Find a configured service, and make the `Job` for it."""
+
+from collections.abc import Mapping
+
+from paceline.cib.features.services import read_services
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.peers.hosts import Hosts
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.steps import Steps
+from paceline.commands.service.recipe import Job
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.services import Service
+
+
+class _Answers(dict[str, str]):
+    def __missing__(self, _name: str) -> str:
+        return ""
+
+
+def make_job(
+    request: Request, ports: Ports, name: str, answers: Mapping[str, str], *, is_configured: bool
+) -> Job:
+    """Return the job for a service on the nodes that the answers name, or on all."""
+    steps, named = Steps(request, ports), answers.get("nodes", "").split(",")
+    members = cluster_names(ports)
+    return Job(
+        name=name,
+        answers=_Answers(answers),
+        nodes=tuple(node for node in members if node in named) or members,
+        is_configured=is_configured,
+        request=request,
+        ports=ports,
+        steps=steps,
+        hosts=Hosts(request, ports, steps),
+    )
+
+
+def find_job(request: Request, ports: Ports, name: str) -> tuple[Job, Service]:
+    """Return a configured service and its job. Raises InvalidRequestError."""
+    services = read_services(read_configuration(read_cib(ports)))
+    if name not in services:
+        raise unknown_service(request, name)
+    service = services[name]
+    return make_job(request, ports, name, service.answers, is_configured=True), service
+
+
+def unknown_service(request: Request, name: str) -> InvalidRequestError:
+    """Return the error for a name that no service has."""
+    advice = f"  To list the services: {request.program} service list"
+    return refusal("service-unknown", f"service '{name}' does not exist", advice=advice)

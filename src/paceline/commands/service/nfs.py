@@ -1,0 +1,188 @@
+"""The recipe `nfs`: one export on a shared or DRBD disk, whose locks survive a failover.
+
+Three things keep the locks. The server's records of its clients are on the disk. Every node gives
+clients the same server scope, without which NFS 4.1 clients do not reclaim. And `nfsnotify` tells
+NFS 3 clients to reclaim, from the virtual IP.
+"""
+
+import re
+from collections.abc import Sequence
+from ipaddress import ip_interface
+
+from paceline.commands.service import disk as disks
+from paceline.commands.service.preflight import refuse_if_managed
+from paceline.commands.service.recipe import (
+    ADDRESS,
+    Job,
+    Option,
+    OptionType,
+    Plan,
+    Recipe,
+    address_of,
+    create_address,
+    endpoint,
+    report_missing,
+)
+from paceline.model.agent_name import AgentName
+from paceline.model.errors import refusal
+from paceline.ports.agents import AgentMetadataError
+from paceline.ports.host_calls import (
+    HostInspected,
+    InspectHost,
+    MakeDirectory,
+    RemoveFile,
+    RunProgram,
+    WriteFile,
+)
+
+PORT = 2049
+STATE_FOLDER = "nfsinfo"
+_EXPORTS = ("/etc/exports", "/etc/exports.d/*.exports")
+_DROP_IN = "/etc/systemd/system/nfsdcld.service.d/paceline.conf"
+_DROP_IN_TEXT = """\
+# Written by 'paceline service add nfs'. nfsdcld has its database on the service's disk, so it must
+# stop with the server. Otherwise the disk cannot be unmounted, and clients lose their locks.
+[Unit]
+PartOf=nfs-server.service
+"""
+_RELOAD = RunProgram(argv=("systemctl", "daemon-reload"))
+_TIE_TRACKER = (
+    MakeDirectory(path=_DROP_IN.rpartition("/")[0]),
+    WriteFile(path=_DROP_IN, text=_DROP_IN_TEXT),
+    _RELOAD,
+)
+
+
+def plan(job: Job) -> Plan:
+    """Plan a group of the file system, the server, the export, the virtual IP and the notifier."""
+    name, folder, address = job.name, job.answers["export"], address_of(job)
+    if not re.fullmatch(r"\w[\w.-]*", folder) or folder == STATE_FOLDER:
+        raise refusal("invalid-answer", f"--export: '{folder}' is not a usable directory name")
+    refuse_if_managed(job, ("nfsserver", "nfs-kernel-server"))
+    hosts = job.inspect(
+        InspectHost(
+            programs=("exportfs", "rpc.nfsd"), files=_EXPORTS, units=("nfsdcld",), with_network=True
+        )
+    )
+    for node, each in hosts.items():
+        _check_node(job, node, each)
+    disk = disks.check_disk(job, job.answers["directory"] or f"/srv/{name}")
+    clients = job.answers["clients"] or _network_of(job, hosts[job.nodes[0]])
+
+    host = f"[{address}]" if ":" in address else address
+
+    tracking = [node for node, each in hosts.items() if each.units["nfsdcld"].is_installed]
+
+    def prepare() -> None:
+        for node in tracking:
+            job.hosts.change(node, RunProgram(argv=("systemctl", "stop", "nfsdcld")))
+        disks.prepare_disk(job, disk, folder)
+
+    def create(suffix: str, agent: str, *words: str) -> tuple[str, ...]:
+        return (
+            "resource",
+            "create",
+            f"{name}-{suffix}",
+            f"ocf:heartbeat:{agent}",
+            *words,
+            "group",
+            name,
+        )
+
+    server = (
+        f"nfs_shared_infodir={disk.directory}/{STATE_FOLDER}",
+        "nfs_no_notify=true",
+        *_scope(job),
+    )
+    export = (f"directory={disk.directory}/{folder}", f"clientspec={clients}", "fsid=0")
+    return Plan(
+        resources=disks.disk_resources(job, disk),
+        commands=(
+            *disks.disk_commands(job, disk),
+            create("server", "nfsserver", *server),
+            create("export", "exportfs", *export, f"options={job.answers['export-options']}"),
+            create_address(job, "group", name),
+            create("notify", "nfsnotify", f"source_host={address}"),
+        ),
+        check=endpoint(job, "tcp", PORT),
+        detected={"clients": clients, "directory": disk.directory},
+        ports=(PORT,),
+        units=("nfs-server",),
+        changes=tuple((node, step) for node in tracking for step in _TIE_TRACKER),
+        prepare=prepare,
+        notes=(f"To mount it on a client in {clients}: mount -t nfs4 {host}:/ /mnt",),
+    )
+
+
+def _check_node(job: Job, node: str, host: HostInspected) -> None:
+    if len(host.programs) < 2:
+        packages = {
+            "debian": "nfs-kernel-server",
+            "redhat": "nfs-utils",
+            "suse": "nfs-kernel-server",
+        }
+        report_missing(job, node, host, "the NFS server", **packages)
+    for path, state in host.paths.items():
+        if re.search(r"^\s*[^#\s]", state.text, re.MULTILINE):
+            job.error(
+                "other-exports",
+                f"{path} on {node} has exports, which would stop whenever NFS moves away",
+                "Remove them, or choose other nodes with --nodes.",
+            )
+
+
+def _network_of(job: Job, host: HostInspected) -> str:
+    """Return the node's network that has the virtual IP."""
+    wanted = ip_interface(job.answers["address"])
+    networks = (ip_interface(each).network for each in host.addresses)
+    found = [each for each in networks if wanted.ip in each and each.num_addresses > 1]
+    return str(found[0] if found else wanted.network)
+
+
+def _scope(job: Job) -> tuple[str, ...]:
+    try:
+        metadata = job.ports.agents.metadata(
+            AgentName(standard="ocf", provider="heartbeat", type="nfsserver")
+        )
+    except AgentMetadataError:
+        return ()  # The missing agent is reported with the other checks.
+    if b"nfs_server_scope" in metadata:
+        return (f"nfs_server_scope={re.sub('[^A-Za-z0-9]', '-', address_of(job))}",)
+    job.request.findings.warn(
+        "no-server-scope",
+        "this version of the nfsserver agent cannot set the server scope, so NFS 4.1 and 4.2 "
+        "clients lose their locks in a failover; upgrade resource-agents, or mount with vers=4.0",
+    )
+    return ()
+
+
+def after_remove(job: Job) -> Sequence[str]:
+    """Remove the drop-in."""
+    for node, host in job.inspect(InspectHost(paths=(_DROP_IN,))).items():
+        if host.paths:
+            job.hosts.change(node, RemoveFile(path=_DROP_IN))
+            job.hosts.change(node, _RELOAD)
+    return disks.kept_data(job)
+
+
+RECIPE = Recipe(
+    kind="nfs",
+    help="Export a shared or DRBD disk over NFS, with a virtual IP.",
+    options=(
+        ADDRESS,
+        *disks.OPTIONS,
+        Option(
+            name="directory",
+            help="Mount point of the disk (default: /srv/NAME)",
+            type=OptionType.PATH,
+        ),
+        Option(name="export", help="Directory on the disk to export", default="export"),
+        Option(
+            name="clients",
+            help="Hosts that may mount it, as in exports(5) (default: the virtual IP's network)",
+        ),
+        Option(name="export-options", help="Options from exports(5)", default="rw,sync"),
+    ),
+    plan=plan,
+    after_remove=after_remove,
+)

@@ -1,0 +1,212 @@
+"""`service list`, `service show` and `service kinds`."""
+
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+
+from paceline.cib.features.services import primitives_in, read_checks, read_services, with_inner
+from paceline.commands.request.contract import (
+    Alias,
+    Command,
+    Needs,
+    Outcome,
+    Ports,
+    Request,
+    UsageError,
+)
+from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.service.answers import NODES
+from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.lookup import make_job, unknown_service
+from paceline.commands.service.state import read_results
+from paceline.display.dates import length_text
+from paceline.display.services import check_text, is_disabled, serving_nodes
+from paceline.display.status.view import view_of
+from paceline.model.json import Json
+from paceline.model.plan import Agent
+from paceline.model.rights import Right
+from paceline.model.service_checks import CheckResult, ServiceCheck, verdict_of
+from paceline.model.services import Service
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Shown:
+    """A service, or a resource made by hand that has a check: its kind is ""."""
+
+    service: Service
+    state: str
+    nodes: tuple[str, ...]
+    primitives: tuple[tuple[str, str], ...]
+    check: ServiceCheck | None
+    results: Sequence[CheckResult]
+
+    @property
+    def check_state(self) -> str:
+        if self.check is None:
+            return "none"
+        if self.check.fault:
+            return "invalid"
+        verdict = verdict_of(self.results)
+        return "waiting" if verdict is None else "failing" if verdict.problem else "passing"
+
+
+def _read(ports: Ports) -> dict[str, _Shown]:
+    cluster = cluster_of(ports.cib.read(), ports.now_ms())
+    view, configuration = view_of(cluster, updated_ms=ports.now_ms()), cluster.configuration
+    services, checks = read_services(configuration), read_checks(configuration)
+    results = read_results(ports) if checks else {}
+    taken = {*services, *(each.resources[0] for each in services.values())}
+    for name in checks.keys() - taken:
+        services[name] = Service(name=name, kind="", resources=(name,), answers={})
+    found = {}
+    for name, service in sorted(services.items()):
+        main, nodes = service.resources[0], serving_nodes(view, service.resources)
+        own = (each for each in with_inner(configuration.resources) if each.id in service.resources)
+        check = checks.get(main)
+        found[name] = _Shown(
+            service=service,
+            state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
+            nodes=nodes,
+            primitives=tuple((each.id, _agent_name(each.agent)) for each in primitives_in(own)),
+            check=check,
+            results=[each for each in results.get(main, ()) if check and each.url == check.url],
+        )
+    return found
+
+
+def _agent_name(agent: Agent) -> str:
+    return ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
+
+
+def _record(shown: _Shown) -> dict[str, Json]:
+    service, check = shown.service, shown.check
+    results: list[Json] = [
+        {
+            "node": each.node,
+            "since_ms": each.since_ms,
+            "problem": each.problem,
+            "is_local": each.is_local,
+        }
+        for each in shown.results
+    ]
+    return {
+        "name": service.name,
+        "kind": service.kind or None,
+        "state": shown.state,
+        "nodes": list(shown.nodes),
+        "resources": list(service.resources),
+        "options": dict(service.answers),
+        "check": {**asdict(check), "state": shown.check_state, "results": results}
+        if check
+        else None,
+    }
+
+
+def list_services(request: Request, ports: Ports) -> Outcome:
+    """Show one line for each service."""
+    if request.arguments:
+        raise UsageError()
+    found = _read(ports).values()
+    if wants_json(request):
+        return as_json({"services": [_record(each) for each in found]})
+    if not found:
+        return Outcome(
+            text=f"No services. To see what you can add: {request.program} service kinds"
+        )
+    rows = [("NAME", "KIND", "STATE", "NODE", "CHECK", "URL")]
+    rows += [
+        (each.service.name, each.service.kind or "-", each.state, ",".join(each.nodes) or "-",
+         each.check_state, each.check.url if each.check else "")
+        for each in found
+    ]  # fmt: skip
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return Outcome(text="\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows))
+
+
+def show(request: Request, ports: Ports) -> Outcome:
+    """Show one service."""
+    if len(request.arguments) != 1:
+        raise UsageError()
+    is_json, shown = wants_json(request), _read(ports).get(request.arguments[0])
+    if shown is None:
+        raise unknown_service(request, request.arguments[0])
+    service, recipe, details = shown.service, RECIPES.get(shown.service.kind), None
+    if recipe is not None and recipe.details is not None:
+        job = make_job(request, ports, service.name, service.answers, is_configured=True)
+        details = recipe.details(job, service)
+    if is_json:
+        return as_json({**_record(shown), **(details.json if details else {})})
+    state = f"running on {', '.join(shown.nodes)}" if shown.nodes else shown.state
+    if shown.state == "down":
+        state += f" (to see why: {request.program} why {service.resources[0]})"
+    lines = [f"Service: {service.name} ({service.kind or 'made by hand'})", f"State: {state}"]
+    lines += _check_lines(shown, ports.now_ms())
+    if service.answers:
+        lines.append("Added with:")
+        lines += [f"  --{name} {value}" for name, value in service.answers.items()]
+    lines += ["Resources:", *(f"  {name} ({agent})" for name, agent in shown.primitives)]
+    return Outcome(text="\n".join((*lines, *(details.lines if details else ()))))
+
+
+def _check_lines(shown: _Shown, now_ms: int) -> list[str]:
+    check = shown.check
+    if check is None or check.fault:
+        return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]
+    lines = [f"End-to-end check: {shown.check_state} (every {length_text(check.interval_ms)})"]
+    lines += [
+        f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"
+        for each in shown.results
+    ]
+    return lines if shown.results else [*lines, f"  {check.url} is checked while the service runs"]
+
+
+def list_kinds(request: Request, _ports: Ports) -> Outcome:
+    """Show the recipes; as JSON with their options, from which a form can be made."""
+    if request.arguments:
+        raise UsageError()
+    if not wants_json(request):
+        lines = [f"{each.kind:<12}{each.help}" for each in RECIPES.values()]
+        return Outcome(
+            text="\n".join(
+                (*lines, "", f"To see the options: {request.program} service add KIND --help")
+            )
+        )
+    kinds: list[Json] = [
+        {
+            "kind": each.kind,
+            "help": each.help,
+            "options": [asdict(one) for one in (*each.options, NODES)],
+        }
+        for each in RECIPES.values()
+    ]
+    return as_json({"kinds": kinds})
+
+
+COMMANDS = (
+    Command(
+        words="service list",
+        handler=list_services,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        options=(JSON,),
+        help="List the services, where they run, and whether they answer clients.",
+        aliases=(Alias(words="service", takes_arguments=False),),
+    ),
+    Command(
+        words="service show",
+        handler=show,
+        needs=Needs.CLUSTER,
+        right=Right.READ,
+        arguments="<name>",
+        options=(JSON,),
+        help="Show a service: its state, end-to-end check, options and resources.",
+    ),
+    Command(
+        words="service kinds",
+        handler=list_kinds,
+        needs=Needs.NOTHING,
+        right=Right.NOTHING,
+        options=(JSON,),
+        help="List the kinds of service that can be added.",
+    ),
+)

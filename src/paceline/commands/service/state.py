@@ -1,0 +1,65 @@
+"""Where a service runs and what its end-to-end check says, now or after waiting for it."""
+
+from collections.abc import Sequence
+
+from paceline.commands.request.contract import Ports
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
+from paceline.commands.service.recipe import Job
+from paceline.display.services import check_text, serving_nodes
+from paceline.model.errors import refusal
+from paceline.model.service_checks import CheckResult, results_of, verdict_of
+from paceline.model.status import ClusterStatus
+
+CHECK_WAIT_MS_MAX = 15_000
+"""The API services notice a new check within two seconds; the rest is for a loaded machine."""
+CHECK_POLL_MS = 300
+
+
+def read_results(ports: Ports) -> dict[str, list[CheckResult]]:
+    """Return the results of all checks by resource. Raises UnreachableError."""
+    from msgspec import convert
+
+    answer = ports.daemon.state("status", with_private=True)
+    return results_of(convert(answer.status, ClusterStatus)) if answer.status else {}
+
+
+def wait_until_running(job: Job, resources: Sequence[str]) -> str:
+    """Wait for the resources, and say where they run. Raises InvalidRequestError if they do not."""
+    request, ports = job.request, job.ports
+
+    def nodes() -> tuple[str, ...]:
+        return serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), resources)
+
+    answer = wait_until_idle(request, ports, wait_limit_ms(request), lambda: bool(nodes()))
+    if found := nodes():
+        return f"Service '{job.name}' is running on {', '.join(found)}."
+    raise refusal(
+        "service-not-running",
+        f"service '{job.name}' is configured, but is not running"
+        + ("" if answer.is_ok else f": {answer.message}"),
+        advice=f"  To see the cause and the fix: {request.program} overview\n"
+        f"  To undo it: {request.program} service remove {job.name}",
+    )
+
+
+def wait_for_check(job: Job, resource: str) -> str:
+    """Wait until the check passes and return a line about it, or warn that it does not."""
+    ports, program = job.ports, job.request.program
+    deadline_ms = ports.monotonic_ms() + CHECK_WAIT_MS_MAX
+    with job.request.waits.saying("The end-to-end check has not passed yet."):
+        while True:
+            verdict = verdict_of(read_results(ports).get(resource, ()))
+            if verdict is not None and not verdict.problem:
+                return f"End-to-end check: {check_text(verdict)}."
+            if ports.monotonic_ms() >= deadline_ms:
+                break
+            ports.pause(CHECK_POLL_MS)
+    if verdict is None:
+        return f"The end-to-end check has no result yet: {program} service show {job.name}"
+    job.request.findings.warn(
+        "check-failed",
+        f"the end-to-end check fails: {check_text(verdict)}. Check that the firewall on each node "
+        "allows this port, and that the service listens on the virtual IP.",
+    )
+    return ""

@@ -1,0 +1,100 @@
+"""The recipe `unit`: any systemd unit, in a group with an optional file system and virtual IP."""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+
+from paceline.commands.service import disk as disks
+from paceline.commands.service.recipe import (
+    ADDRESS,
+    Job,
+    Option,
+    OptionType,
+    Plan,
+    Recipe,
+    create_address,
+    endpoint,
+)
+from paceline.model.errors import refusal
+from paceline.ports.host_calls import InspectHost
+
+_CLUSTER_UNITS = re.compile(
+    r"(paceline.*|pacemaker.*|corosync.*|sbd|dbus|systemd-.*|sshd?)(\.\w+)?"
+)
+"""Units without which a node does not work or cannot be reached. They must run on every node."""
+
+
+def plan(job: Job) -> Plan:
+    """Plan a group of the file system, the virtual IP and the unit."""
+    answers, group = job.answers, ("group", job.name)
+    unit, address, port = (
+        answers["unit"].removesuffix(".service"),
+        answers["address"],
+        answers["port"],
+    )
+    if _CLUSTER_UNITS.fullmatch(unit):
+        raise refusal(
+            "invalid-answer", f"--unit: {unit} must run on every node, outside the cluster"
+        )
+    for node, host in job.inspect(InspectHost(units=(unit,))).items():
+        if not host.units[unit].is_installed:
+            job.error(
+                "not-installed",
+                f"the unit {unit} is not installed on {node}, or is masked",
+                f"Install it there. To check, run on {node}: systemctl cat {unit}",
+            )
+    disk = None
+    if any(answers[name] for name in ("device", "drbd", "directory", "format")):
+        if not answers["directory"]:
+            raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
+        disk = disks.check_disk(job, answers["directory"])
+    monitor = ("op", "monitor", "interval=10s", "timeout=100s")
+    no_check = (
+        "There is no end-to-end check without --address and --port. To add one: "
+        f"{job.request.program} service check add {job.name} URL"
+    )
+    return Plan(
+        resources=disks.disk_resources(job, disk),
+        commands=(
+            *(disks.disk_commands(job, disk) if disk else ()),
+            *((create_address(job, *group),) if address else ()),
+            ("resource", "create", f"{job.name}-unit", f"systemd:{unit}", *monitor, *group),
+        ),
+        check=endpoint(job, "tcp", port) if address and port else "",
+        ports=(int(port),) if port else (),
+        units=(unit,),
+        prepare=partial(disks.prepare_disk, job, disk) if disk else None,
+        notes=() if address and port else (no_check,),
+    )
+
+
+def default_name(answers: Mapping[str, str]) -> str:
+    """Name the service after its unit, as far as an id allows."""
+    return re.sub(r"[^A-Za-z0-9_.-]", "-", answers["unit"].removesuffix(".service"))
+
+
+def after_remove(job: Job) -> Sequence[str]:
+    """Say what was kept."""
+    return (
+        f"The unit {job.answers['unit']} was kept. It does not start at boot.",
+        *disks.kept_data(job),
+    )
+
+
+RECIPE = Recipe(
+    kind="unit",
+    help="Run a systemd unit, optionally with a virtual IP and a file system.",
+    options=(
+        Option(name="unit", help="Name of the systemd unit", is_required=True),
+        replace(ADDRESS, is_required=False),
+        Option(
+            name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
+        ),
+        *disks.OPTIONS,
+        Option(name="directory", help="Mount point of the disk", type=OptionType.PATH),
+    ),
+    plan=plan,
+    default_name=default_name,
+    after_remove=after_remove,
+)

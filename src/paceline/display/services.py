@@ -1,0 +1,42 @@
+"""Services and their end-to-end checks, for `service list`, `service show` and the status."""
+
+from collections.abc import Sequence
+
+from paceline.display.status.view import StatusView, find_resources, primitives
+from paceline.model.identifiers import base_name
+from paceline.model.service_checks import CheckResult
+from paceline.model.serving import is_serving
+
+
+def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]:
+    """Return where the first resource serves, or nothing unless every part of all of them does.
+
+    Of a promotable clone only the promoted instances count.
+    """
+    found: dict[str, set[str]] = {}
+    for name in resources:
+        states = find_resources(view.resources, name)
+        if not states:
+            return ()
+        for state in states:
+            for each in primitives((state,)):
+                nodes = found.setdefault(base_name(each.id), set())
+                nodes.update(
+                    on.node
+                    for on in each.active
+                    if is_serving(each, on, as_promoted=state.is_promotable)
+                )
+    return tuple(sorted(next(iter(found.values())))) if found and all(found.values()) else ()
+
+
+def is_disabled(view: StatusView, resource: str) -> bool:
+    """Say whether a resource, or part of it, was stopped on purpose."""
+    return any(each.is_disabled for each in primitives(find_resources(view.resources, resource)))
+
+
+def check_text(result: CheckResult) -> str:
+    """Return what a node saw, as a clause."""
+    if result.problem:
+        return f"{result.url} fails from {result.node} ({result.problem})"
+    itself = ", which runs it" if result.is_local else ""
+    return f"{result.url} answers from {result.node}{itself}"

@@ -1,0 +1,167 @@
+"""End-to-end checks: what they ask, which nodes run them, and what their results add up to.
+
+One node that does not run the resource checks it. While anyone reports a failure, all such nodes
+do, so that one node's broken network is not taken for an outage. Each keeps its result in a private
+node attribute: every member sees it, and it causes no new plan. Times are milliseconds since 1970
+by the checking node's clock.
+"""
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from urllib.parse import urlsplit
+
+import msgspec
+
+from paceline.model.status import ClusterStatus, NodeKind
+
+RESULT_PREFIX = "paceline-check-"
+"""Followed by the resource's id, this names the attribute that has a node's result."""
+DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
+INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
+RETRY_MS, RETRYING_MS_MAX = 250, 120_000
+"""A failing service is asked more often, for as long as a slow failover takes."""
+DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Target:
+    """A parsed URL. `path` includes the query."""
+
+    scheme: str
+    host: str
+    port: int
+    path: str = "/"
+
+
+def parse_target(url: str) -> Target:
+    """Read the URL of a check. Raises ValueError with the reason."""
+    if not url.isascii() or not url.isprintable() or " " in url:
+        raise ValueError("the URL must be printable ASCII without spaces")
+    parts = urlsplit(url)
+    if parts.scheme not in DEFAULT_PORTS or not parts.hostname:
+        raise ValueError(
+            "use http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or postgresql://ADDRESS[:PORT]"
+        )
+    if "@" in parts.netloc:
+        raise ValueError("a check does not log in: remove the user and password from the URL")
+    port = DEFAULT_PORTS[parts.scheme] if parts.port is None else parts.port
+    if not port:
+        raise ValueError(f"a port from 1 to 65535 is required: {parts.scheme}://ADDRESS:PORT")
+    path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    if path != "/" and not parts.scheme.startswith("http"):
+        raise ValueError(f"a {parts.scheme} check has no path")
+    return Target(scheme=parts.scheme, host=parts.hostname, port=port, path=path)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ServiceCheck:
+    """The check of one resource. One with a `fault` in its settings is not run."""
+
+    resource: str
+    url: str
+    interval_ms: int = INTERVAL_MS
+    timeout_ms: int = TIMEOUT_MS
+    fault: str = ""
+
+
+class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What one node has seen since `since_ms`. `problem` is empty while the service answers.
+
+    `is_local` means that the address was on that node, so the request crossed no network.
+    """
+
+    node: str
+    url: str
+    since_ms: int
+    problem: str = ""
+    is_local: bool = False
+
+
+def results_in(attributes: Iterable[tuple[str, str]]) -> dict[str, list[CheckResult]]:
+    """Return the results among node attributes, by resource. Unreadable ones are left out."""
+    found: dict[str, list[CheckResult]] = {}
+    for name, value in attributes:
+        if name.startswith(RESULT_PREFIX):
+            try:
+                result = msgspec.json.decode(value, type=CheckResult)
+            except msgspec.DecodeError:
+                continue
+            found.setdefault(name.removeprefix(RESULT_PREFIX), []).append(result)
+    return found
+
+
+def checking_nodes(status: ClusterStatus) -> tuple[str, ...]:
+    """Return the members that can run checks, by name."""
+    return tuple(
+        node.name
+        for node in status.nodes
+        if node.kind is NodeKind.MEMBER and node.is_online and not node.is_silent
+    )
+
+
+def results_of(status: ClusterStatus) -> dict[str, list[CheckResult]]:
+    """Return the current results in a status that includes private attributes."""
+    nodes = checking_nodes(status)
+    return results_in(
+        pair for node in status.nodes if node.name in nodes for pair in node.attributes
+    )
+
+
+def verdict_of(results: Sequence[CheckResult]) -> CheckResult | None:
+    """Return the result that counts: the service is up if it answers any other node."""
+    counted = [each for each in results if not each.is_local] or results
+    return min(counted, key=lambda each: (bool(each.problem), each.since_ms), default=None)
+
+
+def choose_checkers(
+    nodes: Sequence[str], holders: Collection[str], results: Sequence[CheckResult], *, is_up: bool
+) -> set[str]:
+    """Return the nodes that run a check now. `holders` run the resource, or part of it.
+
+    A check begins once the resource `is_up`: the wait for its first start is no downtime. A node
+    that reports a failure goes on until it sees the recovery, even if the resource moves there.
+    """
+    if not is_up and not results:
+        return set()
+    others = [node for node in nodes if node not in holders] or list(nodes)
+    failing = {each.node for each in results if each.problem}
+    if failing:
+        return {*others, *failing}
+    # Whoever has a result stays until the first choice has one too, so that there is no gap.
+    reporting = {each.node for each in results}
+    return set(others[:1]) if reporting.issuperset(others[:1]) else {*others[:1], *reporting}
+
+
+class Observer:
+    """Turns one node's requests into its result. Only two failures in a row are a failure."""
+
+    def __init__(self, *, node: str, url: str, before: CheckResult | None = None) -> None:
+        """`before` is what another node has seen so far: the same result keeps its time."""
+        self._node, self._url, self._before = node, url, before
+        self._result: CheckResult | None = None
+        self._failing_since_ms = 0
+
+    def see(
+        self, problem: str, *, is_local: bool, began_ms: int, now_ms: int
+    ) -> CheckResult | None:
+        """Take the outcome of a request, and return the result so far."""
+        is_first_failure = bool(problem) and not self._failing_since_ms
+        self._failing_since_ms = (self._failing_since_ms or began_ms) if problem else 0
+        if not is_first_failure:
+            last = self._result or self._before
+            since_ms = self._failing_since_ms or now_ms
+            if last is not None and bool(last.problem) == bool(problem):
+                since_ms = last.since_ms
+            self._result = CheckResult(
+                node=self._node,
+                url=self._url,
+                since_ms=since_ms,
+                problem=problem,
+                is_local=is_local,
+            )
+        return self._result
+
+    def pause_ms(self, interval_ms: int, now_ms: int) -> int:
+        """Return how long to wait: briefly in a new outage, so that its end is timed well."""
+        is_new = self._failing_since_ms and now_ms - self._failing_since_ms < RETRYING_MS_MAX
+        return min(interval_ms, RETRY_MS) if is_new else interval_ms
