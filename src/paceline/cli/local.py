@@ -13,7 +13,13 @@ from paceline.cli.terminal import LocalTerminal
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports
 from paceline.runtime.progress import SpeakingTerminal
-from paceline.runtime.wiring import make_editor, make_managers, make_ports, make_processors
+from paceline.runtime.wiring import (
+    make_editor,
+    make_managers,
+    make_ports,
+    make_processors,
+    make_ssh,
+)
 
 
 def run_locally(program: str, words: Sequence[str]) -> int:
@@ -50,6 +56,7 @@ def _ports_here(places: Places) -> Ports:
         interrupts=SignalInterrupts(),
         open_editor=lambda: make_editor(environment),
         open_processors=make_processors,
+        open_ssh=lambda: make_ssh(environment, places.session.waits),
         open_managers=lambda: make_managers(environment, places.session.waits),
     )
 

@@ -178,7 +178,7 @@ def parse_places(words: Sequence[str]) -> tuple[Place, ...]:
         elif key != "addr":
             unknown.setdefault(places[-1].name, []).append(key)
         else:
-            address, port = _parse_address(value)
+            address, port = parse_address(value)
             places[-1] = Place(name=places[-1].name, address=address, port=port)
     if unknown:
         raise InvalidRequestError(
@@ -195,11 +195,11 @@ def parse_places(words: Sequence[str]) -> tuple[Place, ...]:
 
 def _parse_old_place(word: str) -> Place:
     """Return a host from pcs 0.9's `NAME[:PORT]`."""
-    name, port = _parse_address(word)
+    name, port = parse_address(word)
     return Place(name=name, port=port)
 
 
-def _parse_address(word: str) -> tuple[str, int]:
+def parse_address(word: str, usual_port: int = PORT) -> tuple[str, int]:
     """Return address and port of `A`, `A:PORT`, `[V6]:PORT`."""
     if word.startswith("[") and "]" in word:
         address, _, rest = word[1:].partition("]")
@@ -209,7 +209,7 @@ def _parse_address(word: str) -> tuple[str, int]:
     else:
         address, port = word, ""
     if not port:
-        return address, PORT
+        return address, usual_port
     if not port.isdecimal() or not 0 < clamped_int(port) <= PORT_MAX:
         raise refusal("bad-port", f"Invalid port number '{port}', use 1..{PORT_MAX}")
     return address, int(port)

@@ -26,6 +26,7 @@ from paceline.ports.node_calls import (
 )
 from paceline.ports.quorum_device import QuorumDeviceTools
 from paceline.ports.sbd import SbdTools
+from paceline.ports.setup import MachineSetup
 
 if TYPE_CHECKING:
     from paceline.cib.access.history import HistoryRights
@@ -284,4 +285,5 @@ class Node:
     booth: BoothTools
     rights: Rights
     past: HistoryStore
+    open_setup: Callable[[], MachineSetup]
     system: HostSystem

@@ -12,6 +12,17 @@ from msgspec import Struct
 from paceline.model.rights import Right
 from paceline.model.ring_record import Seen
 from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
+from paceline.ports.setup_calls import (
+    DisksRead,
+    MachineRead,
+    OpenPorts,
+    PlugsRead,
+    PowerRead,
+    ReadDisks,
+    ReadMachine,
+    ReadPlugs,
+    ReadPower,
+)
 
 INSTANCE_LENGTH_MAX = 128
 """The name of one file among several of a kind."""
@@ -552,6 +563,11 @@ NodeRequest = (
     | HandleDeviceKeys
     | ReadSbd
     | ReadStatus
+    | ReadMachine
+    | ReadDisks
+    | OpenPorts
+    | ReadPlugs
+    | ReadPower
     | MeasureStandstill
     | ReadRing
     | InspectHost
@@ -572,6 +588,10 @@ NodeAnswer = (
     | DeviceKeysHandled
     | SbdRead
     | StatusRead
+    | MachineRead
+    | DisksRead
+    | PlugsRead
+    | PowerRead
     | StandstillMeasured
     | RingRead
     | HostInspected
@@ -605,6 +625,11 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("device-keys", HandleDeviceKeys, DeviceKeysHandled, Right.EVERYTHING),
     ("sbd", ReadSbd, SbdRead, Right.READ),
     ("status", ReadStatus, StatusRead, Right.EVERYTHING),
+    ("machine", ReadMachine, MachineRead, Right.EVERYTHING),
+    ("disks", ReadDisks, DisksRead, Right.EVERYTHING),
+    ("open-ports", OpenPorts, Done, Right.EVERYTHING),
+    ("fence-plugs", ReadPlugs, PlugsRead, Right.EVERYTHING),
+    ("fence-status", ReadPower, PowerRead, Right.EVERYTHING),
     ("standstill", MeasureStandstill, StandstillMeasured, Right.READ),
     ("ring", ReadRing, RingRead, Right.READ),
     ("inspect-host", InspectHost, HostInspected, Right.READ),

@@ -59,6 +59,8 @@ from paceline.ports.node_calls import (
     TryDatagrams,
 )
 from paceline.ports.quorum_device import QuorumDeviceTools
+from paceline.ports.setup import MachineSetup
+from paceline.ports.setup_calls import OpenPorts, ReadDisks, ReadMachine, ReadPlugs, ReadPower
 from paceline.runtime.history_ports import answer_peer
 
 PORT_MAX = 65_535
@@ -119,6 +121,8 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return _read_sbd(request, node)
         case ReadStatus():
             return _read_status(request, node)
+        case ReadMachine() | ReadDisks() | OpenPorts() | ReadPlugs() | ReadPower():
+            return _set_up(request, node.open_setup())
         case MeasureStandstill():
             return node.look.measure_standstill(request.for_ms)
         case ReadRing():
@@ -136,6 +140,29 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             for address in request.addresses:
                 _check_address(address)
             return node.look.try_datagrams(request)
+        case _:
+            assert_never(request)
+
+
+def _set_up(
+    request: ReadMachine | ReadDisks | OpenPorts | ReadPlugs | ReadPower, setup: MachineSetup
+) -> NodeAnswer:
+    match request:
+        case ReadMachine():
+            _check_count(len(request.ports))
+            return setup.read_machine(request.ports)
+        case ReadDisks():
+            _check_count(len(request.paths))
+            return setup.read_disks(request.paths)
+        case OpenPorts():
+            _check_count(len(request.ports))
+            setup.open_ports(request.ports)
+            return Done()
+        case ReadPlugs():
+            _check_count(len(request.uuids) + len(request.names))
+            return setup.read_plugs(request)
+        case ReadPower():
+            return setup.read_power(request)
         case _:
             assert_never(request)
 

@@ -32,6 +32,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.node import Node
     from paceline.ports.processors import Processors
     from paceline.ports.report_files import ReportFiles
+    from paceline.ports.setup import MachineSetup, Ssh
     from paceline.runtime.peer_client import NodePeers
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
@@ -109,9 +110,24 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         cluster_text=StatusProgram(environment),
         booth=BoothProgram(environment, waits),
         past=make_history(environment),
+        open_setup=lambda: make_setup(environment),
         system=LocalSystem(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
+
+
+def make_setup(environment: Mapping[str, str]) -> "MachineSetup":
+    """Return what `init` examines and prepares on this machine."""
+    from paceline.adapters.setup.machine import LocalMachineSetup
+
+    return LocalMachineSetup(environment)
+
+
+def make_ssh(environment: Mapping[str, str], waits: Waits) -> "Ssh":
+    """Return the user's ssh client, for commands that run in place."""
+    from paceline.adapters.setup.ssh import SshClient
+
+    return SshClient(environment, waits)
 
 
 def make_checkpoints(environment: Mapping[str, str]) -> "Checkpoints":

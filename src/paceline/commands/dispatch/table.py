@@ -164,6 +164,8 @@ MODULES: Mapping[str, str] = {
     "pcsd status": "cluster.services",
     "pcsd sync-certificates": "cluster.files",
     "host": "host",
+    "host call": "init.call",
+    "init": "init.command",
     "node": "node",
     "alert": "alert",
     "alert mail": "alert_ready",
@@ -214,6 +216,7 @@ GROUPS: Mapping[str, Mapping[str, str]] = {
         "release": "Confirm that a resource is stopped if the cluster cannot check.",
     },
     "Set up a cluster": {
+        "init": "Create a fenced cluster in one guided step, or add a node.",
         "install": "Prepare this machine to be a node (the packages do this).",
         "host": "Authenticate hosts to each other.",
         "cluster": "Create, start and stop the cluster; add and remove nodes.",

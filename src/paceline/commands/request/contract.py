@@ -29,6 +29,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.peers import Peers
     from paceline.ports.processors import Processors
     from paceline.ports.report_files import ReportFiles
+    from paceline.ports.setup import Ssh
 
 
 class Style(StrEnum):
@@ -168,6 +169,10 @@ def _no_managers() -> "Managers":
     raise refusal("no-managers", "this command must be run as root on the node itself")
 
 
+def _no_ssh() -> "Ssh":
+    raise refusal("no-ssh", "this command must be run as root on the node itself")
+
+
 def _no_editor() -> "Editor":
     raise refusal("no-editor", "cannot open an editor without a terminal")
 
@@ -206,6 +211,7 @@ class Ports:
     open_editor: Callable[[], "Editor"] = _no_editor
     open_processors: Callable[[], "Processors"] = _one_processor
     open_managers: Callable[[], "Managers"] = _no_managers
+    open_ssh: Callable[[], "Ssh"] = _no_ssh
 
 
 Handler = Callable[[Request, Ports], Outcome]

@@ -81,6 +81,24 @@ def ask_secret(request: Request, ports: Ports, option: str, question: str) -> st
     return line
 
 
+def ask_secrets(request: Request, ports: Ports, option: str, questions: Sequence[str]) -> list[str]:
+    """Like `ask_secret` for several secrets, which are often the same.
+
+    The file has one line for all, or one for each. On a terminal, Enter repeats the last one.
+    """
+    path = request.value(option)
+    if path is None:
+        secrets = [ask_secret(request, ports, option, questions[0])]
+        for question in questions[1:]:
+            secrets.append(request.ask(f"{question} [the same]: ", True) or secrets[-1])
+        return secrets
+    lines = [line.removesuffix("\r") for line in ports.files.read(path).rstrip("\r\n").split("\n")]
+    if not all(lines) or len(lines) not in (1, len(questions)):
+        each = f", or {len(questions)} lines with one each" * (len(questions) > 1)
+        raise refusal("invalid-answer", f"{path} must have one line with the password{each}")
+    return lines * (len(questions) // len(lines))
+
+
 def _ask_until_valid(
     request: Request, prompt: str, default: str, problem_of: Callable[[str], str]
 ) -> str:

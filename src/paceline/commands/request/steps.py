@@ -15,6 +15,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import edit_cib
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.secret_names import MASK, is_password
+from paceline.model.secret_word import SECRET_WORD
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
@@ -80,7 +81,11 @@ def command_line(words: Sequence[str], program: str = "pcs") -> str:
 
     def shown(word: str) -> str:
         name, _, value = word.partition("=")
-        return f"{name}={MASK}" if is_password(name, value) else shlex.quote(word)
+        return (
+            f"{name}={MASK}"
+            if is_password(name, value) and value != SECRET_WORD
+            else shlex.quote(word)
+        )
 
     return " ".join((program, *map(shown, words)))
 

@@ -76,6 +76,7 @@ class Host:
             booth=absent,
             rights=absent,
             past=absent,
+            open_setup=absent,
             system=absent,
         )
 

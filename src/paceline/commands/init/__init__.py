@@ -1,0 +1,14 @@
+"""`paceline init`: from machines with only the package to a running, fenced cluster.
+
+Begin with `command`, which has the order of the steps. There is no progress file: each run finds
+out from the machines what is already done.
+
+    nodes          the nodes as named on the command line, and what they say about themselves
+    access         reach each machine (in place, by token, by ssh or by password); authenticate
+    call           the other end of a call through ssh
+    membership     refuse machines of another cluster; recognize an earlier run
+    network        the firewall, `doctor`, and Corosync's ports
+    quorum_device  the third vote
+    fencing        choose, check, configure and test fencing
+    summary        the web UI's address, and the remaining risks
+"""

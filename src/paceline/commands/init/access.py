@@ -1,0 +1,278 @@
+"""Reach each machine without changing it, and authenticate the machines once they are accepted.
+
+This machine is asked in place, and one that is already authenticated with its token. Any other is
+asked through ssh, or else with a token from a password. That token is only borrowed, and always
+revoked again, so a dry run or a refused machine leaves nothing behind.
+"""
+
+from collections.abc import Sequence
+from functools import partial
+from ipaddress import ip_interface
+
+import msgspec
+
+from paceline.commands.init.call import CallResult
+from paceline.commands.init.nodes import Machine
+from paceline.commands.peers.introducing import introduce
+from paceline.commands.peers.trouble import report_problem
+from paceline.commands.request.contract import Ports, Request, UsageError
+from paceline.commands.request.questions import ask_secret
+from paceline.commands.request.steps import Steps
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.node_name import find_name
+from paceline.model.plain_text import one_line
+from paceline.ports.node_calls import (
+    CALLS,
+    ControlServices,
+    Done,
+    IssueTokens,
+    KnownHost,
+    NodeFacts,
+    NodeRequest,
+    PeersSeen,
+    ProbePeers,
+    ReadFacts,
+    ReadServices,
+    RevokeTokens,
+    Service,
+    ServiceAction,
+    ServicesRead,
+    TokensIssued,
+)
+from paceline.ports.peers import AnswerT, Greeting, PeerProblem, Place, Trouble
+from paceline.ports.setup_calls import MachineRead, ReadMachine
+
+CALL_MS_MAX = 180_000
+"""Looking for a UUID among a hypervisor's machines takes the longest."""
+_START_API = ("systemctl", "enable", "--now", "paceline-api")
+_CALL_NAMES = {request: name for name, request, _, _ in CALLS}
+_NOT_FOUND = 127
+_HOLDER_BYTES = 4
+
+
+class Access:
+    """The way to each machine."""
+
+    def __init__(self, request: Request, ports: Ports, steps: Steps) -> None:
+        """Begin with none. Raises UsageError."""
+        if request.has("ssh-user") and (request.has("user") or request.has("password-file")):
+            raise UsageError("--ssh-user cannot be used with --user or --password-file")
+        self._request, self._ports, self._steps = request, ports, steps
+        self._peers = ports.open_peers()
+        self._ssh_user = request.value("ssh-user") or "root"
+        self._places: dict[str, Place] = {}
+        self._by_ssh: set[str] = set()
+        self._borrowed: dict[str, KnownHost] = {}
+        # A holder of its own, so that revoking it can never hit the token of a real node.
+        self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
+        self._password = ""
+        self.local = ""
+        """This machine's name among the nodes."""
+
+    def find_local(self, places: Sequence[Place]) -> None:
+        """Note which of the nodes this machine is. Raises InvalidRequestError if it is none."""
+        found = [place for place in places if self._peers.is_local(place.name)]
+        if not found:
+            look = self._ports.open_node().look
+            interfaces = look.facts(()).interfaces
+            own = {str(ip_interface(text).ip) for each in interfaces for text in each.addresses}
+            found = [at for at in places if own & set(look.resolve(at.address or at.name))]
+        if not found:
+            raise refusal(
+                "not-a-node",
+                f"this machine ({self._peers.local_name()}) is not one of the nodes",
+                advice="  run the command on one of them",
+            )
+        self.local = found[0].name
+
+    def connect(self, places: Sequence[Place]) -> None:
+        """Find a way to each machine. Raises InvalidRequestError."""
+        self._places |= {place.name: place for place in places}
+        missing = self._without_token([place for place in places if place.name != self.local])
+        if not (self._request.has("user") or self._request.has("password-file")):
+            missing = [place for place in missing if not self._try_ssh(place)]
+        if missing:
+            self._log_in(missing)
+
+    def examine(self, names: Sequence[str], ports: tuple[str, ...]) -> dict[str, Machine]:
+        """Return what the machines say about themselves. `ports` are looked up in the firewall."""
+        facts = self.get_each(names, ReadFacts(), NodeFacts)
+        found = self.get_each(names, ReadMachine(ports=ports), MachineRead)
+        return {name: Machine(name=name, facts=facts[name], has=found[name]) for name in names}
+
+    def ask_each(
+        self, names: Sequence[str], call: NodeRequest, answer: type[AnswerT]
+    ) -> dict[str, AnswerT | PeerProblem]:
+        """Make the same call to several machines."""
+        direct = [name for name in names if name not in self._by_ssh]
+        asked = [(self._peers.local_name() if n == self.local else n, call) for n in direct]
+        hosts = tuple(self._borrowed.values())
+        coming = self._peers.ask(asked, answer, hosts=hosts, wait_ms_max=CALL_MS_MAX)
+        found = {name: self._ask_by_ssh(name, call, answer) for name in names if name not in direct}
+        found |= {name: done for name, (_, done) in zip(direct, coming, strict=True)}
+        return {name: found[name] for name in names}
+
+    def get_each(
+        self, names: Sequence[str], call: NodeRequest, answer: type[AnswerT]
+    ) -> dict[str, AnswerT]:
+        """Like `ask_each`, but raise InvalidRequestError unless all answer."""
+        found = self.ask_each(names, call, answer)
+        failed = [
+            report_problem(n, one) for n, one in found.items() if isinstance(one, PeerProblem)
+        ]
+        if failed:
+            raise InvalidRequestError(*failed)
+        return {name: one for name, one in found.items() if not isinstance(one, PeerProblem)}
+
+    def get(self, name: str, call: NodeRequest, answer: type[AnswerT]) -> AnswerT:
+        """Return one machine's answer. Raises InvalidRequestError."""
+        return self.get_each((name,), call, answer)[name]
+
+    def authenticate(self, machines: Sequence[Machine]) -> None:
+        """Start the API services, and let all machines that were connected manage each other."""
+        for machine in machines:
+            state = next(s for s in machine.facts.services if s.service is Service.NODE_SERVICE)
+            if (state.active, state.enabled) != ("active", "enabled"):
+                start = partial(self._start_api, machine.name)
+                self._steps.do(f"{machine.name}: {' '.join(_START_API)}", start)
+        is_known = find_name(self.local, (host.name for host in self._peers.known_hosts()))
+        if is_known and not (self._by_ssh or self._borrowed):
+            return
+        words = [word for place in self._places.values() for word in _host_words(place)]
+        remark = "    # with tokens from ssh" if self._by_ssh else ""
+        self._steps.do(f"pcs host auth {' '.join(words)}{remark}", self._introduce)
+
+    def release(self) -> None:
+        """Revoke the tokens that were only borrowed."""
+        revoke = RevokeTokens(holders=(self._holder,))
+        for name, done in self.ask_each(tuple(self._borrowed), revoke, Done).items():
+            if isinstance(done, PeerProblem):
+                message = f"a token was left on {name}; run there: pcs pcsd deauth {self._holder}"
+                self._request.findings.warn("token-not-revoked", message)
+        self._borrowed.clear()
+
+    def _without_token(self, places: Sequence[Place]) -> list[Place]:
+        answers = self.ask_each([place.name for place in places], ReadServices(), ServicesRead)
+        missing = []
+        for place in places:
+            answer = answers[place.name]
+            if isinstance(answer, PeerProblem) and answer.trouble is Trouble.OTHER_KEY:
+                raise InvalidRequestError(report_problem(place.name, answer))
+            if isinstance(answer, PeerProblem):
+                missing.append(place)
+        return missing
+
+    def _try_ssh(self, place: Place) -> bool:
+        host = place.address or place.name
+        done = self._ports.open_ssh().run(self._ssh_user, host, ("sh", "-c", "command -v paceline"))
+        if done.status == 0:
+            self._by_ssh.add(place.name)
+            self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}")
+            return True
+        if done.status in (1, _NOT_FOUND) and not done.err.strip():
+            advice = f"  on {place.name}:  apt install ./paceline_*.deb"
+            raise refusal(
+                "not-installed", f"{place.name}: Paceline is not installed", advice=advice
+            )
+        why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err)})"
+        if self._request.has("ssh-user"):
+            advice = f"  this must work without a prompt:  ssh {self._ssh_user}@{host} true"
+            raise refusal("ssh-failed", why, advice=advice)
+        self._request.progress(why)
+        return False
+
+    def _ask_by_ssh(
+        self, name: str, call: NodeRequest, answer: type[AnswerT]
+    ) -> AnswerT | PeerProblem:
+        words = ("paceline", "host", "call", _CALL_NAMES[type(call)])
+        out = self._run_by_ssh(name, words, msgspec.json.encode(call) + b"\n")
+        try:  # A login script may have printed something first.
+            result = msgspec.json.decode(out.strip().rpartition("\n")[2], type=CallResult)
+            if (refused := result.refused) is None:
+                return msgspec.json.decode(result.answer, type=answer)
+        except msgspec.DecodeError as error:
+            message = f"{name}: '{' '.join(words)}' printed no valid answer"
+            raise refusal("ssh-failed", message) from error
+        return PeerProblem(trouble=Trouble.REFUSED_CALL, code=refused.code, detail=refused.message)
+
+    def _run_by_ssh(self, name: str, words: Sequence[str], stdin: bytes = b"") -> str:
+        host = self._places[name].address or name
+        done = self._ports.open_ssh().run(self._ssh_user, host, words, stdin)
+        if done.status != 0:
+            said = done.err.strip().rpartition("\n")[2]
+            raise refusal(
+                "ssh-failed",
+                f"{name}: '{' '.join(words)}' failed through ssh: {said}",
+                advice="  check that all machines have the same release:  paceline --version",
+            )
+        return done.out
+
+    def _log_in(self, places: Sequence[Place]) -> None:
+        request, user = self._request, self._request.value("user") or "hacluster"
+        greetings = [self._greet(place) for place in places]
+        names = ", ".join(place.name for place in places)
+        self._password = self._password or ask_secret(
+            request, self._ports, "password-file", f"Password of {user} on {names}"
+        )
+        answers = self._peers.authenticate(
+            greetings, user=user, password=self._password, holder=self._holder
+        )
+        for place, (greeting, answer) in zip(places, answers, strict=True):
+            if isinstance(answer, PeerProblem):
+                request.findings.add(report_problem(place.name, answer))
+            else:
+                self._borrowed[place.name] = _known_host(place, answer.token, greeting.fingerprint)
+        request.findings.refuse_if_errors()
+
+    def _greet(self, place: Place) -> Greeting:
+        ((_, greeting),) = self._peers.greet([place])
+        if isinstance(greeting, PeerProblem):
+            raise InvalidRequestError(report_problem(place.name, greeting))
+        return greeting
+
+    def _start_api(self, name: str) -> None:
+        if name in self._by_ssh:
+            self._run_by_ssh(name, _START_API)
+            return
+        for action in (ServiceAction.ENABLE, ServiceAction.START):
+            self.get(name, ControlServices(action=action, services=(Service.NODE_SERVICE,)), Done)
+
+    def _introduce(self) -> None:
+        hosts = {host.name: host for host in self._peers.known_hosts()}
+        own_key = self._verified_key(self.local)
+        hosts[self.local] = _known_host(self._places[self.local], "", own_key)
+        keys = {name: self._verified_key(name) for name in sorted(self._by_ssh)}
+        issue = IssueTokens(holders=(self._holder,), keys=(own_key,))
+        for name, issued in self.get_each(tuple(keys), issue, TokensIssued).items():
+            for _, token in issued.tokens:
+                self._borrowed[name] = _known_host(self._places[name], token, keys[name])
+        hosts |= self._borrowed
+        self._by_ssh.clear()
+        chosen = [host for name, host in hosts.items() if find_name(name, self._places)]
+        introduce(self._request, self._peers, chosen)  # It gives this node lasting tokens too.
+        self.release()
+        self._request.findings.refuse_if_errors()
+
+    def _verified_key(self, name: str) -> str:
+        """Return the key on a machine's port 2224, if the machine confirms that it is its own."""
+        place = self._places[name]
+        greeting = self._greet(place)
+        probe = ProbePeers(targets=((name, "127.0.0.1", place.port),))
+        if self.get(name, probe, PeersSeen).seen[0].key != greeting.fingerprint:
+            raise refusal(
+                "other-key",
+                f"{name}: another machine answers at {greeting.address} port {place.port}/tcp",
+                advice=f"  check the address:  getent hosts {name}",
+            )
+        return greeting.fingerprint
+
+
+def _known_host(place: Place, token: str, key: str) -> KnownHost:
+    address = place.address or place.name
+    return KnownHost(
+        name=place.name, address=address, port=place.port, token=token, fingerprint=key
+    )
+
+
+def _host_words(place: Place) -> tuple[str, ...]:
+    return (place.name, f"addr={place.address}") if place.address else (place.name,)

@@ -1,0 +1,269 @@
+"""`paceline init NODE...` and `paceline init --add NODE`: the steps, in their order.
+
+    reach the machines -> refuse foreign ones -> firewall -> authenticate -> doctor
+        -> ask for fencing and check it -> set up -> start -> configure fencing -> test -> summary
+
+Every answer is checked before the cluster is set up, so a wrong one leaves no cluster behind.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+from paceline.commands.init import network, quorum_device
+from paceline.commands.init.access import Access
+from paceline.commands.init.call import check_root
+from paceline.commands.init.fencing import choice
+from paceline.commands.init.fencing.plan import FencingPlan, Site, Words, configure
+from paceline.commands.init.fencing.testing import never_fenced, offer_test
+from paceline.commands.init.membership import Stage, stage_of_added, stage_of_new
+from paceline.commands.init.nodes import Machine, NamedNode, parse_nodes
+from paceline.commands.init.summary import summary
+from paceline.commands.peers.members import cluster_names, read_cluster_conf
+from paceline.commands.quorum.device_on_nodes import device_of
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line, step_failure
+from paceline.model.errors import refusal
+from paceline.model.node_name import find_name
+from paceline.model.rights import Right
+from paceline.ports.node_calls import DestroyCluster, Done, Service
+from paceline.replica.member.settings import read_settings
+
+START_S_MAX = 180
+NAME_LENGTH_MAX = 32
+"""GFS2 accepts no longer cluster name."""
+_SETUP_CHOICES = ("No addresses specified", "Timers")
+"""What is shown of `cluster setup`. The rest, such as "Destroying cluster", would only alarm."""
+_WAIT = f"--wait={START_S_MAX}"
+
+
+def init(request: Request, ports: Ports) -> Outcome:
+    """Create a cluster or add a node, beginning wherever an earlier run ended."""
+    added = request.value("add")
+    nodes = parse_nodes(request, (*([] if added is None else [added]), *request.arguments))
+    if added is None and len(nodes) < 2:
+        raise UsageError("name at least two nodes", shows_usage=True)
+    if added is not None and (len(nodes) > 1 or request.has("name") or request.has("qdevice")):
+        raise UsageError("--add takes one node, and neither --name nor --qdevice")
+    choice.check_options(request)
+    check_root(request)
+    steps = Steps(request, ports)
+    access = Access(request, ports, steps)
+    site = Site(
+        request=request, ports=ports, steps=steps, access=access, machines={},
+        targets=tuple(node.name for node in nodes), has_quorum_device=False,
+        is_adding=added is not None,
+    )  # fmt: skip
+    try:
+        return Outcome(text=_add(site, nodes[0]) if site.is_adding else _create(site, nodes))
+    finally:
+        with ports.interrupts.deferred():
+            access.release()
+
+
+def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
+    request, steps = site.request, site.steps
+    site = _examine(site, nodes)
+    machines = tuple(site.machines.values())
+    stage = stage_of_new(machines, request.value("name"))
+    _prepare(site, machines, stage)
+    is_new, is_enabled = stage is not Stage.MEMBER, True
+    if is_new:
+        network.run_doctor(request, steps, site.nodes)
+    else:
+        request.progress(f"The cluster '{machines[0].facts.cluster_name}' is already set up.")
+        if _start(site, machines) and steps.is_dry_run:
+            return f"Fencing can be examined only while the cluster runs.\n{DRY_RUN_NOTICE}"
+        site, is_enabled = _with_cluster(site)
+    has_device, host = site.has_quorum_device, request.value("qdevice")
+    site = replace(site, has_quorum_device=has_device or host is not None)
+    plan, more = choice.plan_fencing(site, is_enabled=is_enabled)
+    if has_device and host is not None:
+        request.progress("The cluster already has a quorum device. Not used: --qdevice.")
+    host = None if has_device else plan.quorum_host or host
+    if host is not None:
+        quorum_device.check_host(request, steps, site.access, host, machines)
+    if plan.before_start and not is_new:
+        _check_no_services(site)
+    plan.before_setup()
+    if is_new:
+        _set_up(site, nodes)
+    elif plan.before_start:
+        steps.run("cluster", "stop", "--all")
+    if host is not None:
+        quorum_device.add_device(steps, host, len(nodes))
+    if plan.before_start:
+        plan.before_start()
+    if is_new or plan.before_start:
+        _start_nodes(steps, ("--all",))
+    return _finish(site, plan, more, site.nodes, is_enabled=is_enabled)
+
+
+def _add(site: Site, node: NamedNode) -> str:
+    request, steps = site.request, site.steps
+    members = cluster_names(site.ports)
+    site.ports.cib.read()  # Refuse at once if the cluster is not running.
+    node = replace(node, name=find_name(node.name, members) or node.name)
+    named = {name: NamedNode(name=name) for name in members} | {node.name: node}
+    site = _examine(replace(site, targets=(node.name,)), tuple(named.values()))
+    new, member = site.machines[node.name], site.machines[site.access.local]
+    stage = stage_of_added(new, member)
+    _prepare(site, (new,), stage)
+    if stage is not Stage.MEMBER:
+        network.run_doctor(request, steps, site.nodes)
+        if not steps.is_dry_run:
+            network.check_corosync_ports(site.ports, new, member)
+    site, is_enabled = _with_cluster(site)
+    plan, more = choice.plan_fencing(site, is_enabled=is_enabled)
+    if plan.before_start:
+        plan.before_start()
+    if stage is Stage.MEMBER:
+        _start(site, (new,))
+    else:
+        with site.ports.interrupts.deferred():
+            steps.run("cluster", "node", "add", *node.words, "--enable")
+        _start_nodes(steps, (node.name,))
+    return _finish(
+        site, plan, [*more, *_without_race_delay(site)], (node.name,), is_enabled=is_enabled
+    )
+
+
+def _examine(site: Site, nodes: Sequence[NamedNode]) -> Site:
+    places = [node.place for node in nodes]
+    site.access.find_local(places)
+    site.access.connect(places)
+    names = [node.name for node in nodes]
+    return replace(site, machines=site.access.examine(names, network.NODE_PORTS))
+
+
+def _prepare(site: Site, machines: Sequence[Machine], stage: Stage) -> None:
+    """Make the accepted machines reachable, and clear what is in the way of a setup."""
+    steps, access = site.steps, site.access
+    network.offer_ports(site.request, steps, access, machines)
+    # This node goes last: its certificate is what opens the others.
+    for machine in sorted(machines, key=lambda each: each.name == access.local):
+        if stage is Stage.INTERRUPTED and machine.facts.is_in_cluster:
+            steps.do(
+                f"{machine.name}: pcs cluster destroy    # what an interrupted setup has left",
+                partial(access.get, machine.name, DestroyCluster(), Done),
+            )
+    access.authenticate(machines)
+    network.stop_example_corosync(steps, access, machines)
+
+
+def _with_cluster(site: Site) -> tuple[Site, bool]:
+    """Return the site as the running cluster has it, and whether fencing is switched on."""
+    document = site.ports.cib.read().document
+    has_device = device_of(read_cluster_conf(site.ports)) is not None
+    site = choice.with_cluster(replace(site, has_quorum_device=has_device), document)
+    return site, read_settings(document, site.ports.now_ms()).is_fencing_on
+
+
+def _check_no_services(site: Site) -> None:
+    primitives = read_cib(site.ports).iterfind("configuration/resources//primitive")
+    if any(each.get("class") != "stonith" for each in primitives):
+        raise refusal(
+            "restart-needed",
+            "this fencing method needs a restart of the cluster, which would stop its resources",
+            advice="  set it up one node at a time, as the manual's page 'Fencing' describes",
+        )
+
+
+def _set_up(site: Site, nodes: Sequence[NamedNode]) -> None:
+    usual = f"cluster-{nodes[0].name.partition('.')[0].replace(':', '-')}"[:NAME_LENGTH_MAX]
+    name = site.request.options.get("name", usual)
+    words = ("cluster", "setup", name, *(word for node in nodes for word in node.words), "--enable")
+
+    def run_quietly() -> None:
+        with site.ports.interrupts.deferred():
+            result = site.steps.read(*words)
+        if not result.is_ok:
+            raise step_failure(words, result)
+        choices = [line for line in result.out.splitlines() if line.startswith(_SETUP_CHOICES)]
+        for line in (*result.err.splitlines(), *choices):
+            site.request.progress(f"  {line}")
+
+    site.steps.do(command_line(words), run_quietly)
+
+
+def _start(site: Site, machines: Sequence[Machine]) -> bool:
+    """Enable and start the nodes that need it; say whether any was stopped."""
+    states = {
+        machine.name: next(s for s in machine.facts.services if s.service is Service.PACELINE)
+        for machine in machines
+    }
+    if disabled := [name for name, state in states.items() if state.enabled != "enabled"]:
+        site.steps.run("cluster", "enable", *disabled)
+    if stopped := [name for name, state in states.items() if state.active != "active"]:
+        _start_nodes(site.steps, stopped)
+    return bool(stopped)
+
+
+def _start_nodes(steps: Steps, which: Sequence[str]) -> None:
+    words = ("cluster", "start", *which, _WAIT)
+    if not (result := steps.attempt(*words)).is_ok:
+        advice = (
+            "  find the cause with 'pcs doctor'. Then run this command again: it continues here"
+        )
+        raise step_failure(words, result, advice)
+
+
+def _without_race_delay(site: Site) -> list[Words]:
+    """Three nodes have no fence race, so the delay that `init` gave two would only cost time."""
+    return [
+        ("stonith", "update", device.id, "pcmk_delay_base=")
+        for device in (() if site.has_fence_race else site.devices)
+        if device.id.startswith("fence-")
+        and (device.find_special("pcmk_delay_base") or "").startswith(f"{site.nodes[0]}:")
+        and ";" not in (device.find_special("pcmk_delay_base") or "")
+    ]
+
+
+def _finish(
+    site: Site, plan: FencingPlan, more: Sequence[Words], nodes: Sequence[str], *, is_enabled: bool
+) -> str:
+    configure(site, plan, more)
+    if ("property", "set", f"stonith-enabled={str(not is_enabled).lower()}") in more:
+        is_enabled = not is_enabled
+    if site.steps.is_dry_run:
+        is_running = site.machines[site.access.local].facts.is_active(Service.PACELINE)
+        if is_enabled:
+            offer_test(site, never_fenced(site, nodes) if is_running else nodes, plan.unconfirmed)
+        return DRY_RUN_NOTICE
+    plan.verify()
+    if is_enabled:
+        offer_test(site, never_fenced(site, nodes), plan.unconfirmed)
+    elif site.request.value("test-fencing") in ("", "yes"):
+        site.request.findings.warn("not-tested", "fencing is switched off, so it was not tested")
+    site.steps.read("status", "wait", f"{START_S_MAX}s")
+    return summary(site, never_fenced(site, site.nodes) if is_enabled else ())
+
+
+COMMANDS = (
+    Command(
+        words="init",
+        handler=init,
+        needs=Needs.CLUSTER,
+        right=Right.ROOT,
+        is_in_place=True,
+        arguments="(<node> [addr=<address>]...)... | --add <node> [addr=<address>]...",
+        options=(
+            "add=<node>", "name", "dry-run",
+            "ssh-user=<user>", "user=<user>", "password-file=<file>", "open-ports[=yes|no]",
+            f"fencing={'|'.join(choice.METHODS)}",
+            "fence-address=<address>|<node>=<address>,...", "fence-user=<user>",
+            "fence-password-file=<file>", "fence-key=<file>", "fence-plug=<node>=<plug>,...",
+            "fence-insecure[=yes|no]", "fence-delay=<seconds>",
+            "sbd-disks=<path>,...", "overwrite-disks[=yes|no]", "watchdog=<path>",
+            "qdevice=<host>", "test-fencing[=yes|no]",
+        ),
+        help="Create a fenced cluster from machines that have only Paceline, or add a node.",
+        details="Run it as root on one of the nodes. It reaches the others with your ssh access, "
+        "or else with the password of hacluster. It checks them, offers to open the firewall, "
+        "finds their means of fencing, checks each login, and then sets the cluster up and enables "
+        "it at boot. It asks for what it cannot find out; without a terminal, each answer is an "
+        "option. The file of --fence-password-file has one line, or one for each device. It "
+        "prints each command that it runs, and can be repeated: it continues where it stopped.",
+    ),
+)  # fmt: skip

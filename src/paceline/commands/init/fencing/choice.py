@@ -1,0 +1,135 @@
+"""Find out what fencing the cluster has and what the machines offer, and let the user choose."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
+from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
+from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
+from paceline.commands.init.fencing.power import plan_power
+from paceline.commands.init.fencing.sbd import find_shared_disks, plan_sbd
+from paceline.commands.init.fencing.watchdog import plan_watchdog
+from paceline.commands.init.nodes import Machine
+from paceline.commands.request.contract import Request
+from paceline.commands.request.questions import ask_value
+from paceline.model.errors import refusal
+from paceline.model.identifiers import NodeName
+from paceline.replica.member.settings import read_settings
+
+_POWER_OPTIONS = ("fence-address", "fence-user", "fence-password-file", "fence-delay")
+METHODS: Mapping[str, tuple[str, ...]] = {
+    **{name: (*_POWER_OPTIONS, *kind.options) for name, kind in POWER_KINDS.items()},
+    "sbd": ("sbd-disks", "overwrite-disks", "watchdog", "fence-delay"),
+    "watchdog": ("watchdog",),
+    "none": (),
+}
+"""The values of --fencing, each with the options that belong to it."""
+_OPTIONS = tuple(dict.fromkeys(option for options in METHODS.values() for option in options))
+
+
+def check_options(request: Request) -> None:
+    """Refuse a wrong --fencing, or options of another method, before any machine is asked."""
+    if request.has("fencing"):
+        _check_options(request, ask_value(request, "fencing", "Method", choices=tuple(METHODS)))
+
+
+def _check_options(request: Request, method: str) -> None:
+    if alien := [f"--{o}" for o in _OPTIONS if request.has(o) and o not in METHODS[method]]:
+        raise refusal(
+            "invalid-answer", f"{', '.join(alien)} cannot be used with --fencing {method}"
+        )
+
+
+def with_cluster(site: Site, document: bytes) -> Site:
+    """Return the site with the running cluster's devices, and only the targets that have none."""
+    configuration = read_configuration(document)
+    watchdog_ms = read_settings(document, site.ports.now_ms()).watchdog_timeout_ms
+
+    def is_covered(node: str) -> bool:
+        is_watched = watchdog_ms and site.machines[node].facts.watchdog_ms
+        return bool(is_watched or levels_for(configuration, NodeName(node), ()))
+
+    return replace(
+        site,
+        targets=tuple(node for node in site.targets if not is_covered(node)),
+        devices=read_devices(configuration),
+        used_ids=frozenset(each.get("id", "") for each in parse_cib(document).iter()),
+        watchdog_fencing_ms=watchdog_ms,
+    )
+
+
+def plan_fencing(site: Site, *, is_enabled: bool) -> tuple[FencingPlan, list[Words]]:
+    """Return the plan, and the command that switches fencing on or off if that is needed."""
+    request = site.request
+    is_chosen = request.has("fencing") or (request.is_terminal and not site.is_adding)
+    if not is_enabled and not is_chosen:
+        return _nothing(request, "Fencing is switched off; --fencing sets it up."), []
+    if not site.targets:
+        plan = _nothing(request, "Fencing is already configured.")
+        turn_on = not is_enabled and request.value("fencing") not in (None, "none")
+        return plan, [("property", "set", "stonith-enabled=true")] * turn_on
+    method = _choose(site)
+    _check_options(request, method)
+    allowed = (*POWER_KINDS, _method_in_use(site), "" if is_enabled else "none")
+    if site.is_adding and method not in allowed:
+        message = f"--fencing {method} concerns all nodes, so it cannot be chosen with --add"
+        raise refusal("invalid-answer", message)
+    if method == "none":
+        return FencingPlan(), [("property", "set", "stonith-enabled=false")] * is_enabled
+    if method in POWER_KINDS:
+        plan = plan_power(site, method, POWER_KINDS[method])
+    else:
+        plan = plan_sbd(site) if method == "sbd" else plan_watchdog(site)
+    return plan, [("property", "set", "stonith-enabled=true")] * (not is_enabled)
+
+
+def _nothing(request: Request, why: str) -> FencingPlan:
+    unused = [f"--{option}" for option in ("fencing", *_OPTIONS) if request.has(option)]
+    request.progress(why + (f" Not used: {', '.join(unused)}." if unused else ""))
+    return FencingPlan()
+
+
+def _choose(site: Site) -> str:
+    request = site.request
+    if not request.has("fencing"):
+        if in_use := _method_in_use(site):
+            return in_use
+        for node in site.targets:
+            request.progress(f"{node}: {_describe(site.machines[node])}")
+    usual = None if request.has("fencing") else _suggest(site)
+    return ask_value(request, "fencing", "Fencing method", default=usual, choices=tuple(METHODS))
+
+
+def _method_in_use(site: Site) -> str:
+    agents = {device.agent_type for device in site.devices}
+    found = (name for name, kind in POWER_KINDS.items() if kind.agent in agents)
+    return next(found, "watchdog" if site.watchdog_fencing_ms else "")
+
+
+def _describe(machine: Machine) -> str:
+    has = machine.has
+    bmc = f"a BMC at {has.bmc_address}" if has.bmc_address else "a BMC" * has.has_bmc
+    hypervisor = f"a hypervisor ({has.vendor})" if _hypervisor(machine) else ""
+    found = (bmc, hypervisor, has.watchdog and f"the watchdog {has.watchdog}")
+    return "found " + (", ".join(filter(None, found)) or "no BMC, known hypervisor or watchdog")
+
+
+def _hypervisor(machine: Machine) -> str:
+    return next((kind for sign, kind in HYPERVISOR_SIGNS if sign in machine.has.vendor.lower()), "")
+
+
+def _suggest(site: Site) -> str | None:
+    """Prefer a power switch: it also works for a node whose kernel hangs."""
+    machines: Sequence[Machine] = [site.machines[node] for node in site.targets]
+    if all(machine.has.has_bmc for machine in machines):
+        return "ipmi"
+    hypervisors = {_hypervisor(machine) for machine in machines}
+    if len(hypervisors) == 1 and "" not in hypervisors:
+        return hypervisors.pop()
+    if site.is_adding or not all(machine.has.watchdog for machine in machines):
+        return None
+    if find_shared_disks(site):
+        return "sbd"
+    return None if site.has_fence_race else "watchdog"

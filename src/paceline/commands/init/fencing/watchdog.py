@@ -1,0 +1,118 @@
+"""Plan fencing by watchdogs alone: a node that loses quorum is reset by its own watchdog."""
+
+import re
+from functools import partial
+
+from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
+from paceline.commands.init.quorum_device import host_problem
+from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.request.questions import ask_value
+from paceline.commands.request.snapshots import status_of
+from paceline.model.corosync_conf import (
+    ClusterConf,
+    ConfNode,
+    build_corosync_conf,
+    parse_corosync_conf,
+)
+from paceline.model.errors import refusal
+from paceline.model.watchdog_times import SYNC_TIMEOUT_MS_DEFAULT, configured_ring_ms
+from paceline.ports.node_calls import (
+    Done,
+    File,
+    FileName,
+    FilesRead,
+    GetFiles,
+    PutFiles,
+    ReadSbd,
+    SbdRead,
+)
+
+SPARE_S = 2
+"""Each further node lengthens Corosync's stall. This leaves room to add two."""
+COUNTS_MS_MAX = 60_000
+POLL_MS = 500
+
+
+def find_watchdogs(site: Site) -> dict[str, str]:
+    """Return each target's watchdog device. Raises InvalidRequestError if one has none."""
+    found = {node: site.machines[node].has.watchdog for node in site.targets}
+    if (path := site.request.value("watchdog")) is not None:
+        answers = site.access.get_each(site.targets, ReadSbd(watchdog=path), SbdRead)
+        found = {node: "" if sbd.watchdog_is_missing else path for node, sbd in answers.items()}
+    if missing := [node for node, device in found.items() if not device]:
+        raise refusal(
+            "watchdog-missing",
+            f"there is no watchdog device {path or '/dev/watchdog'} on {', '.join(missing)}",
+            advice="  load its driver, or give the virtual machine one. As a last resort:  "
+            "modprobe softdog; echo softdog >/etc/modules-load.d/watchdog.conf",
+        )
+    return found
+
+
+def plan_watchdog(site: Site) -> FencingPlan:
+    """Return the plan. Two nodes need a quorum device, or neither would ever lose quorum."""
+    devices, host = find_watchdogs(site), ""
+    if site.has_fence_race:
+        question = "Host of the quorum device, which two nodes need for this"
+        find_problem = partial(host_problem, nodes=site.nodes)
+        host = ask_value(site.request, "qdevice", question, find_problem=find_problem)
+    timeout_s = partial(_timeout_s, site, has_device=bool(host) or site.has_quorum_device)
+
+    def write_settings() -> None:
+        for node, device in devices.items():
+            lines = (f"PACELINE_WATCHDOG={device}", f"PACELINE_WATCHDOG_TIMEOUT={timeout_s()}")
+            description = f"{node}: set {' and '.join(lines)} in /etc/paceline/paceline.conf"
+            site.steps.do(description, partial(_write, site, node, lines))
+
+    def commands() -> list[Words]:
+        words = ("property", "set", f"stonith-watchdog-timeout={2 * timeout_s()}s")
+        return [] if site.watchdog_fencing_ms else [words]
+
+    return FencingPlan(
+        quorum_host=host,
+        before_start=write_settings,
+        commands=commands,
+        verify=lambda: _verify(site),
+    )
+
+
+def _timeout_s(site: Site, *, has_device: bool) -> int:
+    if site.watchdog_fencing_ms:
+        return site.watchdog_fencing_ms // 2000
+    if site.steps.is_dry_run:  # corosync.conf may not exist yet, so its defaults are assumed.
+        nodes = tuple(
+            ConfNode(name=n, nodeid=i, addresses=(n,)) for i, n in enumerate(site.nodes, 1)
+        )
+        conf = parse_corosync_conf(build_corosync_conf(ClusterConf(name="dry-run", nodes=nodes)))
+        stall_ms = configured_ring_ms(conf) + SYNC_TIMEOUT_MS_DEFAULT * has_device
+    else:
+        stall_ms = configured_ring_ms(read_cluster_conf(site.ports))
+    return -(-stall_ms // 2000) + SPARE_S
+
+
+def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
+    found = site.access.get(node, GetFiles(names=(FileName.DAEMON_SETTINGS,)), FilesRead)
+    old = b"".join(file.content for file in found.files).splitlines()
+    kept = [line for line in old if not re.match(rb"\s*PACELINE_WATCHDOG(_TIMEOUT)?\s*=", line)]
+    content = b"".join(line + b"\n" for line in (*kept, *map(str.encode, lines)))
+    file = File(name=FileName.DAEMON_SETTINGS, content=content)
+    site.access.get(node, PutFiles(files=(file,)), Done)
+
+
+def _verify(site: Site) -> None:
+    """Only the daemon that has opened a watchdog knows whether it can be relied on."""
+    ports = site.ports
+    deadline_ms = ports.monotonic_ms() + COUNTS_MS_MAX
+    while True:
+        counted = ports.daemon.internals().values.get("watchdogs-that-count", "")
+        missing = [node for node in site.targets if node not in re.split(r"[,\s]+", counted)]
+        if not missing and status_of(ports.cib.read(), ports.now_ms()).has_watchdog_fencing:
+            return
+        if ports.monotonic_ms() >= deadline_ms:
+            raise refusal(
+                "watchdog-unfit",
+                f"the watchdog of {', '.join(missing or site.targets)} does not count as fencing: "
+                "it must report its timeout, and keep counting when the daemon dies",
+                advice="  for the reason:  pcs status; pcs doctor",
+            )
+        ports.pause(POLL_MS)

@@ -1,0 +1,63 @@
+"""The end of `init`: where the web UI is, and what still threatens availability."""
+
+import json
+from collections.abc import Iterator, Sequence
+
+from paceline.commands.dispatch.rendering import with_program
+from paceline.commands.init.fencing.plan import Site
+from paceline.commands.problems.gather import Depth, gather
+from paceline.display.paragraphs import paragraph
+from paceline.foresight.survey.survey import Level
+from paceline.ports.peers import PORT
+from paceline.problems.finder import find_problems
+
+WIDTH = 100
+
+
+def summary(site: Site, untested: Sequence[str]) -> str:
+    """Return the closing text for a running cluster."""
+    local = site.access.local
+    host = f"[{local}]" if ":" in local else local
+    risks = [*_problems(site), *_foreseen(site), *_untested(site, untested)]
+    lines = [
+        "",
+        f"The cluster of {', '.join(site.nodes)} is running, and starts at boot.",
+        f"Web UI: https://{host}:{PORT}/ (log in as hacluster, after 'passwd hacluster')",
+        "",
+        "What still threatens availability:" if risks else "No risk to availability was found.",
+        *risks,
+    ]
+    if not site.is_adding:
+        lines += ["", "Next, for example:  paceline service add web --address ADDRESS/PREFIX"]
+    return with_program("\n".join(lines), site.request.program)
+
+
+def _problems(site: Site) -> Iterator[str]:
+    for problem in find_problems(gather(site.ports, site.ports.cib.read(), Depth.DOCTOR)):
+        safe = (remedy for remedy in problem.remedies if not remedy.warning)
+        remedy = next(safe, None)
+        fix = remedy and (f"{remedy.text}:  {remedy.command}" if remedy.command else remedy.text)
+        yield _item(f"{problem.title}. {problem.cause}", fix or "")
+
+
+def _foreseen(site: Site) -> Iterator[str]:
+    result = site.steps.read("foresee", "--single", "--output-format=json")
+    if not result.out:
+        yield _item(f"Failures could not be simulated: {result.err.strip()}", "pcs foresee")
+        return
+    for found in json.loads(result.out)["findings"]:
+        if found["level"] != Level.RECOVERED.value:
+            faults = " and ".join(fault["text"] for fault in found["cases"][0]["faults"])
+            yield _item(f"If {faults}: {found['why']}" if faults else found["why"], found["change"])
+
+
+def _untested(site: Site, nodes: Sequence[str]) -> Iterator[str]:
+    for node in nodes:
+        other = next(each for each in (site.access.local, *site.nodes) if each != node)
+        fix = f"On {other}, run:  pcs stonith test {node}"
+        yield _item(f"Fencing of {node} was never tested.", fix)
+
+
+def _item(text: str, fix: str) -> str:
+    first = paragraph("  * ", text.strip(), WIDTH)
+    return f"{first}\n    {fix}" if fix else first
