@@ -1,0 +1,73 @@
+"""What `init` finds on a machine, from a copy of /sys and /dev and from scripted programs."""
+
+from pathlib import Path
+
+import pytest
+
+from paceline.adapters.setup.hardware import find_disks
+from paceline.adapters.setup.machine import LocalMachineSetup
+from paceline.model.errors import InvalidRequestError
+
+PORTS = ("2224/tcp", "5405-5412/udp")
+UFW_STATUS = "Status: active\n\nTo  Action  From\n--  ------  ----\n2224/tcp  ALLOW  Anywhere\n"
+
+
+def write(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+
+
+def machine(root: Path, **scripts: str) -> LocalMachineSetup:
+    """Return a machine whose programs are these scripts; the others fail. All log their calls."""
+    for name in ("ipmitool", "ufw", "firewall-cmd"):
+        script = scripts.get(name.replace("-", "_"), "exit 1")
+        write(root / "bin" / name, f'#!/bin/sh\necho "{name} $*" >>{root}/calls\n{script}\n')
+        (root / "bin" / name).chmod(0o755)
+    return LocalMachineSetup({"PATH": str(root / "bin"), "PACELINE_STATE_DIR": str(root)}, root)
+
+
+def test_server_reports_its_uuid_and_its_bmc(tmp_path):
+    write(tmp_path / "sys/class/dmi/id/product_uuid", "4c4c4544-0042-3510-8052-b4c04f384d32\n")
+    write(tmp_path / "sys/class/dmi/id/sys_vendor", "Dell Inc.\n")
+    write(tmp_path / "sys/firmware/dmi/entries/38-0/type", "38")
+    lan = "IP Address Source       : Static Address\nIP Address              : 10.0.0.7\n"
+    found = machine(tmp_path, ipmitool=f"printf '{lan}'").read_machine(PORTS)
+    assert (found.uuid[:8], found.vendor, found.bmc_address) == ("4c4c4544", "Dell Inc.", "10.0.0.7")
+
+
+def test_bare_machine_has_nothing(tmp_path):
+    write(tmp_path / "sys/class/dmi/id/product_uuid", "00000000-0000-0000-0000-000000000000\n")
+    found = machine(tmp_path, ufw="echo Status: inactive").read_machine(PORTS)
+    assert (found.uuid, found.has_bmc, found.firewall, found.closed_ports) == ("", False, "", ())
+
+
+def test_each_disk_is_listed_once_by_its_best_name(tmp_path):
+    folder = tmp_path / "dev/disk/by-id"
+    folder.mkdir(parents=True)
+    links = {"scsi-36": "sdb", "wwn-0x6": "sdb", "wwn-0x6-part1": "sdb1", "virtio-a": "vdb"}
+    for name, device in links.items():
+        (folder / name).symlink_to(f"../../{device}")
+    assert [Path(each).name for each in find_disks(tmp_path)] == ["wwn-0x6", "virtio-a"]
+
+
+def test_ufw_gets_the_missing_rule_in_its_own_syntax(tmp_path):
+    setup = machine(tmp_path, ufw=f"printf '{UFW_STATUS}'")
+    found = setup.read_machine(PORTS)
+    assert (found.firewall, found.closed_ports) == ("ufw", ("5405-5412/udp",))
+    setup.open_ports(found.closed_ports)
+    assert (tmp_path / "calls").read_text().endswith("ufw allow 5405:5412/udp\n")
+
+
+def test_firewalld_port_that_is_not_permanent_counts_as_closed(tmp_path):
+    setup = machine(tmp_path, firewall_cmd='case "$*" in --permanent\\ --query*) exit 1;; esac')
+    assert setup.read_machine(PORTS).closed_ports == PORTS
+    setup.open_ports(PORTS[:1])
+    assert (tmp_path / "calls").read_text().splitlines()[-2:] == [
+        "firewall-cmd --add-port=2224/tcp",
+        "firewall-cmd --permanent --add-port=2224/tcp",
+    ]
+
+
+def test_only_ports_can_be_opened(tmp_path):
+    with pytest.raises(InvalidRequestError, match="is not a port"):
+        machine(tmp_path, ufw=f"printf '{UFW_STATUS}'").open_ports(("ssh",))

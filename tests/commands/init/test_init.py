@@ -1,0 +1,273 @@
+"""`paceline init` on hosts in memory, with real commands, replicas and agent metadata."""
+
+import shlex
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.command_line import TerminalInMemory
+from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.nodes_in_memory import PASSWORD
+from tests.commands.setup_in_memory import FENCE_PASSWORD
+
+from paceline.commands.dispatch.run import Session, run_words
+from paceline.ports.node_calls import FileName, Service
+from paceline.ports.setup_calls import Disk, Plug
+
+pytestmark = [
+    pytest.mark.large,
+    pytest.mark.skipif(not Path("/usr/sbin/fence_pve").exists(), reason="needs fence-agents"),
+]
+
+NODES = ("node1", "node2")
+INIT = "init node1 node2 --password-file pw"
+LOGIN = "--fence-user admin --fence-password-file bmc"
+IPMI = f"{INIT} --fencing ipmi --fence-address node1=bmc1,node2=bmc2 {LOGIN}"
+VMWARE = f"{INIT} --fence-address vcenter {LOGIN}"
+UUIDS = {f"node{n}": f"564d000{n}-1122-3344-5566-778899aabbcc" for n in (1, 2, 4)}
+DISK = "/dev/disk/by-id/scsi-sbd"
+
+
+class Bare(ExampleCluster):
+    """Hosts that know nothing of each other, and a script that runs on the first."""
+
+    def __init__(self, folder):
+        super().__init__(folder, NODES, ())
+        self.forget_cluster()
+        self.files.texts |= {"pw": PASSWORD, "bmc": f"{FENCE_PASSWORD}\n", "bad": "wrong"}
+        self.hosts = self.network.nodes
+
+    def __call__(self, line, status=0, user="root"):
+        terminal = TerminalInMemory()
+        session = Session(program="paceline", user=user, cwd="/", environment={})
+        words = shlex.split(line)
+        ended = run_words(words, session=session, terminal=terminal, make_ports=self._ports)
+        assert ended == status, terminal.screen
+        assert FENCE_PASSWORD not in terminal.screen
+        return terminal.screen
+
+    def give(self, *names, **has):
+        for name in names or self.hosts:
+            hardware = self.hosts[name].hardware
+            hardware.has = replace(hardware.has, **has)
+
+    def make_guests(self):
+        plugs = tuple(Plug(id=f"vm {n}", name=f"vm {n}", uuid=uuid) for n, uuid in UUIDS.items())
+        for name, uuid in UUIDS.items():
+            self.give(name, uuid=uuid, vendor="VMware, Inc. VMware7,1")
+            self.hosts[name].hardware.plugs["vcenter"] = plugs
+
+    @property
+    def has_cluster(self):
+        return any(host.files or host.more_files for host in self.hosts.values())
+
+    @property
+    def is_untouched(self):
+        return not self.has_cluster and not any(h.issued or h.hosts for h in self.hosts.values())
+
+
+@pytest.fixture
+def bare(tmp_path):
+    return Bare(tmp_path)
+
+
+def steps(screen):
+    return [line.removeprefix("+ ") for line in screen.splitlines() if line.startswith("+ ")]
+
+
+def test_bmcs_are_found_and_their_passwords_stay_out_of_the_configuration(bare):
+    for number, name in enumerate(NODES, start=1):
+        bare.give(name, has_bmc=True, bmc_address=f"10.0.0.{number}")
+    screen = bare(f"{INIT} {LOGIN}")
+    assert steps(screen)[-2:] == [
+        "pcs stonith create fence-node1 fence_ipmilan ip=10.0.0.1 lanplus=1 username=admin "
+        "password=lrm:// pcmk_host_list=node1 pcmk_delay_base=node1:5s",
+        "pcs stonith create fence-node2 fence_ipmilan ip=10.0.0.2 lanplus=1 username=admin "
+        "password=lrm:// pcmk_host_list=node2",
+    ]
+    assert "Web UI: https://node1:2224/" in screen
+    assert "Fencing of node2 was never tested" in screen
+    assert "fence-node2" in bare("cluster cib")
+    for name in NODES:
+        host = bare.hosts[name]
+        secret = host.more_files[FileName.RESOURCE_SECRET, "fence-node2:password"]
+        assert (secret.decode(), host.enabled[Service.PACELINE]) == (FENCE_PASSWORD, True)
+
+
+def test_dry_run_prints_the_steps_of_the_real_run_and_leaves_no_token(bare):
+    planned = steps(bare(f"{IPMI} --test-fencing --dry-run"))
+    assert bare.is_untouched
+    assert steps(bare(f"{IPMI} --test-fencing")) == planned
+    assert planned[-1] == "pcs stonith test node2 --yes"
+
+
+def test_second_run_does_nothing(bare):
+    bare(f"{IPMI} --test-fencing")
+    assert steps(bare(f"{IPMI} --test-fencing")) == []
+
+
+def test_run_continues_on_a_cluster_that_was_set_up_but_not_started(bare):
+    bare(f"host auth node1 node2 -u hacluster -p '{PASSWORD}'")
+    bare("cluster setup shop node1 node2")
+    done = steps(bare(IPMI))
+    assert "pcs cluster enable node1 node2" in done
+    assert not [step for step in done if "setup" in step]
+    assert "fence-node1" in bare("stonith config")
+
+
+def test_remains_of_an_interrupted_setup_are_replaced_but_a_used_node_is_not(bare):
+    bare.hosts["node2"].files[FileName.CLUSTER_CA] = b"left over"
+    bare.give("node2", was_in_use=True)
+    assert "node2 already belongs to" in bare(IPMI, 1)
+    bare.give("node2", was_in_use=False)
+    assert "node2: pcs cluster destroy" in bare(IPMI)
+
+
+def test_node_of_another_cluster_is_refused_and_keeps_no_token(bare):
+    bare.log_in("node2")
+    bare(f"host auth node2 node4 -u hacluster -p '{PASSWORD}'")
+    bare("cluster setup shop node2 node4")
+    before = dict(bare.hosts["node2"].issued), dict(bare.hosts["node2"].files)
+    bare.log_in("node1")
+    bare.files.texts |= {"pw": PASSWORD}
+    assert "node2 already belongs to the cluster 'shop' (node2, node4)" in bare(IPMI, 1)
+    assert (bare.hosts["node2"].issued, bare.hosts["node2"].files) == before
+    assert not bare.host.hosts
+
+
+def test_pacemaker_cluster_of_the_same_nodes_is_refused(bare):
+    bare(f"host auth node1 node2 -u hacluster -p '{PASSWORD}'")
+    bare("cluster setup shop node1 node2")
+    for name in NODES:
+        del bare.hosts[name].files[FileName.CLUSTER_CA]
+    assert "paceline adopt check" in bare(IPMI, 1)
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        (IPMI.replace("file pw", "file bad"), "node2: Username and/or password is incorrect"),
+        (IPMI.replace(" --password-file pw", ""), "--password-file FILE"),
+        (f"{IPMI} --sbd-disks /dev/sdb", "--sbd-disks cannot be used with --fencing ipmi"),
+        (f"{INIT} --fencing ilo", "'ilo' is not one of: ipmi, redfish"),
+        ("init node2 node4", "this machine (node1) is not one of the nodes"),
+        ("init node1 NODE1", "named twice"),
+        ("init node1", "at least two nodes"),
+        ("init --add node4", "this node is not in a cluster"),
+    ],
+)
+def test_early_mistake_changes_nothing(bare, line, error):
+    assert error in bare(line, 1)
+    assert bare.is_untouched
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        (IPMI.replace("file bmc", "file bad"), "node2 cannot use the BMC at bmc1: the user name"),
+        (IPMI.replace("=bmc2", "=bmc1"), "cannot fence node2: the BMC at bmc1 is that of node1"),
+        (IPMI.replace("=bmc2", "=spare"), "BMC spare reports that the power is off"),
+        (IPMI.replace(",node2=bmc2", ""), "--fence-address names no BMC for node2"),
+        (IPMI.replace("node2=", "node9="), "'node9=bmc2' is not NODE=VALUE"),
+        (IPMI.replace("=bmc2", "=bmc2:0"), "Invalid port number"),
+        (f"{IPMI} --fence-delay soon", "--fence-delay: use 0 to 120 seconds"),
+        (f"{IPMI} --test-fencing=maybe", "'maybe' is neither yes nor no"),
+        (INIT, "--fencing ipmi|redfish"),
+        (f"{INIT} --fencing watchdog", "there is no watchdog device /dev/watchdog on node1, node2"),
+        (f"{IPMI} --qdevice arbiter", "the quorum device is not set up on this host"),
+    ],
+)
+def test_wrong_fencing_answer_leaves_no_cluster(bare, line, error):
+    bare.host.hardware.powered_off.add("spare")
+    assert error in bare(line, 1)
+    assert not bare.has_cluster
+
+
+def test_only_root_may_run_it(bare):
+    assert "only root" in bare(IPMI, 1, user="alice")
+
+
+def test_missing_agent_names_the_node_and_the_package(bare):
+    bare.give("node2", programs=())
+    assert "on node2:  apt install fence-agents ipmitool" in bare(IPMI, 1)
+
+
+def test_device_avoids_a_node_that_cannot_reach_its_own_bmc(bare):
+    bare.hosts["node2"].hardware.unreachable.add("bmc2")
+    assert steps(bare(IPMI))[-1] == "pcs constraint location fence-node2 avoids node2"
+
+
+def test_firewall_is_opened_only_with_consent(bare):
+    bare.give("node2", firewall="ufw", closed_ports=("5405-5412/udp",))
+    assert "--open-ports would open" in bare(IPMI)
+    assert bare.hosts["node2"].hardware.has.closed_ports
+    assert steps(bare(f"{IPMI} --open-ports")) == ["node2: ufw allow 5405:5412/udp"]
+    assert not bare.hosts["node2"].hardware.has.closed_ports
+
+
+def test_vmware_guests_get_one_device_and_an_added_guest_needs_no_answer(bare):
+    bare.make_guests()
+    assert "confirmed by UUID" in bare(VMWARE)
+    bare("init --add node4 --password-file pw")
+    config = bare("stonith config")
+    assert r"node1:vm\ node1;node2:vm\ node2;node4:vm\ node4" in config
+    assert "pcmk_delay_base" not in config
+    assert config.count("Resource: ") == 1
+    assert steps(bare("init --add node4")) == []
+
+
+def test_swapped_plugs_are_refused(bare):
+    bare.make_guests()
+    screen = bare(f"{VMWARE} --fence-plug 'node1=vm node2,node2=vm node1'", 1)
+    assert "the plug 'vm node2' controls node2, not node1" in screen
+
+
+def test_added_node_may_not_take_a_members_bmc(bare):
+    bare(IPMI)
+    screen = bare(f"init --add node4 --password-file pw --fence-address bmc2 {LOGIN}", 1)
+    assert "the BMC at bmc2 is that of node2" in screen
+    assert not bare.hosts["node4"].files
+
+
+def test_fencing_can_be_left_off_and_added_later(bare):
+    assert steps(bare(f"{INIT} --fencing none"))[-1] == "pcs property set stonith-enabled=false"
+    assert steps(bare(INIT)) == []
+    assert steps(bare(IPMI))[-1] == "pcs property set stonith-enabled=true"
+
+
+@pytest.mark.parametrize(
+    ("second", "options", "error"),
+    [
+        ({}, "", "use --overwrite-disks"),
+        ({"content": "contains data (ext4)"}, "--overwrite-disks", "on node2 contains data (ext4)"),
+        ({"size": 1}, "--overwrite-disks", "is not the same disk on all nodes"),
+        ({"sbd_uuid": "1", "sbd_nodes": ("db1",)}, "--overwrite-disks", "another cluster (db1)"),
+        ({"path": "/dev/sdz"}, "--overwrite-disks", "is not a disk on node2"),
+    ],
+)
+def test_sbd_overwrites_only_an_empty_shared_disk_with_consent(bare, second, options, error):
+    bare.give(watchdog="/dev/watchdog")
+    disk = Disk(path=DISK, size=1 << 24)
+    bare.host.hardware.disks, bare.hosts["node2"].hardware.disks = (disk,), (replace(disk, **second),)
+    assert error in bare(f"{INIT} --fencing sbd --sbd-disks {DISK} {options}", 1)
+    assert (bare.host.disks[DISK], bare.has_cluster) == ("", False)
+
+
+def test_sbd_is_suggested_and_enabled_before_the_cluster_starts(bare):
+    bare.give(watchdog="/dev/watchdog")
+    for name in NODES:
+        bare.hosts[name].hardware.disks = (Disk(path=DISK, size=1 << 24),)
+    done = steps(bare(f"{INIT} --sbd-disks {DISK} --overwrite-disks"))
+    assert [" ".join(step.split()[1:4]) for step in done[-5:]] == [
+        "stonith sbd device", "cluster setup cluster-node1", "stonith sbd enable",
+        "cluster start --all", "stonith create fence-sbd",
+    ]  # fmt: skip
+
+
+def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
+    bare.give(watchdog="/dev/watchdog")
+    assert "--qdevice VALUE" in bare(f"{INIT} --fencing watchdog", 1)
+    bare.hosts["arbiter"].set_up_arbiter()
+    done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
+    assert "pcs quorum device add model net host=arbiter algorithm=ffsplit" in done
+    assert done[-1] == "pcs property set stonith-watchdog-timeout=42s"
