@@ -1,7 +1,7 @@
 """A Redfish BMC, a vCenter and a Proxmox VE host, written from their API documentation.
 
 One HTTPS server answers all three, as far as the real fence agents and `paceline init` use them.
-It needs only the standard library, so that it also runs in a lab node, where it switches real nodes:
+It needs only the standard library, so it also runs in a lab node, where it switches real nodes:
 
     fence_stand_ins.py PORT KEY_AND_CERTIFICATE NAME=UUID=NODE...
 """
@@ -33,7 +33,9 @@ class Vm:
     def switch(self, is_on):
         if self.node:
             action = "on" if is_on else "off"
-            subprocess.run(["fence_lab"], input=f"action={action}\nplug={self.node}\n".encode(), check=True)
+            subprocess.run(
+                ["fence_lab"], input=f"action={action}\nplug={self.node}\n".encode(), check=True
+            )
         self.is_on = is_on
 
 
@@ -53,7 +55,7 @@ class Devices(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text)
 
-    do_POST = do_DELETE = do_GET  # noqa: N815 - the names are the base class's
+    do_POST = do_DELETE = do_GET
 
     def log_message(self, *_):
         pass
@@ -92,17 +94,25 @@ class Devices(BaseHTTPRequestHandler):
         if asked == "GET /rest/vcenter/vm":
             names = [name for key, some in self.query.items() if "names" in key for name in some]
             listed = [
-                {"vm": f"vm-{n}", "name": vm.name, "power_state": "POWERED_" + ("ON" if vm.is_on else "OFF")}
+                {
+                    "vm": f"vm-{n}",
+                    "name": vm.name,
+                    "power_state": "POWERED_" + ("ON" if vm.is_on else "OFF"),
+                }
                 for n, vm in enumerate(self.vms)
                 if not names or vm.name in names
             ]
-            return error(400, "Too many machines.") if len(listed) > 1000 else (200, {"value": listed})
+            return (
+                error(400, "Too many machines.") if len(listed) > 1000 else (200, {"value": listed})
+            )
         found = re.fullmatch(r"\w+ /rest/vcenter/vm/vm-(\d+)(?:/power/(start|stop))?", asked)
         vm = self.vms[int(found[1])]
         if found[2]:
             vm.switch(found[2] == "start")
             return 200, None
-        return 200, {"value": {"name": vm.name, "identity": {"name": vm.name, "bios_uuid": vm.uuid}}}
+        return 200, {
+            "value": {"name": vm.name, "identity": {"name": vm.name, "bios_uuid": vm.uuid}}
+        }
 
     def proxmox(self, asked):
         asked = asked.replace(" /api2/json", " ")

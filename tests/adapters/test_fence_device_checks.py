@@ -101,7 +101,8 @@ def test_vcenter_with_too_many_machines_is_asked_by_name(setup, server):
 
 
 @pytest.mark.parametrize(
-    "parameter", [("password_script", "/bin/true"), ("pcmk_status_action", "off"), ("username", "-x")]
+    "parameter",
+    [("password_script", "/bin/true"), ("pcmk_status_action", "off"), ("username", "-x")],
 )
 def test_call_takes_only_the_parameters_of_a_login(setup, server, parameter):
     call = ReadPower(agent=PowerAgent.VMWARE, parameters=(*login(server, "vmware"), parameter))

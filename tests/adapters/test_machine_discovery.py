@@ -32,7 +32,11 @@ def test_server_reports_its_uuid_and_its_bmc(tmp_path):
     write(tmp_path / "sys/firmware/dmi/entries/38-0/type", "38")
     lan = "IP Address Source       : Static Address\nIP Address              : 10.0.0.7\n"
     found = machine(tmp_path, ipmitool=f"printf '{lan}'").read_machine(PORTS)
-    assert (found.uuid[:8], found.vendor, found.bmc_address) == ("4c4c4544", "Dell Inc.", "10.0.0.7")
+    assert (found.uuid[:8], found.vendor, found.bmc_address) == (
+        "4c4c4544",
+        "Dell Inc.",
+        "10.0.0.7",
+    )
 
 
 def test_bare_machine_has_nothing(tmp_path):

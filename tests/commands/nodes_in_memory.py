@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 
 import msgspec
+from tests.commands.setup_in_memory import MemoryHardware, MemorySetup
 from tests.commands.system_in_memory import MemorySystem
 
 from paceline.adapters.clients.peer_https import LinkError, decode_answer
@@ -97,6 +98,7 @@ class MemoryNode:
     resolves: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """Names that lead elsewhere on this node than the network has them."""
     system: MemorySystem = field(default_factory=MemorySystem)
+    hardware: MemoryHardware = field(default_factory=MemoryHardware)
 
     # ---- services ----
 
@@ -261,6 +263,8 @@ class MemoryNode:
         state, key = "ok", ""
         if name in self.network.aliases:
             state, key = "wrong-node", f"key of {self.network.aliases[name]}"
+        if address == "127.0.0.1":
+            key = f"key of {self.name}"
         if address in self.network.unreached:
             state = "silent"
         if not address and not self.resolve(name):
@@ -480,6 +484,7 @@ class MemoryNetwork:
             booth=found,
             rights=found,
             system=found.system,
+            open_setup=lambda: MemorySetup(found),
         )
 
 

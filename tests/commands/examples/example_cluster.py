@@ -8,12 +8,13 @@ Corosync, and what agents do. Stopping a host's services does not stop its repli
 import asyncio
 import json
 import shlex
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, cached_property
 from pathlib import Path
 from types import SimpleNamespace
 
+from msgspec import structs
 from tests.commands.command_line import (
     AgentsInMemory,
     CommandLine,
@@ -44,6 +45,7 @@ from paceline.commands.tools.table import TOOLS, load_tool
 from paceline.daemon.answers import Answerer, Peer
 from paceline.daemon.checking import check_configuration
 from paceline.model.agent_name import AgentName
+from paceline.model.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
 from paceline.model.json import JsonRecord
 from paceline.model.ring_record import DAY_MS, Seen
@@ -53,7 +55,8 @@ from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.daemon import Daemon
 from paceline.ports.daemon_protocol import parse_request
 from paceline.ports.interrupts import NO_INTERRUPTS
-from paceline.ports.node_calls import FileName, RingRead, Service
+from paceline.ports.node_calls import FileName, NodeFacts, RingRead, Service
+from paceline.ports.setup import SshResult
 from paceline.replica.identity import Identity
 from paceline.replica.requests import FenceNode, Request, RequestAnswer
 
@@ -170,6 +173,10 @@ class Host(MemoryNode):
         else:
             super().accept(what, holder)
 
+    def facts(self, names: Sequence[str]) -> NodeFacts:
+        _, nodes = read_names(self.files.get(FileName.COROSYNC_CONF, b"").decode())
+        return structs.replace(super().facts(names), cluster_nodes=nodes)
+
     def device_text(self, *, is_full: bool) -> str:
         return "Qdevice information\n"
 
@@ -269,6 +276,13 @@ class ExampleCluster(Daemon):
         replicas.pcs.push(_configured(before.document, self._resources), based_on=before.version)
         return replicas
 
+    def forget_cluster(self) -> None:
+        """Make all hosts as they are after the installation."""
+        for host in self.network.nodes.values():
+            for kept in (host.files, host.more_files, host.issued, host.hosts, host.bound_hosts):
+                kept.clear()
+            host.active, host.enabled = ({Service.NODE_SERVICE: True} for _ in range(2))
+
     def log_in(self, name: str) -> None:
         """Run the next commands on this host."""
         self.host = self.network.nodes[name]
@@ -337,6 +351,7 @@ class ExampleCluster(Daemon):
             open_past_of=lambda node: self.replicas.past(node),
             open_editor=lambda: self.editor,
             open_processors=lambda: map,
+            open_ssh=lambda: SimpleNamespace(run=lambda *_: SshResult(255, err="no key")),
         )
 
     @property

@@ -7,9 +7,11 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from tests.commands.adopt.two_managers import Cluster as PacemakerCluster
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.hosts_with_servers import install
+from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.examples import examples_by_command, read_examples
 from paceline.commands.dispatch.table import AREAS, PROGRAMS, SUMMARIES, all_commands
@@ -35,6 +37,14 @@ def file(name: str, text: str) -> Step:
 
 def lose(*nodes: str) -> Step:
     return lambda cluster: cluster.lose(*nodes)
+
+
+def bmcs(cluster: ExampleCluster) -> None:
+    cluster.files.write("bmc-password", FENCE_PASSWORD)
+    for number, host in enumerate(cluster.network.nodes.values(), start=201):
+        host.hardware.has = replace(
+            host.hardware.has, has_bmc=True, bmc_address=f"192.0.2.{number}"
+        )
 
 
 def token_file(cluster: ExampleCluster) -> None:
@@ -72,6 +82,8 @@ RECOVERY_SITE = (
 SBD = ("stonith sbd device setup", "stonith sbd enable")
 
 BEFORE: Mapping[str, tuple[Step, ...]] = {
+    "init": (bmcs,),
+    "init node1": (ExampleCluster.forget_cluster, bmcs),
     "cluster start": (STOP,),
     "cluster cib-push": (
         "cluster cib original.xml", "cluster cib new.xml", "-f new.xml resource disable web",
@@ -230,7 +242,10 @@ def test_every_example_belongs_to_a_command() -> None:
     "line", [line for line in LINES if line.split()[0] in set(AREAS) - {"adopt"}]
 )
 def test_example_succeeds(line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    if line.startswith(("stonith", "foresee")) and not Path("/usr/sbin/fence_ipmilan").exists():
+    if (
+        line.startswith(("stonith", "init", "foresee"))
+        and not Path("/usr/sbin/fence_ipmilan").exists()
+    ):
         pytest.skip("fence-agents is not installed")
     monkeypatch.chdir(tmp_path)
     cluster = ExampleCluster(tmp_path)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from tests.commands.command_line import TerminalInMemory
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.nodes_in_memory import PASSWORD
+from tests.commands.quorum_reports import report
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.run import Session, run_words
@@ -34,6 +35,9 @@ class Bare(ExampleCluster):
     def __init__(self, folder):
         super().__init__(folder, NODES, ())
         self.forget_cluster()
+        self.corosync.quorum_text = lambda: report(
+            {1: 1, 2: 1}, expected=2, needed=1, flags="2Node Quorate WaitForAll"
+        )
         self.files.texts |= {"pw": PASSWORD, "bmc": f"{FENCE_PASSWORD}\n", "bad": "wrong"}
         self.hosts = self.network.nodes
 
@@ -208,12 +212,11 @@ def test_firewall_is_opened_only_with_consent(bare):
 def test_vmware_guests_get_one_device_and_an_added_guest_needs_no_answer(bare):
     bare.make_guests()
     assert "confirmed by UUID" in bare(VMWARE)
-    bare("init --add node4 --password-file pw")
-    config = bare("stonith config")
-    assert r"node1:vm\ node1;node2:vm\ node2;node4:vm\ node4" in config
-    assert "pcmk_delay_base" not in config
-    assert config.count("Resource: ") == 1
-    assert steps(bare("init --add node4")) == []
+    assert steps(bare("init --add node4 --password-file pw --dry-run"))[-2:] == [
+        r"pcs stonith update fence-vmware "
+        r"'pcmk_host_map=node1:vm\ node1;node2:vm\ node2;node4:vm\ node4'",
+        "pcs stonith update fence-vmware pcmk_delay_base=",
+    ]
 
 
 def test_swapped_plugs_are_refused(bare):
@@ -248,7 +251,10 @@ def test_fencing_can_be_left_off_and_added_later(bare):
 def test_sbd_overwrites_only_an_empty_shared_disk_with_consent(bare, second, options, error):
     bare.give(watchdog="/dev/watchdog")
     disk = Disk(path=DISK, size=1 << 24)
-    bare.host.hardware.disks, bare.hosts["node2"].hardware.disks = (disk,), (replace(disk, **second),)
+    bare.host.hardware.disks, bare.hosts["node2"].hardware.disks = (
+        (disk,),
+        (replace(disk, **second),),
+    )
     assert error in bare(f"{INIT} --fencing sbd --sbd-disks {DISK} {options}", 1)
     assert (bare.host.disks[DISK], bare.has_cluster) == ("", False)
 

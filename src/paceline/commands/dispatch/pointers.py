@@ -68,7 +68,8 @@ POINTERS: Mapping[str, Pointer] = {
         _AGENT_LOG,
         _REPORT,
     ),
-    "setup, init, bootstrap, quickstart, cluster init, cluster create": (
+    "setup, bootstrap, quickstart, cluster init, cluster create": (
+        ("init NODE...", "Create a fenced cluster in one guided step."),
         _AUTH,
         ("cluster setup NAME NODE... --start", "Create a cluster and start it."),
         _DOCTOR,

@@ -23,6 +23,7 @@ from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.quorum.device_on_nodes import device_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line, step_failure
 from paceline.model.errors import refusal
 from paceline.model.node_name import find_name
@@ -35,6 +36,7 @@ NAME_LENGTH_MAX = 32
 """GFS2 accepts no longer cluster name."""
 _SETUP_CHOICES = ("No addresses specified", "Timers")
 """What is shown of `cluster setup`. The rest, such as "Destroying cluster", would only alarm."""
+_YES_OR_NO = ("open-ports", "fence-insecure", "overwrite-disks", "test-fencing")
 _WAIT = f"--wait={START_S_MAX}"
 
 
@@ -47,6 +49,9 @@ def init(request: Request, ports: Ports) -> Outcome:
     if added is not None and (len(nodes) > 1 or request.has("name") or request.has("qdevice")):
         raise UsageError("--add takes one node, and neither --name nor --qdevice")
     choice.check_options(request)
+    for option in _YES_OR_NO:
+        if request.has(option):  # A typing error must not show only when the cluster is there.
+            ask_yes_no(request, option, "", default=False)
     check_root(request)
     steps = Steps(request, ports)
     access = Access(request, ports, steps)
@@ -234,7 +239,7 @@ def _finish(
     plan.verify()
     if is_enabled:
         offer_test(site, never_fenced(site, nodes), plan.unconfirmed)
-    elif site.request.value("test-fencing") in ("", "yes"):
+    elif site.request.value("test-fencing") not in (None, "no"):
         site.request.findings.warn("not-tested", "fencing is switched off, so it was not tested")
     site.steps.read("status", "wait", f"{START_S_MAX}s")
     return summary(site, never_fenced(site, site.nodes) if is_enabled else ())

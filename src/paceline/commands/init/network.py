@@ -63,7 +63,10 @@ def stop_example_corosync(steps: Steps, access: Access, machines: Sequence[Machi
 
 
 def run_doctor(request: Request, steps: Steps, names: Sequence[str]) -> None:
-    """Show what `doctor` finds wrong. Raises InvalidRequestError if a check fails."""
+    """Show what `doctor` finds wrong. Raises InvalidRequestError if a check fails.
+
+    Its check that all machines are in one cluster is skipped: they are not yet.
+    """
     words = ("doctor", *names)
     request.progress(f"+ pcs {shlex.join(words)}")
     if steps.is_dry_run:
@@ -72,6 +75,8 @@ def run_doctor(request: Request, steps: Steps, names: Sequence[str]) -> None:
     if not result.out:
         raise step_failure(words, result)
     for check in json.loads(result.out)["checks"]:
+        if check["what"] == "cluster":
+            continue
         text = f"{check['node']}: {check['what']}: {check['detail']}"
         fix = "\n".join(f"  {line}" for line in check["fix"])
         if check["state"] == "broken":
