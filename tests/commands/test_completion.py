@@ -42,7 +42,8 @@ def test_bash_offers_nothing_after_unknown_words() -> None:
 @pytest.mark.parametrize("shell", ["zsh", "fish"])
 def test_scripts_of_other_shells_know_every_command(shell: str) -> None:
     script = CommandLine().ok(f"completion {shell}")
-    for prefix, words in following_words(all_commands()).items():
+    shown = [command for command in all_commands() if not command.is_hidden]
+    for prefix, words in following_words(shown).items():
         assert prefix.replace(" ", "." if shell == "zsh" else " ") in script
         assert all(word in script for word in words)
 

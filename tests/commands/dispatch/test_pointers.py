@@ -22,7 +22,7 @@ TERMS = [term for terms in POINTERS for term in terms.split(", ")]
         ("log", "history"),
         ("logs", "agent-log"),
         ("setup", "cluster setup"),
-        ("init", "cluster setup"),
+        ("bootstrap", "cluster setup"),
         ("maintenance", "node maintenance"),
         ("standby node1", "node standby"),
         ("vip", "resource create"),
