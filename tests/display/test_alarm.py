@@ -1,48 +1,142 @@
-"""When a ready alert speaks: a letter is one look, a second after the one before."""
+"""When an alert is sent: a letter is one look, a second after the one before."""
 
 import pytest
+from msgspec.structs import replace
 
 from paceline.display.alerts.alarm import Alarm
-from paceline.display.alerts.troubles import Troubles
+from paceline.display.alerts.redundancy import RedundancyAlarm
+from paceline.display.alerts.troubles import Downtime, Troubles
+from paceline.model.alert_message import AlertMessage
+from paceline.model.problem import Acknowledgement, Impact, Problem, Remedy, Severity, node
+
+START_MS = 1_800_000_000_000
+ERROR, OUTAGE, WARNING = Severity.ERROR, Severity.OUTAGE, Severity.WARNING
+A = Problem(code="resource-failed", key="A", severity=ERROR, title="A is stopped")
+B = Problem(code="resource-failed", key="B", severity=ERROR, title="B is stopped")
+QUORUM = Problem(code="no-quorum", severity=ERROR, title="no quorum")
+SHOP = (Impact(service="shop"),)
+LOST = Problem(code="node-lost", subject=node("n1"), severity=OUTAGE, title="lost", affected=SHOP)
+FENCED = replace(LOST, code="node-fenced", title="n1 was fenced")
+CONFIRM = Remedy(text="Confirm", command="pcs stonith confirm n1", warning="It can corrupt data")
+STUCK = replace(LOST, title="fencing n1 fails", remedies=(CONFIRM,))
+LINK = Problem(code="link-down", key="1", severity=WARNING, title="link 1 is down")
+UNFENCED = Problem(code="fencing-disabled", severity=WARNING, title="fencing is disabled")
+STANDBY = Problem(code="node-standby", severity=WARNING, title="n1 is in standby")
+ACK = Acknowledgement(until_ms=START_MS + 10**9, user="root", note="on purpose")
 
 LOOKS = {
     ".": Troubles(),
     ",": Troubles(is_sender=False),
-    "a": Troubles(is_sender=False, broken={"A": "A is stopped."}),
+    "a": Troubles(is_sender=False, problems=(A,)),
     "~": Troubles(is_busy=True),
-    "A": Troubles(broken={"A": "A is stopped."}),
-    "B": Troubles(broken={"A": "A is stopped.", "B": "B is stopped."}),
-    "m": Troubles(mishaps={"m": "A failed."}),
-    "Q": Troubles(is_quorate=False, broken={"cluster": "No quorum."}),
-    "L": Troubles(is_quorate=False, is_leaving=True, broken={"cluster": "No quorum."}),
+    "A": Troubles(problems=(A,)),
+    "B": Troubles(problems=(A, B)),
+    "K": Troubles(problems=(replace(A, acknowledged=ACK),)),
+    "D": Troubles(problems=(LOST, A), mishaps={"lost n1": "n1 was lost."}),
+    "N": Troubles(problems=(LOST,), mishaps={"lost n1": "n1 was lost."}),
+    "F": Troubles(problems=(FENCED,), mishaps={"fenced n1 5": "n1 was fenced."}),
+    "S": Troubles(problems=(STUCK,), mishaps={"lost n1": "n1 was lost."}),
+    "m": Troubles(mishaps={"failed A n1 1 1": "A failed."}),
+    "Q": Troubles(is_quorate=False, problems=(QUORUM,)),
+    "L": Troubles(is_quorate=False, is_leaving=True, problems=(QUORUM,)),
+    "w": Troubles(problems=(LINK,)),
+    "k": Troubles(problems=(replace(LINK, acknowledged=ACK),)),
+    "u": Troubles(unreported=("n2",)),
+    "f": Troubles(problems=(UNFENCED,)),
+    "s": Troubles(problems=(STANDBY,)),
 }
 STORIES = {
-    "planned work": (0, ".~~~.......", []),
-    "a fail-over": (0, ".AA~.......", ["alarm 1", "over 8"]),
-    "a short one, quietly": (9, ".AA~.......", ["over 8"]),
-    "one that hangs in a start": (4, ".A~~~~~......", ["alarm 5", "over 11"]),
-    "healed between two looks": (0, ".mmmmmmmmm", ["alarm 1", "over 6"]),
+    "planned work": (0, ".~~~" + "s" * 30, []),
+    "a failover": (0, ".AA~.......", ["PROBLEM 1", "RESOLVED 8"]),
+    "a short one, quietly": (9, ".AA~.......", ["RESOLVED 8"]),
+    "one that hangs in a start": (4, ".A~~~~~......", ["PROBLEM 5", "RESOLVED 11"]),
+    "healed between two looks": (0, ".mmmmmmmmm", ["PROBLEM 1", "RESOLVED 6"]),
     "an old failure": (0, "mmmmmmmm", []),
-    "flapping": (0, ".A..A..A......", ["alarm 1", "over 12"]),
+    "flapping": (0, ".A..A..A......", ["PROBLEM 1", "RESOLVED 12"]),
     "another node sends": (0, "a,,,,,,", []),
-    "the sender goes": (0, "aA......", ["over 6"]),
-    "a split heals": (0, "A,,,,,,", ["alarm 0", "over 5"]),
-    "it lasts": (0, "A" * 200, ["alarm 0"]),
-    "it gets worse": (0, "AA" + "B" * 200, ["alarm 0", "alarm 60"]),
-    "twice": (0, "A.....A.....", ["alarm 0", "over 5", "alarm 6", "over 11"]),
+    "the sender goes": (0, "aA......", ["RESOLVED 6"]),
+    "a split heals": (0, "A,,,,,,", ["PROBLEM 0", "RESOLVED 5"]),
+    "it lasts": (0, "A" * 200, ["PROBLEM 0"]),
+    "more of the same waits": (0, "AA" + "B" * 200, ["PROBLEM 0", "PROBLEM 60"]),
+    "a lost node does not wait": (0, "AAA" + "D" * 200, ["PROBLEM 0", "PROBLEM 3"]),
+    "lost, fenced and recovered is one alert": (0, ".NNFF~......", ["PROBLEM 1", "RESOLVED 10"]),
+    "fencing that fails does not wait": (0, ".NN" + "S" * 99, ["PROBLEM 1", "PROBLEM 3"]),
+    "up again, with an error left": (0, ".DD" + "A" * 99, ["PROBLEM 1", "UPDATE 7"]),
+    "down again after that": (
+        0, ".DDAAAAAA" + "D" * 99, ["PROBLEM 1", "UPDATE 7", "PROBLEM 67"]
+    ),
+    "twice": (0, "A.....A.....", ["PROBLEM 0", "RESOLVED 5", "PROBLEM 6", "RESOLVED 11"]),
+    "acknowledged": (0, "A" + "K" * 99, ["PROBLEM 0", "ACKNOWLEDGED 5"]),
     "the cluster starts and stops": (0, "QQQ~..LL  QQmmmmmmm", []),
-    "the others never come": (0, "Q" * 130, ["alarm 120"]),
-    "quorum is lost": (0, ".Q", ["alarm 1"]),
-    "the daemon restarts meanwhile": (0, "A  A......", ["alarm 0", "over 8"]),
-}
+    "the others never come": (0, "Q" * 130, ["PROBLEM 120"]),
+    "quorum is lost": (0, ".Q", ["PROBLEM 1"]),
+    "the daemon restarts meanwhile": (0, "A  A......", ["PROBLEM 0", "RESOLVED 8"]),
+    "a link is down": (0, "w" * 100 + "." * 20, ["WARNING 5", "RESOLVED 109"]),
+    "a link flickers": (0, "www..www.." * 9, []),
+    "a link is down, quietly": (30, "w" * 20 + "." * 20, []),
+    "its node leaves": (0, "w" * 9 + "u" * 99, ["WARNING 5"]),
+    "a link is acknowledged": (0, "w" * 9 + "k" * 99, ["WARNING 5", "ACKNOWLEDGED 9"]),
+    "the acknowledgement expires": (0, "k" * 9 + "w" * 9, ["WARNING 14"]),
+    "fencing has always been off": (0, "f" * 99, []),
+    "fencing is turned off": (0, "." * 20 + "f" * 99, ["WARNING 25"]),
+}  # fmt: skip
+
+
+def sent(looks: list[Troubles | None], quiet_s: int = 0) -> list[tuple[int, AlertMessage]]:
+    alarm, redundancy, found = Alarm(0), RedundancyAlarm(0), []
+    for second, look in enumerate(looks):
+        times = {"quiet_ms": quiet_s * 1000, "now_ms": second * 1000}
+        if look is None:
+            alarm.pause(second * 1000)
+            continue
+        dated = replace(look, cluster="c", time_ms=START_MS + second * 1000)
+        messages = (alarm.handle(dated, **times), *redundancy.handle(dated, **times))
+        found += [(second, each) for each in messages if each]
+    return found
 
 
 @pytest.mark.parametrize(("quiet_s", "looks", "expected"), STORIES.values(), ids=STORIES)
 def test_what_is_said_when(quiet_s: int, looks: str, expected: list[str]) -> None:
-    alarm, said = Alarm(0), []
-    for second, letter in enumerate(looks):
-        if letter == " ":
-            alarm.pause(second * 1000)
-        elif message := alarm.handle(LOOKS[letter], quiet_ms=quiet_s * 1000, now_ms=second * 1000):
-            said.append(f"{'over' if message.is_over else 'alarm'} {second}")
-    assert said == expected
+    said = sent([None if letter == " " else LOOKS[letter] for letter in looks], quiet_s)
+    assert [f"{each.title.split()[1].rstrip(':')} {second}" for second, each in said] == expected
+
+
+def test_outage_that_began_with_a_hanging_start_is_measured_from_there() -> None:
+    failed = replace(LOST, affected=(Impact(service="shop", since_ms=START_MS),))
+    measured = Downtime(service="shop", began_ms=START_MS, ended_ms=START_MS + 51_000)
+    looks = [LOOKS["~"]] * 48 + [Troubles(problems=(failed,))] * 3
+    (_, first), (_, last) = sent([*looks, *[Troubles(downtimes=(measured,))] * 9])
+    assert first.title == "[c] PROBLEM: shop is DOWN for 48 s: lost"
+    assert last.title == "[c] RESOLVED: shop was down for 51 s"
+
+
+def test_downtime_leaves_out_earlier_outages_and_the_time_in_between() -> None:
+    old = Downtime(service="shop", began_ms=START_MS - 90_000, ended_ms=START_MS - 30_000)
+    looks = [replace(LOOKS[letter], downtimes=(old,)) for letter in "NNNN...NNN......"]
+    assert sent(looks)[-1][1].title == "[c] RESOLVED: shop was down for 5.0 s"
+
+
+def test_resolution_says_what_is_still_wrong() -> None:
+    _, last = sent([LOOKS["N"], LOOKS["N"], *[LOOKS["s"]] * 9])[-1]
+    assert last.title.endswith("; 1 warning remains")
+    assert "Not resolved:\nn1 is in standby." in last.text
+
+
+def test_alert_has_the_cause_and_the_remedies_in_order_with_their_conditions() -> None:
+    fix = Remedy(text="Correct the password", command="pcs stonith update ipmi1 password=...")
+    problem = replace(STUCK, cause="Cannot log in.", evidence=("RAKP 2",), remedies=(fix, CONFIRM))
+    ((_, message),) = sent([Troubles(problems=(problem,))])
+    assert message.lines[1:5] == (
+        "Cannot log in.",
+        "> RAKP 2",
+        "1. Correct the password:  pcs stonith update ipmi1 password=...",
+        "2. It can corrupt data. Confirm:  pcs stonith confirm n1",
+    )
+
+
+def test_open_warning_does_not_keep_an_outage_from_paging() -> None:
+    said = sent([LOOKS["w"]] * 9 + [Troubles(problems=(LOST, LINK))])
+    assert [(each.key, each.severity) for _, each in said] == [
+        ("paceline-c-link-down:1", "warning"),
+        ("paceline-c", "critical"),
+    ]

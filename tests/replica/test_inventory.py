@@ -27,6 +27,10 @@ ELSEWHERE = {
         "lab/test_history_live.py",
         "test_schedule_has_one_node_tested_by_the_other",
     ),
+    ("property", "paceline-acknowledged"): (
+        "sim/admins/test_acknowledge.py",
+        "test_acknowledged_problem_leaves_the_headline_until_it_expires",
+    ),
     ("property", "paceline-monitoring-from"): (
         "lab/test_monitoring_live.py",
         "test_other_hosts_need_the_setting_or_a_token_that_only_reads",

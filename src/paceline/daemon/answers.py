@@ -38,6 +38,7 @@ from paceline.daemon.terminate import askers_of, with_asker
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.node_name import find_name
+from paceline.model.node_report import NodeReport
 from paceline.model.plain_text import as_plain_json, as_plain_text
 from paceline.model.rights import ENABLE, Right
 from paceline.model.status import ChangeOrigin
@@ -208,11 +209,13 @@ class Answerer:
         check_configuration: Checker,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
+        reports: Callable[[], tuple[NodeReport, ...]] = tuple,
         run_aside: RunAside = asyncio.to_thread,
     ) -> None:
         """Answer for this node; `figures` are those of the adapters, for people."""
         self._is_engine_blocked = is_engine_blocked
         self._figures = figures
+        self._reports = reports
         self._run_aside = run_aside
         self._driver = driver
         self._identity = identity
@@ -324,6 +327,8 @@ class Answerer:
                 replica.status_with_private_attributes() if ask.with_private else replica.status()
             )
         shown = Readable(configuration=replica.configuration, status=status)
+        # Agents ask for the status alone, often, and have no use for the reports.
+        reports = self._reports() if Part.CONFIGURATION in ask.parts and not peer.remote else ()
         user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
         if peer.remote:
             status = replace(status, local_node=peer.remote) if status is not None else None
@@ -340,6 +345,8 @@ class Answerer:
         elif user and ENABLE in replica.configuration:
             running = replica.configuration
             shown = await self._run_aside(readable_by, user, running, status or replica.status())
+            if reports and not await self._run_aside(reads_all_status, user, running):
+                reports = ()
             if shown.configuration is None:
                 problem = await self._run_aside(find_refusal, user, running, ask)
                 problem = problem or f"user '{user}' has no read permission"
@@ -349,7 +356,8 @@ class Answerer:
             if shown.is_partial:
                 parts["is_partial"] = True
         if Part.STATUS in ask.parts and shown.status is not None:
-            status = replace(shown.status, is_engine_blocked=self._is_engine_blocked())
+            is_blocked = self._is_engine_blocked()
+            status = replace(shown.status, is_engine_blocked=is_blocked, reports=reports)
             parts["status"] = msgspec.Raw(as_plain_json(msgspec.json.encode(status)))
         return msgspec.json.encode(parts) + b"\n"
 

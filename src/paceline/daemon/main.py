@@ -53,6 +53,8 @@ from paceline.daemon.notes import NoteLog
 from paceline.daemon.notify import ServiceNotifier
 from paceline.daemon.remote.first_process import leave_reaper_behind
 from paceline.daemon.remote_key import report_remote_key
+from paceline.daemon.reports import Reporter
+from paceline.daemon.self_check import SelfCheck
 from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.start_state import apply_start_state
@@ -192,9 +194,10 @@ class Daemon:
             self._life.keep_node(identity.node_id, identity.node)
             if engine.is_away:
                 inlet(EngineLost())
+            folders = _folders(self._settings)
             executor = AgentExecutor(
                 inlet,
-                folders=_folders(self._settings),
+                folders=folders,
                 clock=self._clock,
                 incarnation=identity.incarnation,
                 node_id=identity.node_id,
@@ -235,7 +238,11 @@ class Daemon:
                     now_ms=self._clock.wall_ms(),
                 )
 
-            return await self._serve(driver, identity, inlet, figures, edit, check=check)
+            own = SelfCheck(identity.node, folders, self._settings.log_dir, os.environ)
+            reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
+            return await self._serve(
+                driver, identity, inlet, figures, edit, check=check, reporter=reporter
+            )
         finally:
             self._notifier.tell("STOPPING=1")
             if executor is not None:
@@ -442,6 +449,7 @@ class Daemon:
         edit: LateEdit,
         *,
         check: Checker,
+        reporter: Reporter,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -453,6 +461,7 @@ class Daemon:
             check_configuration=check,
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
+            reports=reporter.reports,
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         await server.open()
@@ -472,6 +481,7 @@ class Daemon:
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, _read_remote_key)),
+            asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]
         if self._start_state:
             setting = apply_start_state(self._start_state, identity, driver, answerer, self._notes)

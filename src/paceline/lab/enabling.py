@@ -1,8 +1,13 @@
 """Which services of a node start when it boots: a file on its disk."""
 
+import contextlib
+from pathlib import Path
+
 from paceline.lab import layout, units
 from paceline.lab.units import Unit
 from paceline.lab.wire import Answer
+
+BOOT_LINKS = Path("/etc/systemd/system/multi-user.target.wants")
 
 
 def enabled_units() -> frozenset[str]:
@@ -24,7 +29,21 @@ def change_enabled(wanted: tuple[Unit, ...], *, is_enabled: bool) -> Answer:
         aside.replace(layout.NODE_ENABLED)
     except OSError as error:
         return Answer(code=1, err=f"Failed to change what is enabled: {error.strerror}\n")
+    link_enabled()
     return Answer()
+
+
+def link_enabled() -> None:
+    """Make the links that systemd would have for the enabled services: programs read them."""
+    enabled = enabled_units()
+    for unit in units.UNITS:
+        link = BOOT_LINKS / f"{unit.name}.service"
+        with contextlib.suppress(OSError):
+            if unit.name in enabled:
+                BOOT_LINKS.mkdir(parents=True, exist_ok=True)
+                link.symlink_to(f"/lib/systemd/system/{link.name}")
+            else:
+                link.unlink()
 
 
 def say_enabled(words: tuple[str, ...]) -> Answer:

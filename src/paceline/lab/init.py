@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import assert_never
 
 from paceline.lab import booting, layout, services, units, wire
-from paceline.lab.enabling import change_enabled, enabled_units, say_enabled
+from paceline.lab.enabling import change_enabled, enabled_units, link_enabled, say_enabled
 from paceline.lab.layout import EXIT_OFF, EXIT_REBOOT
 from paceline.lab.machines import controller
 from paceline.lab.services import (
@@ -102,6 +102,7 @@ class Init:
             controller.start(self._member, base_environment())
         if layout.is_node(self._member):
             self._open_notify_sockets()
+            link_enabled()
             enabled = tuple(unit for unit in units.UNITS if unit.name in enabled_units())
             self._handle(Wanted(asker=_BOOT, verb="start", units=enabled))
         ready()

@@ -12,6 +12,8 @@ class AlertMessage(Struct, frozen=True, kw_only=True):
     is_over: bool
     title: str
     lines: tuple[str, ...]
+    severity: str = "critical"
+    """Or `warning`, for lost redundancy."""
 
     @property
     def text(self) -> str:

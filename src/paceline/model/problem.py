@@ -93,6 +93,8 @@ class Acknowledgement(Struct, frozen=True, kw_only=True):
     until_ms: int
     user: str = ""
     note: str = ""
+    severity: Severity = Severity.ERROR
+    """The worst that was accepted."""
 
 
 class Problem(Struct, frozen=True, kw_only=True):

@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from paceline.model.activation import Activation, Refusal
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
+from paceline.model.node_report import NodeReport
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
 """The transient node attribute that says when the node was unfenced, in seconds since 1970."""
@@ -268,3 +269,5 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """What the interlock has refused, until a cleanup of the resource."""
     repetitions: tuple[Repetition, ...] = ()
     """Operations that the plans repeat without progress."""
+    reports: tuple[NodeReport, ...] = ()
+    """What the members found on their own hosts. Only for commands: no plan depends on it."""

@@ -64,7 +64,11 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
                 Remedy(text="Check it on that node", command="pcs quorum device status"),
                 Remedy(text="Check it on the quorum device host", command="pcs qdevice status net"),
             ),
-            caused_by=("no-quorum",),
+            caused_by=(
+                *(problem_id("qdevice-stopped", name) for name in without),
+                "quorum-device-down",
+                "no-quorum",
+            ),
         )
 
 

@@ -14,6 +14,7 @@ from paceline.model.problem import Problem, Severity, problem_id, resource
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.problems.design import CAUSES_OF_FAILURES
 from paceline.problems.known import Known
+from paceline.problems.network import dead_interfaces_under
 
 _VERBS = ("start", "stop", "promote", "demote")
 
@@ -74,7 +75,10 @@ def _problem(
         # The connection to a remote node has the node's name.
         caused_by=_targets(known, name)
         if is_device
-        else tuple(problem_id(code, name) for code in ("node-lost", *CAUSES_OF_FAILURES)),
+        else (
+            *(problem_id(code, name) for code in ("node-lost", *CAUSES_OF_FAILURES)),
+            *dead_interfaces_under(known, name, {each.node for each in failures}),
+        ),
     )
 
 

@@ -1,23 +1,28 @@
 """The one function that says what is wrong."""
 
+from paceline.cib.features.acknowledgements import read_acknowledgements
 from paceline.display.overview.situation import situation_of
 from paceline.model.problem import Problem
 from paceline.model.snapshot import Snapshot
-from paceline.problems import cluster, design, failures, fencing, nodes, resources
+from paceline.problems import cluster, design, failures, fencing, hosts, network, nodes, resources
 from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
+from paceline.problems.past_fencing import past_fencing_problems
 
 CHECKS: tuple[Check, ...] = (
     cluster.quorum_problems,
     nodes.node_problems,
     failures.failure_problems,
     resources.service_problems,
+    network.network_problems,
     fencing.fencing_problems,
+    hosts.host_problems,
     cluster.property_problems,
     cluster.machinery_problems,
     resources.resource_problems,
     design.design_problems,
+    past_fencing_problems,
     cluster.visibility_problems,
 )
 """Of two problems with one id, the one from the earlier check is kept."""
@@ -32,4 +37,7 @@ def find_problems(known: Known) -> tuple[Problem, ...]:
 def known_from(snapshot: Snapshot) -> Known:
     """Return what a configuration and its status tell by themselves, without any I/O."""
     situation = situation_of(snapshot)
-    return Known(snapshot=snapshot, view=situation.view, situation=situation)
+    accepted = read_acknowledgements(snapshot.configuration.options, snapshot.status.now_ms)
+    return Known(
+        snapshot=snapshot, view=situation.view, situation=situation, acknowledgements=accepted
+    )

@@ -68,10 +68,11 @@ def _worst_impacts(impacts: Iterable[Impact]) -> tuple[Impact, ...]:
 
 
 def _marked(incident: Problem, acknowledgement: Acknowledgement | None, now_ms: int) -> Problem:
-    """An acknowledgement never hides an outage."""
+    """An acknowledgement never hides an outage, or a problem that has become worse."""
     if acknowledgement is None or acknowledgement.until_ms <= now_ms:
         return incident
-    if incident.severity is Severity.OUTAGE:
+    is_worse = incident.severity is Severity.ERROR and acknowledgement.severity is Severity.WARNING
+    if incident.severity is Severity.OUTAGE or is_worse:
         return incident
     return replace(incident, acknowledged=acknowledgement)
 

@@ -49,7 +49,7 @@ class Known:
     changes: Sequence[ConfigChange] = ()
     """The configuration changes before the known failures, the newest first."""
     fencings: Mapping[str, Fencing] = field(default_factory=dict)
-    """Why each node that is fenced now was fenced."""
+    """Why each node that is fenced now, or was recently, was fenced."""
     corosync: CorosyncFacts = field(default_factory=CorosyncFacts)
     fenced_ms: Mapping[str, int] = field(default_factory=dict)
     """When each node was last fenced, according to the history."""

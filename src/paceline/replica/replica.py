@@ -62,7 +62,9 @@ from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.status import (
     RowsOf,
+    SharedReports,
     read_internals,
+    read_shared_reports,
     read_status,
     with_private_attributes,
 )
@@ -147,6 +149,10 @@ class Replica:
     def status_with_private_attributes(self) -> ClusterStatus:
         """Return the status with each node's private attributes among its others."""
         return with_private_attributes(self.status(), self._state)
+
+    def shared_reports(self) -> SharedReports:
+        """Return what the members have reported about their hosts."""
+        return read_shared_reports(self._state, self._log.view)
 
     def make_witness(self) -> Witness:
         """Return who tells, between events, what has changed."""

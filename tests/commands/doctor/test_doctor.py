@@ -3,7 +3,7 @@
 import dataclasses
 
 from msgspec.structs import replace
-from tests.commands.command_line import CommandLine
+from tests.commands.command_line import AgentsInMemory, CommandLine
 from tests.commands.nodes_in_memory import PASSWORD, MemoryNetwork, ask, ports_of
 
 from paceline.commands.cluster.setup import set_up
@@ -169,6 +169,6 @@ def test_doctor_names_a_stored_secret_that_no_resource_uses() -> None:
     pcs.ok("resource create used ocf:pacemaker:Dummy passwd=lrm:// --force")
     for instance in ("used:passwd", "gone:passwd"):
         network.nodes["worker1"].more_files[FileName.RESOURCE_SECRET, instance] = b"x"
-    ports = dataclasses.replace(ports_of(network, "worker1"), cib=pcs.cib)
+    ports = dataclasses.replace(ports_of(network, "worker1"), cib=pcs.cib, agents=AgentsInMemory())
     text = examine_nodes(ask("doctor").request, ports).text
     assert (text.count("cibsecret"), "-> cibsecret -C delete gone passwd" in text) == (1, True)

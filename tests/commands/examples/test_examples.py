@@ -106,6 +106,8 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "cluster uidgid delete": ("cluster uidgid add",),
     "pcsd accept_token": (token_file,),
     "pcsd deauth": (on("node4"), "host auth node1", on("node1")),
+    "problem ack": ("node standby node2",),
+    "problem unack": ("node standby node2", "problem ack"),
     "node unstandby": ("node standby",),
     "node unmaintenance": ("node maintenance",),
     "resource create vip": ("resource delete vip",),

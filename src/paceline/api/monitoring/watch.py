@@ -11,9 +11,12 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from msgspec.structs import replace
+
 from paceline.api.monitoring.sharing import Shared
 from paceline.cib.features.builtin_alerts import Receiver, find_fault
 from paceline.display.alerts.alarm import Alarm
+from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
 from paceline.model.alert_message import AlertMessage
 from paceline.ports.alerts import Refused
@@ -81,7 +84,7 @@ class Outbox:
 
 
 class AlertWatch:
-    """An alarm and an outbox for each receiver."""
+    """Two alarms and an outbox for each receiver."""
 
     def __init__(
         self,
@@ -92,7 +95,7 @@ class AlertWatch:
         """All three may block."""
         self._receivers, self._look = Shared(read_receivers, keep_s=0), Shared(look, keep_s=0)
         self._send = send
-        self._known: dict[str, tuple[Alarm, Outbox]] = {}
+        self._known: dict[str, tuple[Alarm, RedundancyAlarm, Outbox]] = {}
 
     async def run(self) -> None:
         """Watch until it is cancelled."""
@@ -100,6 +103,8 @@ class AlertWatch:
             try:
                 receivers = await self._receivers.get()
                 look = await self._look.get() if receivers else None
+                # A look is reused while nothing changes, and durations need the present time.
+                look = look and replace(look, time_ms=time.time_ns() // 1_000_000)
                 self._handle(receivers, look, int(time.monotonic() * 1000))
             except Exception:
                 LOG.exception("checking for alerts failed")
@@ -107,16 +112,23 @@ class AlertWatch:
 
     def _handle(self, receivers: tuple[Receiver, ...], look: Troubles | None, now_ms: int) -> None:
         for name in self._known.keys() - {each.id for each in receivers}:
-            self._known.pop(name)[1].clear()
+            self._known.pop(name)[-1].clear()
         for each in receivers:
             if each.id not in self._known:
-                self._known[each.id] = Alarm(now_ms), Outbox(each, self._send)
+                self._known[each.id] = (
+                    Alarm(now_ms),
+                    RedundancyAlarm(now_ms),
+                    Outbox(each, self._send),
+                )
                 LOG.info("alert %s: %s", each.id, find_fault(each) or "watching the cluster")
-            alarm, outbox = self._known[each.id]
+            alarm, redundancy, outbox = self._known[each.id]
             outbox.receiver = each
             if look is None:
                 alarm.pause(now_ms)
+                redundancy.pause(now_ms)
                 continue
             quiet_ms = 0 if find_fault(each) else each.quiet_ms
             if message := alarm.handle(look, quiet_ms=quiet_ms, now_ms=now_ms):
                 outbox.put(message)
+            for warning in redundancy.handle(look, quiet_ms=quiet_ms, now_ms=now_ms):
+                outbox.put(warning)

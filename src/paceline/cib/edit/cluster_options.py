@@ -82,6 +82,8 @@ FORMAT = "paceline-format"
 """The newest format that a person allowed to be written; without it the first one is."""
 MONITORING_FROM, MONITORING_TOKENS = "paceline-monitoring-from", "paceline-monitoring-tokens"
 """Who may read figures from another host (`paceline.cib.features.monitoring_access`)."""
+ACKNOWLEDGED = "paceline-acknowledged"
+"""Problems that are deliberate (`paceline.cib.features.acknowledgements`)."""
 FENCE_TESTS = "paceline-fence-tests"
 """When nodes are fenced for a test (`paceline.cib.features.fence_tests`)."""
 HOLD = "paceline-adopt"
@@ -404,6 +406,7 @@ OWN_OPTIONS = (
         "Keeps the cluster in maintenance mode during a migration from or to Pacemaker ('paceline"
         " adopt').",
     ),
+    known(ACKNOWLEDGED, "", "Problems that are deliberate, and until when ('paceline problem')."),
     known(
         MONITORING_FROM, "", "Addresses that are allowed to read metrics ('paceline monitoring')."
     ),

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from paceline.cib.nvsets import add_set, update_set
 from paceline.cib.parse.option_names import names_of
 from paceline.cib.parse.options import FIRST_SET, SET_TAG, option_sets_of
-from paceline.cib.tree import Element, find_section, get_section, unique_id
+from paceline.cib.tree import Element, find_section, get_section, remove, unique_id
 
 
 def find_property_set(root: Element) -> Element | None:
@@ -38,6 +38,15 @@ def with_stored_names(root: Element, changes: Mapping[str, str]) -> dict[str, st
         if alias in stored
     }
     return {**changes, **others}
+
+
+def set_own_properties(root: Element, properties: Mapping[str, str]) -> None:
+    """Store values of Paceline's own in the first set, and remove them from all other sets."""
+    first = get_property_set(root)
+    for pair in root.findall("configuration/crm_config/*/nvpair"):
+        if pair.get("name") in properties and pair.getparent() is not first:
+            remove(pair)
+    update_set(root, first, properties, has_short_ids=True)
 
 
 def set_options(root: Element, changes: Mapping[str, str]) -> None:

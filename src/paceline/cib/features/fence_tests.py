@@ -19,6 +19,8 @@ from paceline.cib.tree import Element, nodes, remove
 from paceline.model.durations import parse_duration_ms
 
 PROBLEM_ATTRIBUTE = "paceline-fence-test"
+TEST_CLIENT = "stonith test"
+"""The client of a test's fencing, in the fencing history."""
 NOT_OVER = "it is in progress, or was interrupted"
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 DAY_MS = 24 * 3600 * 1000

@@ -70,11 +70,13 @@ def renew_authkey(request: Request, ports: Ports) -> Outcome:
     names = cluster_names(ports)
     present = check_all_present(request, peers, names, advice=START_THEM)
     same = (FileName.COROSYNC_AUTHKEY.value, hashlib.sha256(given).hexdigest())
-    running = [
-        name
-        for name, facts in present.items()
-        if facts.is_active(Service.COROSYNC) and same not in facts.engine_files
-    ]
+    active = {name: facts for name, facts in present.items() if facts.is_active(Service.COROSYNC)}
+    running = [name for name, facts in active.items() if same not in facts.engine_files]
+    if 2 * len(running) <= len(active):
+        # A Corosync that reaches the others uses their key: only its file was lost or damaged.
+        running = [
+            name for name in running if all(link[2] != "connected" for link in active[name].links)
+        ]
     if running:
         request.findings.error(
             "cluster-running",

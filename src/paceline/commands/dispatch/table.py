@@ -175,6 +175,7 @@ MODULES: Mapping[str, str] = {
     "monitoring metrics": "monitoring.metrics",
     "monitoring health": "monitoring.health",
     "monitoring troubles": "monitoring.health",
+    "problem": "problems.acknowledge",
     "client": "client",
     "upgrade": "upgrade",
     "adopt": "adopt.commands",
@@ -206,6 +207,7 @@ ROW_WORDS_MAX = 3
 GROUPS: Mapping[str, Mapping[str, str]] = {
     "Check and troubleshoot": {
         "overview": "Show whether the cluster is healthy, and how to fix problems.",
+        "problem": "List problems by id, and acknowledge deliberate ones.",
         "status": "Show nodes, resources and failures.",
         "top": "Watch and manage the cluster live in the terminal.",
         "why": "Explain where a resource runs, or why it is stopped.",

@@ -22,6 +22,7 @@ from paceline.commands.peers.trouble import (
 )
 from paceline.model.corosync_conf import UDP_PORT
 from paceline.model.node_name import find_name, is_address
+from paceline.model.problem import problem_id
 from paceline.ports.node_calls import (
     DatagramsTried,
     FileName,
@@ -34,6 +35,7 @@ from paceline.ports.peers import PORT, PeerProblem, Trouble
 
 DIGEST_SHOWN = 8
 DISK_FREE_WARN = 512 * 1024 * 1024
+_AT_BOOT = ("enabled", "alias", "static", "unknown")
 _OUR_UNITS = {"pcsd": "paceline-api", "pacemaker_remote": "paceline-remote"}
 
 
@@ -54,6 +56,7 @@ class Check:
     what: str
     state: State = State.OK
     detail: str = ""
+    cause: tuple[str, ...] = ()
     fix: tuple[str, ...] = ()
 
 
@@ -64,7 +67,8 @@ class Examined:
     `facts` has the nodes that answered, `problems` the others. `seen` is by observer. `heard` is
     what each node heard of the others' datagrams, by node and port; `ports` are the links' UDP
     ports with the addresses that use each (none: all do). `node_names` are by Corosync's node id.
-    `names_as_addresses` are the names that have to lead to their nodes.
+    `names_as_addresses` are the names that have to lead to their nodes. `problem_ids` are the
+    finder's problems, which are shown with their remedies in a section of their own.
     """
 
     names: tuple[str, ...]
@@ -76,6 +80,7 @@ class Examined:
     heard: Mapping[tuple[str, int], DatagramsTried]
     ports: tuple[tuple[int, frozenset[str]], ...] = ((UDP_PORT, frozenset()),)
     node_names: Mapping[int, str] = field(default_factory=dict)
+    problem_ids: frozenset[str] = frozenset()
 
 
 def examine(found: Examined) -> tuple[tuple[str, tuple[Check, ...]], ...]:
@@ -100,7 +105,7 @@ def _examine_node(name: str, found: Examined) -> Iterator[Check]:
     yield _check_corosync(name, facts, found.facts)
     yield _check_disk(name, facts)
     yield from _check_tokens(name, facts, found)
-    yield from _check_services(name, facts)
+    yield from _check_services(name, facts, found)
     yield from _check_settings(name, facts)
     yield from _check_membership(name, facts, found)
     yield _check_mtu(name, facts, found.facts)
@@ -239,10 +244,10 @@ def _check_tokens(name: str, facts: NodeFacts, found: Examined) -> Iterator[Chec
         )
 
 
-def _check_services(name: str, facts: NodeFacts) -> Iterator[Check]:
-    states = {found.service: found for found in facts.services}
+def _check_services(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check]:
+    states = {each.service: each for each in facts.services}
     service = states.get(Service.NODE_SERVICE)
-    if service is not None and service.enabled not in ("enabled", "alias", "static", "unknown"):
+    if service is not None and service.enabled not in _AT_BOOT:
         yield Check(
             what="node service",
             state=State.WARNING,
@@ -253,13 +258,21 @@ def _check_services(name: str, facts: NodeFacts) -> Iterator[Check]:
     if not facts.cluster_name:
         return
     wanted = [states[s] for s in (Service.COROSYNC, Service.PACELINE) if s in states]
-    down = [found.service.value for found in wanted if found.active != "active"]
+    down = [each.service.value for each in wanted if each.active != "active"]
     if down:
         yield Check(
             what="services",
             state=State.WARNING,
             detail=f"not running: {', '.join(down)}",
             fix=(f"pcs cluster start {name}",),
+        )
+    elif wanted and wanted[-1].enabled not in _AT_BOOT:  # Paceline's unit starts Corosync.
+        is_listed = problem_id("not-at-boot", name) in found.problem_ids
+        yield Check(
+            what="services",
+            state=State.NOTE if is_listed else State.WARNING,
+            detail=f"{_service_words(wanted)}: it will not rejoin after a reboot or fencing",
+            fix=() if is_listed else (f"pcs cluster enable {name}",),
         )
     elif wanted:
         yield Check(what="services", detail=_service_words(wanted))
@@ -416,7 +429,8 @@ def _check_datagrams(name: str, facts: NodeFacts, found: Examined) -> Iterator[C
 
 def _check_links(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check]:
     """Tell links that are cut from nodes whose Corosync is not there to answer."""
-    cut, absent = [], []
+    cut, absent, is_isolated = [], [], False
+    reached = {node_id for _, node_id, state in facts.links if state == "connected"}
     for link, node_id, state in facts.links:
         other = found.node_names.get(node_id, f"node {node_id}")
         if state == "connected":
@@ -425,12 +439,13 @@ def _check_links(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check
             absent.append(other)
         else:
             cut.append(f"link {link} to {other}")
+            is_isolated |= node_id not in reached
     if cut:
         yield Check(
             what="links",
             state=State.BROKEN,
             detail=f"Corosync reports {', '.join(cut)} not connected",
-            fix=() if _differing_files(found) else _open_udp(name, found),
+            fix=_link_fix(name, found, is_isolated=is_isolated),
         )
     if absent:
         shown = ", ".join(dict.fromkeys(absent))
@@ -442,6 +457,16 @@ def _check_links(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check
     if not cut and not absent:
         count = len({link for link, _, _ in facts.links})
         yield Check(what="links", detail=f"Corosync is connected over {count} link(s)")
+
+
+def _link_fix(name: str, found: Examined, *, is_isolated: bool) -> tuple[str, ...]:
+    """Blame the firewall only if a node answers requests, and its Corosync does on no link."""
+    if is_isolated:
+        return () if _differing_files(found) else _open_udp(name, found)
+    if any(each.startswith("link-down:") for each in found.problem_ids):
+        return ()
+    ports = ", ".join(f"{port}/udp" for port, _ in found.ports)
+    return (f"check the interface, cable and switch of that link; the links use {ports}",)
 
 
 def _runs_corosync(facts: NodeFacts | None) -> bool:

@@ -2,7 +2,9 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace as replace_fields
 
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from paceline.cib.access.stashed_parameters import deletion_command, stashed_parameters
@@ -18,9 +20,11 @@ from paceline.commands.doctor.checks import (
     shared_addresses,
 )
 from paceline.commands.doctor.fencing import check_sbd, check_timers, check_watchdog_times
+from paceline.commands.doctor.problems import cluster_checks
 from paceline.commands.doctor.quorum import check_quorum
 from paceline.commands.peers.checks import names_as_addresses, was_reached
 from paceline.commands.peers.members import NO_CLUSTER, read_conf
+from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import (
@@ -30,8 +34,9 @@ from paceline.model.corosync_conf import (
     read_nodes,
 )
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.json import Json
+from paceline.model.json import Json, JsonRecord
 from paceline.model.node_name import find_name, is_same_name
+from paceline.model.problem import Problem, flattened
 from paceline.model.rights import Right
 from paceline.ports.node_calls import (
     Datagrams,
@@ -48,6 +53,7 @@ from paceline.ports.node_calls import (
     TryDatagrams,
 )
 from paceline.ports.peers import PORT, PeerProblem, Peers
+from paceline.problems.finder import find_problems
 from paceline.replica.member.settings import read_settings
 
 ANSWER_MS_MAX = 9_000
@@ -78,23 +84,36 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     if request.user == "root":  # Others may see only a part of the configuration.
         for name in filter(peers.is_local, more):
             more[name] += _check_secrets(ports)
+    problems, of_cluster = _check_cluster(ports) if more else ((), ())
+    found = replace_fields(found, problem_ids=frozenset(x.id for x in flattened(problems)))
     checks = [(name, (*own, *more.get(name, ()))) for name, own in examine(found)]
-    status = 1 if is_broken(checks) or request.findings.has_errors() else 0
+    sections = [*checks, ("Cluster", of_cluster)] if of_cluster else checks
+    status = 1 if is_broken(sections) or request.findings.has_errors() else 0
     if wants_json(request):
-        records: list[Json] = [
-            {
-                "node": name,
-                "what": one.what,
-                "state": one.state.name.lower(),
-                "detail": one.detail,
-                "fix": one.fix,
-            }
-            for name, of_node in checks
-            for one in of_node
-        ]
-        return as_json({"checks": records}, status=status)
-    text = with_program(_text(checks), request.program)
-    return Outcome(text=text, status=status)
+        record: JsonRecord = {
+            "checks": [{"node": name, **_record(x)} for name, of_node in checks for x in of_node],
+            "cluster": [{**_record(each), "cause": each.cause} for each in of_cluster],
+            "problems": [{"id": each.id, **to_builtins(each)} for each in problems],
+        }
+        return as_json(record, status=status)
+    return Outcome(text=with_program(_text(sections), request.program), status=status)
+
+
+def _record(check: Check) -> dict[str, Json]:
+    state = check.state.name.lower()
+    return {"what": check.what, "state": state, "detail": check.detail, "fix": check.fix}
+
+
+def _check_cluster(ports: Ports) -> tuple[tuple[Problem, ...], tuple[Check, ...]]:
+    """Return the running cluster's problems, and the same as checks."""
+    try:
+        known = gather(ports, ports.cib.read(), Depth.DOCTOR)
+    except (UnreachableError, InvalidRequestError) as error:
+        why = "the cluster is not running on this node"
+        detail = f"not checked: {why if isinstance(error, UnreachableError) else error}"
+        return (), (Check(what="problem", state=State.NOTE, detail=detail),)
+    problems = find_problems(known)
+    return problems, tuple(cluster_checks(known, problems))
 
 
 def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, list[Check]]:
@@ -285,13 +304,14 @@ def _text(checks: Sequence[tuple[str, Sequence[Check]]]) -> str:
         for check in of_node:
             label = _LABELS.get(check.what, check.what)
             lines.append(f"  {check.state.value:<5} {label:<13} {check.detail}")
+            lines += [f"{'':<22}{line}" for line in check.cause]
             lines += [f"{'':<22}-> {line}" for line in check.fix]
     broken = sum(c.state is State.BROKEN for _, of_node in checks for c in of_node)
     warned = sum(c.state is State.WARNING for _, of_node in checks for c in of_node)
     lines += ["", _OTHER_PORTS]
-    lines.append(
-        f"{broken} failed, {warned} warning(s)." if broken or warned else "All checks passed."
-    )
+    accepted = sum(c.what == "acknowledged" for _, of_node in checks for c in of_node)
+    counts = f"{broken} failed, {warned} warning(s){f', {accepted} acknowledged' * bool(accepted)}."
+    lines.append(counts if broken or warned or accepted else "All checks passed.")
     return "\n".join(lines)
 
 
@@ -306,6 +326,7 @@ COMMANDS = (
         help="Check all nodes and the network between them, and print a fix for each problem.",
         details="Checks name resolution, ports, clocks, packages, versions, disk space, MTU, "
         "services, Corosync links, quorum, the quorum device, timers, watchdog timeouts, sbd and "
-        "keys. The exit status is 1 if a check fails.",
+        "keys. Then lists the running cluster's problems and the result of the design check. The "
+        "exit status is 1 if a check fails or a service is down.",
     ),
 )

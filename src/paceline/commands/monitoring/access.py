@@ -5,10 +5,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from paceline.cib.edit.option_edits import get_property_set
+from paceline.cib.edit.option_edits import set_own_properties
 from paceline.cib.features.monitoring_access import Readers, read_readers, token_digest
-from paceline.cib.nvsets import update_set
-from paceline.cib.tree import Element, remove
+from paceline.cib.tree import Element
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -127,11 +126,7 @@ def _edit(request: Request, ports: Ports, change: Callable[[Readers], Readers]) 
                 "too-many",
                 f"at most {READERS_MAX} networks and {READERS_MAX} tokens can be configured",
             )
-        properties, first = readers.as_properties(), get_property_set(root)
-        for pair in root.findall("configuration/crm_config/*/nvpair"):
-            if pair.get("name") in properties and pair.getparent() is not first:
-                remove(pair)
-        update_set(root, first, properties, has_short_ids=True)
+        set_own_properties(root, readers.as_properties())
         return ""
 
     edit_cib(request, ports, write)

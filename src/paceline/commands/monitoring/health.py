@@ -13,6 +13,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.alerts.troubles import troubles_of
+from paceline.display.problems import headline
 from paceline.display.status.health import NO_DAEMON, Health, health_of
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
@@ -44,10 +45,11 @@ def troubles(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     known = gather(ports, ports.cib.read())
-    found = troubles_of(known.view, known.snapshot.status, find_problems(known))
+    found = troubles_of(known.view, known.snapshot.status, find_problems(known), known.episodes)
     if wants_json(request):
         return as_json(to_builtins(found))
-    return Outcome(text="\n".join(found.broken.values()) or "No problems found")
+    lines = (*found.broken.values(), *(f"Warning: {each}" for each in found.remarks))
+    return Outcome(text="\n".join(lines) or headline(found.problems))
 
 
 COMMANDS = (

@@ -7,6 +7,7 @@ from functools import cache
 
 from paceline import __version__
 from paceline.commands.peers.members import cluster_names
+from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import (
     Command,
     Needs,
@@ -16,18 +17,18 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import cluster_of
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
 from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
 from paceline.display.metrics.own import daemon_families, fail_over_families, fencing_family
-from paceline.display.status.view import view_of
+from paceline.display.metrics.problems import problem_families
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.rights import Right
 from paceline.model.sbd_devices import devices_in, parse
 from paceline.model.status import ClusterStatus, last_real_fencings
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import FileName
+from paceline.problems.finder import find_problems
 
 EPISODES_MAX = 200
 """So far back the last fail-over is looked for."""
@@ -87,7 +88,7 @@ def _collectors(
             raise UnreachableError("the daemon on this node is not responding")
         return ports.cib.read()
 
-    yield "pacemaker", lambda: _of_cluster(read(), internals, ports.now_ms())
+    yield "pacemaker", lambda: _of_cluster(ports, read(), internals)
     yield "corosync", lambda: corosync_families(engine.quorum_text(), engine.links_text())
     yield "history", lambda: _of_history(ports, read().status if internals else None)
     if settings := ports.open_node().files.read(FileName.SBD_CONFIG):
@@ -96,9 +97,10 @@ def _collectors(
         yield "drbd", lambda: drbd_families(drbd.status(), drbd.split_brains())
 
 
-def _of_cluster(read: CibSnapshot, internals: dict[str, str], now_ms: int) -> Iterator[Family]:
-    whole = cluster_of(read, now_ms)
-    yield from pacemaker_families(view_of(whole, updated_ms=now_ms), whole.configuration)
+def _of_cluster(ports: Ports, read: CibSnapshot, internals: dict[str, str]) -> Iterator[Family]:
+    known = gather(ports, read)
+    yield from pacemaker_families(known.view, known.snapshot.configuration)
+    yield from problem_families(find_problems(known))
     yield from daemon_families(internals)
 
 

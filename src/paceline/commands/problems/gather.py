@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import replace
 from enum import IntEnum
 
+from paceline.cib.features.acknowledgements import read_acknowledgements
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports
@@ -23,6 +24,7 @@ from paceline.model.status import ClusterStatus
 from paceline.model.tool_output import read_quorum
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.known import CorosyncFacts, Known
+from paceline.problems.past_fencing import recent_fencings
 from paceline.replica.member.settings import read_settings
 
 EPISODES_MAX = 100
@@ -63,6 +65,7 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
         design=design_of(snapshot, ports.agents) if situation else DesignCheck(),
         changes=_changes(ports, read, view) if is_deep else (),
         fencings=_fencings(ports, snapshot.status, episodes),
+        acknowledgements=read_acknowledgements(snapshot.configuration.options, now_ms),
     )
 
 
@@ -104,7 +107,8 @@ def _changes(ports: Ports, read: CibSnapshot, view: StatusView) -> Sequence[Conf
 def _fencings(
     ports: Ports, status: ClusterStatus, episodes: Sequence[Episode]
 ) -> dict[str, Fencing]:
-    names = [each.name for each in status.nodes if episodes and each.is_fenced]
+    recent = recent_fencings(status, ports.now_ms())
+    names = [x.name for x in status.nodes if episodes and (x.is_fenced or x.name in recent)]
     found = (find_last_fencing(Source("", ports.open_history()), episodes, name) for name in names)
     return {each.node: each for each in found if each}
 

@@ -32,7 +32,14 @@ def design_of(snapshot: Snapshot, agents: AgentLibrary) -> DesignCheck:
     """Return the design check of a cluster or a file. It asks no other node."""
     configuration = snapshot.configuration
     advice = advice_of(configuration, agents)
-    return check_design(configuration, advice=advice)
+    nodes = {
+        each.node: NodeSoftware(
+            missing=frozenset(each.missing), enabled=frozenset(each.enabled_units)
+        )
+        for each in snapshot.status.reports
+        if each.has_checked_needs
+    }
+    return check_design(configuration, advice=advice, nodes=nodes)
 
 
 def advice_of(configuration: Configuration, agents: AgentLibrary) -> Advice:

@@ -10,6 +10,7 @@ from shlex import quote
 
 from paceline.cib.features.fence_tests import (
     NOT_OVER,
+    TEST_CLIENT,
     find_schedule,
     mark,
     schedule_text,
@@ -56,7 +57,6 @@ WAIT_MS = 15 * 60 * 1000
 """How long a node may take to become empty, and again to boot: servers count their memory first."""
 WAIT_MS_MAX = 24 * 3600 * 1000
 LOOK_SECONDS = 0.5
-CLIENT = "stonith test"
 
 
 def run_test(request: Request, ports: Ports) -> Outcome:
@@ -195,7 +195,7 @@ def _empty(
 
 def _fence(request: Request, ports: Ports, name: str) -> str:
     request.progress(f"{name}: no resources left; fencing...")
-    answer = ports.daemon.fence(name, "reboot", client=CLIENT, timeout_ms=FENCE_MS_MAX)
+    answer = ports.daemon.fence(name, "reboot", client=TEST_CLIENT, timeout_ms=FENCE_MS_MAX)
     if not answer.is_ok:
         return f"it could not be fenced: {answer.message}"
     for record in [each for each in _status(ports).fencing if each.target == name][-1:]:

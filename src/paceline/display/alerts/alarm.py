@@ -1,45 +1,131 @@
-"""When a ready alert speaks.
+"""When a receiver is told about outages and errors. All that overlap in time are one incident.
 
-    well --broken, or a mishap--> troubled --for `quiet_ms`--> told (an alarm)
-                                               told --something else breaks--> told (another)
-    troubled, told --nothing broken or under way for CALM_MS--> well (one message: it is over)
+    well --critical problem, or a mishap--> troubled --for `quiet_ms`--> told (PROBLEM)
+    told --something worse--> told (PROBLEM, at once)
+    told --other news--> told (PROBLEM, at most once in AGAIN_MS)
+    told --all services up for CALM_MS, an error remains--> told (UPDATE)
+    troubled, told --nothing critical or under way for CALM_MS--> well (RESOLVED)
 
-Every node follows this, and one sends: so the next one knows what is still to be ended. Who has
-sent an alarm sends its end in any case.
+Every node follows this and one sends, so the next sender knows what is still to be resolved. The
+node that has sent an alarm sends its end in any case.
 """
 
-from paceline.display.alerts.troubles import Troubles
-from paceline.display.dates import date_text
+from collections.abc import Iterable, Iterator, Sequence
+
+from paceline.display.alerts.troubles import Troubles, critical_of, warnings_of
+from paceline.display.alerts.wording import (
+    LINES_MAX,
+    downtime_text,
+    message_of,
+    problem_lines,
+    seconds_text,
+    some,
+)
+from paceline.display.problems import problem_line
 from paceline.model.alert_message import AlertMessage
+from paceline.model.problem import Impact, Kind, Problem, ServiceState, Severity, flattened
 
 CALM_MS = 5_000
-"""What fails again within this time is the same trouble."""
+"""What fails again within this time belongs to the same incident."""
 AGAIN_MS = 60_000
-"""The least time between two alarms of one trouble."""
+"""The least time between two alarms of one incident, unless it gets worse."""
 JOINING_MS = 120_000
-"""So long a node that starts may be without quorum."""
-LINES_MAX = 10
-"""Of each part of a message."""
-LINE_LENGTH_MAX = 400
+"""A node that starts may be without quorum for this long."""
+LOOK_MS = 2_000
+"""An event is seen by a look at most this much later."""
+_GONE = ("node-lost", "node-unclean", "node-fenced", "node-assumed-down")
+
+Span = tuple[int, int]
+
+
+class _Incident:
+    """What has happened since the cluster was last well.
+
+    `began_ms`, `troubled_ms` and `told_ms` are monotonic; dates are by the looks' clock.
+    """
+
+    def __init__(self, now_ms: int, date_ms: int) -> None:
+        self.began_ms = self.troubled_ms = self.down_ms = now_ms
+        self.seen_date_ms = self.first_date_ms = self.last_date_ms = date_ms
+        self.told_ms: int | None = None
+        self.told: set[str] = set()
+        self.owes_update = False
+        self.news: dict[str, int] = {}
+        self.story: dict[str, str] = {}
+        self.problems: dict[str, Problem] = {}
+        self._spans: dict[str, set[Span]] = {}
+        self._open: dict[str, Span] = {}
+
+    def measure(self, look: Troubles, critical: Sequence[Problem], now_ms: int) -> None:
+        """Note which services are down, and the outages that the history has measured."""
+        down = {each.service: each for each in _down(critical)}
+        for name in self._open.keys() - down.keys():
+            self._spans.setdefault(name, set()).add(self._open.pop(name))
+        for name, impact in down.items():
+            began_ms = self._open.get(name, (look.time_ms,))[0]
+            self._open[name] = (min(began_ms, impact.since_ms or began_ms), look.time_ms)
+            self.down_ms = now_ms
+        for each in look.downtimes:
+            if each.ended_ms >= self.seen_date_ms - LOOK_MS:
+                self._spans.setdefault(each.service, set()).add((each.began_ms, each.ended_ms))
+        if critical:
+            self.last_date_ms = look.time_ms
+        if not self.problems:
+            since = (each.since_ms for each in critical if not each.affected)
+            self.first_date_ms = min((self.first_date_ms, *filter(None, since)))
+        self.problems |= {each.id: each for each in critical}
+
+    def downtimes_ms(self) -> dict[str, int]:
+        """Return for how long each service that is up again was down."""
+        return {name: _covered_ms(spans) for name, spans in self._spans.items()}
+
+    def length_ms(self) -> int:
+        """Return the time from the first fault to the end of the last problem or outage."""
+        dates = [date_ms for spans in self._spans.values() for span in spans for date_ms in span]
+        return max((self.last_date_ms, *dates)) - min((self.first_date_ms, *dates))
+
+
+def _covered_ms(spans: Iterable[Span]) -> int:
+    total_ms = reached_ms = 0
+    for began_ms, ended_ms in sorted(spans):
+        total_ms += max(0, ended_ms - max(began_ms, reached_ms))
+        reached_ms = max(reached_ms, ended_ms)
+    return total_ms
+
+
+def _down(problems: Sequence[Problem]) -> Iterator[Impact]:
+    impacts = (impact for each in problems for impact in each.affected)
+    return (each for each in impacts if each.state is not ServiceState.AT_RISK)
+
+
+def _grave_facts(critical: Sequence[Problem], mishaps: Iterable[str]) -> Iterator[str]:
+    """Yield what makes an incident worse when it is new."""
+    yield from (f"down {each.service}" for each in _down(critical))
+    for each in flattened(critical):
+        if each.code in _GONE and each.subject.kind is Kind.NODE:
+            yield f"gone {each.subject.name}"
+        if each.code == "no-quorum":
+            yield each.code
+        # A dangerous remedy is offered only when the cluster cannot recover by itself.
+        if each.severity is not Severity.WARNING and any(one.warning for one in each.remedies):
+            yield f"stuck {each.subject.name}"
+    for what, name, *_ in map(str.split, mishaps):
+        if what != "failed":
+            yield f"gone {name}"
 
 
 class Alarm:
-    """What one receiver knows. Times are of any clock that never goes back."""
+    """What one receiver knows. `now_ms` is by any clock that never goes back."""
 
     def __init__(self, now_ms: int) -> None:
         """Begin before the first look: mishaps that are on record then are old."""
         self._joining_until_ms = now_ms + JOINING_MS
         self._on_record: frozenset[str] | None = None
-        self._began_ms: int | None = None
-        self._troubled_ms = 0
+        self._incident: _Incident | None = None
         self._owes_end = False
-        self._told_ms: int | None = None
-        self._told: set[str] = set()
-        self._news: dict[str, int] = {}
-        self._story: dict[str, None] = {}
 
     def pause(self, now_ms: int) -> None:
-        """Say that no daemon answers here: what it knows when it is back, the others have told."""
+        """Note that no daemon answers here: the other nodes report what happens meanwhile."""
         self._joining_until_ms, self._on_record = now_ms + JOINING_MS, None
 
     def handle(self, look: Troubles, *, quiet_ms: int, now_ms: int) -> AlertMessage | None:
@@ -56,62 +142,71 @@ class Alarm:
         elif look.is_leaving or now_ms < self._joining_until_ms:
             return None
         known, self._on_record = self._on_record, frozenset(look.mishaps)
-        new = [text for key, text in look.mishaps.items() if known is not None and key not in known]
-        if self._began_ms is None:
-            if not (new or look.broken):
-                return None
-            self._began_ms = now_ms
-        self._story = dict.fromkeys([*self._story, *new][-LINES_MAX:])
-        self._news = {
-            key: self._news.get(key, now_ms)
-            for key in (*look.broken, *self._story)
-            if key not in self._told
-        }
-        if new or look.broken or look.is_busy:
-            self._troubled_ms = now_ms
-            return self._raise(look, now_ms) if self._is_due(self._began_ms, quiet_ms) else None
-        return self._end(look, self._began_ms) if now_ms - self._troubled_ms >= CALM_MS else None
-
-    def _is_due(self, began_ms: int, quiet_ms: int) -> bool:
-        now_ms = self._troubled_ms
-        if self._told_ms is None:
-            return now_ms - began_ms >= quiet_ms
-        has_news = any(now_ms - since_ms >= quiet_ms for since_ms in self._news.values())
-        return has_news and now_ms - self._told_ms >= AGAIN_MS
-
-    def _raise(self, look: Troubles, now_ms: int) -> AlertMessage:
-        self._told_ms, self._told = now_ms, {*look.broken, *self._story}
-        lines = [*_some([*look.broken.values()]), *self._story] or [
-            "Recovery is still in progress."
-        ]
-        return _message(look, f"PROBLEM: {_first_sentence(lines[0])}", lines, is_over=False)
-
-    def _end(self, look: Troubles, began_ms: int) -> AlertMessage:
-        seconds = (self._troubled_ms - began_ms) // 1000 + 1
-        title = f"RESOLVED after about {seconds} s: no critical problems remain"
-        remarks = ["Remaining warnings:", *_some([*look.remarks])] if look.remarks else []
-        lines = [*self._story, *remarks, "For the timeline, run: paceline history"]
-        self._began_ms = self._told_ms = None
-        self._told, self._news, self._story = set(), {}, {}
-        return _message(look, title, lines, is_over=True)
+        new = {k: text for k, text in look.mishaps.items() if known is not None and k not in known}
+        critical = critical_of(look.problems)
+        if self._incident is None and not (new or critical):
+            return None
+        incident = self._incident = self._incident or _Incident(now_ms, look.time_ms)
+        incident.story = dict([*(incident.story | new).items()][-LINES_MAX:])
+        incident.measure(look, critical, now_ms)
+        if new or critical or look.is_busy:
+            incident.troubled_ms = now_ms
+            return _raise(incident, look, critical, quiet_ms)
+        if now_ms - incident.troubled_ms < CALM_MS:
+            return None
+        self._incident = None
+        return _resolve(incident, look)
 
 
-def _some(lines: list[str]) -> list[str]:
-    rest = len(lines) - LINES_MAX
-    return [*lines[:LINES_MAX], f"And {rest} more."] if rest > 0 else lines
+def _raise(
+    incident: _Incident, look: Troubles, critical: Sequence[Problem], quiet_ms: int
+) -> AlertMessage | None:
+    """Return an alarm or an update, if one is due."""
+    now_ms, is_down = incident.troubled_ms, any(_down(critical))
+    grave = set(_grave_facts(critical, incident.story))
+    facts = grave | {problem_line(each) for each in critical}
+    if is_down and not incident.owes_update:
+        facts.add("down again")
+    incident.news = {key: incident.news.get(key, now_ms) for key in facts - incident.told}
+    lasting = {key for key, since_ms in incident.news.items() if now_ms - since_ms >= quiet_ms}
+    if incident.told_ms is None:
+        is_due = now_ms - incident.began_ms >= quiet_ms
+    else:
+        is_due = bool(lasting & grave or (lasting and now_ms - incident.told_ms >= AGAIN_MS))
+    is_up_again = incident.owes_update and critical and now_ms - incident.down_ms >= CALM_MS
+    if not (is_due or is_up_again):
+        return None
+    lines = [*problem_lines(critical, look.time_ms), *dict.fromkeys(incident.story.values())]
+    first = (lines or ["Recovery is still in progress"])[0].removesuffix(".")
+    title = f"PROBLEM: {first}"
+    if incident.owes_update and not is_down and critical:
+        title = f"UPDATE: up again: {downtime_text(incident.downtimes_ms())}. Not resolved: {first}"
+    incident.told_ms, incident.owes_update = now_ms, is_down
+    incident.told |= facts - {"down again"}
+    return message_of(look, title, lines, is_over=False)
 
 
-def _first_sentence(line: str) -> str:
-    return line[:LINE_LENGTH_MAX].partition(". ")[0].removesuffix(".")
-
-
-def _message(look: Troubles, title: str, lines: list[str], *, is_over: bool) -> AlertMessage:
-    seen = f"Reported by {look.node}, {date_text(look.time_ms)}."
-    return AlertMessage(
-        key=f"paceline-{look.cluster}",
-        cluster=look.cluster,
-        node=look.node,
-        is_over=is_over,
-        title=f"[{look.cluster}] {title}",
-        lines=(*(line[:LINE_LENGTH_MAX] for line in lines), seen),
-    )
+def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
+    down_ms, remaining = incident.downtimes_ms(), warnings_of(look.problems)
+    accepted = [x for x in look.problems if x.acknowledged and x.id in incident.problems]
+    told = [each.title for each in incident.problems.values()]
+    story = [*dict.fromkeys(incident.story.values())]
+    if accepted:
+        title = f"ACKNOWLEDGED: {accepted[0].title}"
+    elif down_ms:
+        title = f"RESOLVED: {downtime_text(down_ms)}"
+    elif told:
+        title = f"RESOLVED after {seconds_text(incident.length_ms())}: {told[-1]}"
+    else:
+        title = f"RESOLVED: {story[0].removesuffix('.')}"
+    if remaining:
+        count = f"{len(remaining)} warnings remain" if remaining[1:] else "1 warning remains"
+        title += f"; {count}"
+    lines = [
+        *some(f"{downtime_text({name: ms})}." for name, ms in down_ms.items() if len(down_ms) > 1),
+        *(f"Cause: {each}." for each in told[-1:] if down_ms),
+        *story,
+        *(("Not resolved:", *problem_lines(remaining, look.time_ms)) if remaining else ()),
+        "For the timeline, run: paceline history",
+    ]
+    return message_of(look, title, lines, is_over=True)

@@ -109,7 +109,7 @@ def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
                 "payload": {
                     "summary": message.title[:PAGERDUTY_TITLE_MAX],
                     "source": message.node,
-                    "severity": "critical",
+                    "severity": message.severity,
                     "custom_details": {"lines": message.lines},
                 },
             }
@@ -126,6 +126,7 @@ def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
             return {
                 "status": "resolved" if message.is_over else "firing",
                 "key": message.key,
+                "severity": message.severity,
                 "cluster": message.cluster,
                 "node": message.node,
                 "title": message.title,

@@ -1,4 +1,4 @@
-"""What is worth waking somebody for, in the sentences of the page and of `paceline why`."""
+"""One look at the cluster for alerts: the finder's problems, and what happened between looks."""
 
 from collections.abc import Iterator, Sequence
 
@@ -6,19 +6,31 @@ from msgspec import Struct
 
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
-from paceline.display.status.view import StatusView
+from paceline.display.status.view import StatusView, primitives
+from paceline.model.history import Episode
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Severity, flattened
 from paceline.model.status import ClusterStatus, NodeKind
 
+RECENT_EPISODES = 20
+"""An incident's downtime is looked up in this many episodes."""
 _KEYS = {"interlock-refused": "interlock", "no-progress": "progress"}
 
 
-class Troubles(Struct, frozen=True, kw_only=True):
-    """One look at the cluster. A sentence has a key that stays while its wording changes.
+class Downtime(Struct, frozen=True, kw_only=True):
+    """A finished outage of a service, as the history measured it."""
 
-    `broken` is so now. `mishaps` are on record: by them is seen what healed between two looks.
-    `remarks` are not as they should be, and can wait for the morning.
+    service: str
+    began_ms: int
+    ended_ms: int
+
+
+class Troubles(Struct, frozen=True, kw_only=True):
+    """One look at the cluster, which `monitoring troubles` prints as JSON.
+
+    `broken` and `remarks` repeat the critical `problems` and the warnings as text. `mishaps` are
+    on record, and show what healed between two looks. `unreported` are the members whose hosts
+    nothing is known about.
     """
 
     cluster: str = ""
@@ -31,45 +43,85 @@ class Troubles(Struct, frozen=True, kw_only=True):
     broken: dict[str, str] = {}
     mishaps: dict[str, str] = {}
     remarks: tuple[str, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
+    unreported: tuple[str, ...] = ()
 
 
-def troubles_of(view: StatusView, status: ClusterStatus, problems: Sequence[Problem]) -> Troubles:
+def critical_of(problems: Sequence[Problem]) -> list[Problem]:
+    """Return the problems that are worth waking somebody for."""
+    severities = (Severity.OUTAGE, Severity.ERROR)
+    return [each for each in problems if each.severity in severities and not each.acknowledged]
+
+
+def warnings_of(problems: Sequence[Problem]) -> list[Problem]:
+    """Return the warnings that are not acknowledged."""
+    return [x for x in problems if x.severity is Severity.WARNING and not x.acknowledged]
+
+
+def troubles_of(
+    view: StatusView,
+    status: ClusterStatus,
+    problems: Sequence[Problem],
+    episodes: Sequence[Episode] = (),
+) -> Troubles:
     """Return the look, with the problems that the finder found."""
     here = view.node(status.local_node)
-    broken = {
-        f"{_KEYS.get(each.code, each.subject.kind)} {each.subject.name}": _text(each)
-        for each in problems
-        if each.severity in (Severity.OUTAGE, Severity.ERROR)
-    }
+    broken: dict[str, str] = {}
+    for each in critical_of(problems):
+        key = f"{_KEYS.get(each.code, each.subject.kind)} {each.subject.name}"
+        broken[each.id if key in broken else key] = _text(each)
+    reporting = {each.node for each in status.reports}
+    members = (each.name for each in status.nodes if each.kind is NodeKind.MEMBER)
     return Troubles(
         cluster=view.cluster_name,
         node=status.local_node,
         time_ms=status.now_ms,
-        is_sender=_eldest(status) == status.local_node,
+        is_sender=_sender(status) == status.local_node,
         is_quorate=view.is_quorate,
         is_leaving=here is not None and here.is_shutting_down,
         is_busy=any(each.severity is Severity.BUSY for each in flattened(problems)),
         broken=broken,
         mishaps=dict(_mishaps(view)),
-        remarks=tuple(_text(each) for each in problems if each.severity is Severity.WARNING),
+        remarks=tuple(map(_text, warnings_of(problems))),
+        problems=tuple(problems),
+        downtimes=tuple(_downtimes(view, episodes[-RECENT_EPISODES:])),
+        unreported=tuple(name for name in members if name not in reporting),
     )
 
 
-def _eldest(status: ClusterStatus) -> str:
-    """Return who sends. Not the coordinator: that may be a node just back, which saw nothing."""
+def _sender(status: ClusterStatus) -> str:
+    """Return the longest-standing member whose API service runs.
+
+    The coordinator would be a bad choice: it may be a node that has just joined and saw nothing.
+    """
+    mute = {each.node for each in status.reports if each.api_down_since_ms}
     members = (
-        (node.online_since_ms, str(node.name))
+        (node.name in mute, node.online_since_ms, str(node.name))
         for node in status.nodes
         if node.kind is NodeKind.MEMBER and node.is_online and not node.is_silent
     )
-    return min(members, default=(0, status.local_node))[1]
+    return min(members, default=(False, 0, status.local_node))[2]
 
 
 def _text(problem: Problem) -> str:
     return f"{problem_line(problem)}. {advice_text(problem)}".strip()
 
 
+def _downtimes(view: StatusView, episodes: Sequence[Episode]) -> Iterator[Downtime]:
+    services = {
+        base_name(each.id): top.id
+        for top in view.resources
+        for each in primitives((top,))
+        if each.agent_class != "stonith"
+    }
+    for outage in (one for episode in episodes for one in episode.outages if one.ended_ms):
+        if service := services.get(base_name(outage.resource)):
+            yield Downtime(service=service, began_ms=outage.began_ms, ended_ms=outage.ended_ms)
+
+
 def _mishaps(view: StatusView) -> Iterator[tuple[str, str]]:
+    """A key is what happened, the node or resource, and what tells it from other such events."""
     for node in view.lost:
         yield f"lost {node}", f"{node} was lost."
     for one in view.fencing:

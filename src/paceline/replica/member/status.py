@@ -1,12 +1,14 @@
 """What the state says as a `ClusterStatus`: for the scheduler, for displays, for files."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName, ResourceId
+from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plan import ActionKind
 from paceline.model.status import (
     ClusterStatus,
@@ -17,6 +19,7 @@ from paceline.model.status import (
     Repetition,
 )
 from paceline.replica.log.apply_activations import is_lost, is_reachable
+from paceline.replica.log.apply_attributes import WITH_PRIVATE_ATTRIBUTES
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.plan_run import PlanRun
@@ -121,6 +124,38 @@ def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatu
         for node in status.nodes
     )
     return replace(status, nodes=tuple(nodes))
+
+
+class SharedReports(NamedTuple):
+    """The members' reports on their hosts, undecoded, and the present members' incarnations.
+
+    `public` are the nodes whose report was stored as an ordinary attribute.
+    """
+
+    can_share: bool
+    incarnations: Mapping[str, int]
+    texts: Mapping[str, str]
+    public: tuple[str, ...] = ()
+
+
+def read_shared_reports(state: State, view: View | None) -> SharedReports:
+    """Return the reports, at a cost that does not grow with the number of resources."""
+    present = [row for row in state.nodes.values() if row.presence is Presence.PRESENT]
+    return SharedReports(
+        can_share=view is not None and state.core.value.level >= WITH_PRIVATE_ATTRIBUTES,
+        incarnations={row.name: row.incarnation for row in present},
+        texts={
+            row.name: text
+            for row in present
+            for name, text in state.private_attributes.get(row.name) or ()
+            if name == REPORT_ATTRIBUTE
+        },
+        public=tuple(
+            row.name
+            for row in present
+            if any(name == REPORT_ATTRIBUTE for name, _ in state.attributes.get(row.name) or ())
+        ),
+    )
 
 
 def _with_records(

@@ -12,7 +12,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from paceline.cib.diff.compare import Thing, things_of
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, MONITORING_FROM, MONITORING_TOKENS
+from paceline.cib.edit.cluster_options import (
+    ACKNOWLEDGED,
+    CLUSTER_OPTIONS,
+    MONITORING_FROM,
+    MONITORING_TOKENS,
+)
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
 from paceline.cib.tree import (
     Element,
@@ -49,7 +54,7 @@ NODE_STATES = ("standby", "maintenance")
 """What people switch at a node; no description of a cluster changes it."""
 MANAGED = frozenset(
     (*(one.name for one in CLUSTER_OPTIONS if one.is_managed), MONITORING_FROM, MONITORING_TOKENS)
-)
+) | {ACKNOWLEDGED}
 
 
 EXPORTED_WITHOUT_FORCE = (["constraint"], ["resource", "clone"], ["alert", "recipient"])

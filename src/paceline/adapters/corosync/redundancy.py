@@ -1,0 +1,64 @@
+"""Ask the local Corosync which links are broken, and whether the quorum device votes.
+
+Source: cmap_keys(7), votequorum(5).
+"""
+
+from contextlib import ExitStack, closing
+
+from paceline.adapters.corosync.cmap import Cmap
+from paceline.adapters.corosync.ring_figures import RingFigures
+from paceline.adapters.corosync.votequorum import VoteQuorum
+from paceline.model.identifiers import NodeId
+from paceline.model.node_report import Link, QuorumDevice
+
+
+class Redundancy:
+    """Connections to Corosync. All methods wait for it, and raise CorosyncError."""
+
+    def __init__(self) -> None:
+        """Connect."""
+        with ExitStack() as opened:
+            self._ring = opened.enter_context(closing(RingFigures()))
+            self._settings = opened.enter_context(closing(Cmap()))
+            self._votes = opened.enter_context(closing(VoteQuorum()))
+            self._opened = opened.pop_all()
+
+    def close(self) -> None:
+        """Close the connections."""
+        self._opened.close()
+
+    def link_addresses(self) -> dict[int, str]:
+        """Return this node's address or host name on each link, by link number."""
+        prefix = f"nodelist.node.{self._settings.number('nodelist.local_node_pos')}.ring"
+        keys = (key for key in self._settings.keys(prefix) if key.endswith("_addr"))
+        return {int(key[len(prefix)]): str(self._settings.find(key)) for key in keys}
+
+    def broken_links(self, addresses: dict[int, str]) -> tuple[Link, ...]:
+        """Return the links that do not reach some member. A node that none reaches is lost."""
+        unreachable: dict[int, list[int]] = {}
+        for other in sorted(self._ring.others()) if len(addresses) > 1 else ():
+            down = [n for n in addresses if not self._ring.of_link(other, n, "connected")]
+            for number in down if len(down) < len(addresses) else ():
+                unreachable.setdefault(number, []).append(other)
+        return tuple(
+            Link(number=number, address=addresses[number], unreachable=tuple(others))
+            for number, others in sorted(unreachable.items())
+        )
+
+    def has_device(self) -> bool:
+        """Say whether a quorum device is configured."""
+        return bool(self._settings.find("quorum.device.model"))
+
+    def silent_device(self) -> QuorumDevice | None:
+        """Return the configured quorum device if it gives this node no vote."""
+        own = NodeId(self._settings.number("runtime.votequorum.this_node_id"))
+        votes = self._votes.find_votes(own)
+        if votes is None or (votes.device_votes and votes.is_device_voting):
+            return None
+        host = self._settings.find("quorum.device.net.host") or ""
+        return QuorumDevice(host=str(host), is_running=votes.device_votes > 0)
+
+    def needs_key_file(self) -> bool:
+        """Say whether Corosync cannot start without the key at its usual path."""
+        is_signed = self._settings.find("totem.crypto_hash") not in (None, "none")
+        return is_signed and not any(map(self._settings.find, ("totem.key", "totem.keyfile")))

@@ -1,0 +1,250 @@
+"""Examine this node's host for its `NodeReport`. Everything here may block, so it has a thread."""
+
+import contextlib
+import ctypes
+import hashlib
+import os
+import socket
+import struct
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from paceline.adapters.agents.installed import is_installed
+from paceline.adapters.auth.expiry import expiry_ms
+from paceline.adapters.corosync.redundancy import Redundancy
+from paceline.adapters.executor.environment import AgentFolders
+from paceline.adapters.executor.service import unit_name
+from paceline.adapters.host.boot_units import boot_links, is_enabled
+from paceline.adapters.host.disks import short_disks
+from paceline.adapters.host.interfaces import InterfaceMemory, read_interfaces
+from paceline.adapters.host.node_files import LocalNodeFiles
+from paceline.adapters.node_paths import node_paths
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
+from paceline.foresight.design.software import Needs, needs_of
+from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.node_report import (
+    COROSYNC_CONF,
+    COROSYNC_KEY,
+    REMOTE_KEY,
+    Link,
+    NodeReport,
+    SharedFile,
+)
+from paceline.ports.node_calls import FileName, Service
+
+NETWORK_HOLD_MS = 1_500
+"""A link or a carrier must be down at two looks. A node's links never come up all at once."""
+SERVICE_HOLD_MS = 5_000
+"""The quorum device and the API service get this long to start or restart."""
+DIGEST_LENGTH = 8
+"""As much of a key's checksum as `doctor` shows to anybody who may read."""
+NAMES_MAX = 100
+"""In each list of a report, which must stay one small message."""
+_CREDENTIALS = struct.Struct("3i")
+_SHARED_FILES = {
+    COROSYNC_CONF: FileName.COROSYNC_CONF,
+    COROSYNC_KEY: FileName.COROSYNC_AUTHKEY,
+    REMOTE_KEY: FileName.REMOTE_AUTHKEY,
+}
+
+
+class Durations:
+    """Remembers since when each condition has held at every look."""
+
+    def __init__(self) -> None:
+        """Begin before the first look."""
+        self._before: dict[str, tuple[int, int]] = {}
+        self._now: dict[str, tuple[int, int]] = {}
+        self._times = (0, 0)
+
+    def begin_look(self, *, now_ms: int, wall_ms: int) -> None:
+        """Begin a look; conditions that the last one did not mention are over."""
+        self._before, self._now, self._times = self._now, {}, (now_ms, wall_ms)
+
+    def since_ms(self, condition: str, hold_ms: int = 0) -> int:
+        """Note that a condition holds. Return the date of its start, or 0 until `hold_ms` after."""
+        began_ms, wall_ms = self._now[condition] = self._before.get(condition, self._times)
+        return wall_ms if self._times[0] - began_ms >= hold_ms else 0
+
+
+class SelfCheck:
+    """Makes this node's report. Only one thread may use it."""
+
+    def __init__(
+        self, node: str, folders: AgentFolders, log_folder: Path, environment: Mapping[str, str]
+    ) -> None:
+        """Look at nothing yet."""
+        self._node, self._folders, self._environment = node, folders, environment
+        self._paths = node_paths(environment)
+        self._files = LocalNodeFiles(self._paths)
+        self._written = (self._paths.state, log_folder, self._paths.runtime)
+        self._libc = ctypes.CDLL(None)
+        self._interfaces = InterfaceMemory()
+        self._durations = Durations()
+        self._corosync: Redundancy | None = None
+        self._resolved: dict[str, str] = {}
+        self._shared: dict[str, SharedFile] = {}
+        self._expiries: dict[bytes, int] = {}
+        self._api_pid = 0
+        self._offered = self._parsed = b""
+        self._needs: Needs | None = None
+
+    def look(self, configuration: bytes, *, now_ms: int, wall_ms: int) -> NodeReport:
+        """Return the report, without what the sender adds."""
+        since_ms = self._durations.since_ms
+        self._durations.begin_look(now_ms=now_ms, wall_ms=wall_ms)
+        with contextlib.suppress(OSError):
+            self._interfaces.update(read_interfaces(self._libc))
+        report = NodeReport(
+            node=self._node,
+            dead_interfaces=tuple(
+                replace(each, since_ms=since)
+                for each in self._interfaces.dead()[:NAMES_MAX]
+                if (since := since_ms(f"interface {each.name}", NETWORK_HOLD_MS))
+            ),
+            disks=tuple(
+                replace(each, since_ms=since_ms(f"disk {each.folder} {each.is_full}"))
+                for each in short_disks(self._written)
+            ),
+            files=tuple(self._shared_files(wall_ms)),
+            api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
+            certificate_ends_ms=self._certificate_ends_ms(),
+        )
+        try:
+            report, has_device = self._with_corosync(report)
+        except UnreachableError:
+            self.close()
+            has_device = False
+        return self._with_software(report, configuration, has_device=has_device)
+
+    def close(self) -> None:
+        """Disconnect from Corosync, until the next look."""
+        if self._corosync is not None:
+            self._corosync.close()
+            self._corosync = None
+
+    def _with_corosync(self, report: NodeReport) -> tuple[NodeReport, bool]:
+        """Add what Corosync knows, and say whether a quorum device is configured."""
+        since_ms = self._durations.since_ms
+        corosync = self._corosync = self._corosync or Redundancy()
+        addresses = {n: self._resolve(name) for n, name in corosync.link_addresses().items()}
+        links = tuple(self._lasting_links(corosync.broken_links(addresses)))
+        has_device = corosync.has_device()
+        device = corosync.silent_device() if has_device else None
+        since = since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
+        files = report.files
+        if not self._shared[COROSYNC_KEY].digest and not corosync.needs_key_file():
+            files = tuple(each for each in files if each.name != COROSYNC_KEY)
+        return replace(
+            report,
+            link_count=len(addresses),
+            broken_links=links,
+            quorum_device=replace(device, since_ms=since) if device and since else None,
+            files=files,
+        ), has_device
+
+    def _lasting_links(self, links: tuple[Link, ...]) -> Iterator[Link]:
+        for link in links:
+            began = {
+                other: since
+                for other in link.unreachable
+                if (since := self._durations.since_ms(f"{link.number} {other}", NETWORK_HOLD_MS))
+            }
+            if not began:
+                continue
+            try:
+                interface, networks = self._interfaces.find(link.address)
+            except ValueError:  # A name that does not resolve.
+                interface, networks = "", ()
+            yield replace(
+                link,
+                interface=interface,
+                networks=networks[:NAMES_MAX],
+                unreachable=tuple(began),
+                since_ms=min(began.values()),
+            )
+
+    def _resolve(self, name: str) -> str:
+        """Return a link's address. A name is looked up once, while the network still works."""
+        if name not in self._resolved:
+            try:
+                self._resolved[name] = str(socket.getaddrinfo(name, None)[0][4][0])
+            except (OSError, ValueError):
+                self._resolved[name] = name
+        return self._resolved[name]
+
+    def _read(self, name: FileName) -> bytes:
+        try:
+            return self._files.read(name) or b""
+        except (OSError, ValueError):
+            return b""
+
+    def _shared_files(self, wall_ms: int) -> Iterator[SharedFile]:
+        for name, file in _SHARED_FILES.items():
+            content, before = self._read(file), self._shared.get(name)
+            digest = hashlib.sha256(content).hexdigest()[:DIGEST_LENGTH] if content else ""
+            if before is None or before.digest != digest:
+                since_ms = wall_ms if before else 0
+                self._shared[name] = SharedFile(name=name, digest=digest, since_ms=since_ms)
+            yield self._shared[name]
+
+    def _certificate_ends_ms(self) -> int:
+        pems = map(self._read, (FileName.NODE_CERTIFICATE, FileName.CLUSTER_CA))
+        self._expiries = {pem: self._expiries.get(pem) or expiry_ms(pem) for pem in pems}
+        return min(filter(None, self._expiries.values()), default=0)
+
+    def _is_api_up(self) -> bool:
+        """A connection costs the service a process, so one is made only to learn its pid."""
+        if self._api_pid and os.path.exists(f"/proc/{self._api_pid}/exe"):
+            return True
+        with socket.socket(socket.AF_UNIX) as link:
+            link.setblocking(False)
+            try:
+                link.connect(str(self._paths.command_socket))
+            except OSError as error:
+                self._api_pid = 0
+                return isinstance(error, BlockingIOError)
+            peer = link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
+        self._api_pid = _CREDENTIALS.unpack(peer)[0]
+        return True
+
+    def _with_software(
+        self, report: NodeReport, configuration: bytes, *, has_device: bool
+    ) -> NodeReport:
+        links, needs = boot_links(), self._find_needs(configuration)
+        if links is not None:
+            # The unit `paceline` requires Corosync, and `pacemaker` is another name for it.
+            is_pacemaker = is_enabled("pacemaker.service", links)
+            wanted = (
+                *(() if is_pacemaker else (Service.PACELINE,)),
+                Service.NODE_SERVICE,
+                *((Service.QDEVICE,) if has_device else ()),
+            )
+            off = (each.value for each in wanted if not is_enabled(f"{each.value}.service", links))
+            report = replace(report, not_at_boot=tuple(off))
+        if needs is None:
+            return report
+        missing = (
+            each
+            for each in needs.programs
+            if not any(is_installed(x, self._folders, self._environment) for x in each.split("|"))
+        )
+        enabled = (unit for unit in needs.units if links and is_enabled(unit_name(unit), links))
+        return replace(
+            report,
+            has_checked_needs=True,
+            missing=tuple(missing)[:NAMES_MAX],
+            enabled_units=tuple(enabled)[:NAMES_MAX],
+        )
+
+    def _find_needs(self, configuration: bytes) -> Needs | None:
+        """Parse a configuration once it has lasted for two looks: a series of changes is free."""
+        if configuration == self._offered and configuration != self._parsed:
+            self._parsed, self._needs = configuration, None
+            with contextlib.suppress(InvalidRequestError):
+                self._needs = needs_of(read_configuration(parse_cib(configuration)))
+        self._offered = configuration
+        return self._needs

@@ -1,0 +1,110 @@
+"""When a receiver is told about lost redundancy: once when it begins, and once when it ends.
+
+Warnings that only follow from planned work, such as a node in standby, send nothing.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from paceline.display.alerts.alarm import AGAIN_MS
+from paceline.display.alerts.troubles import Troubles, warnings_of
+from paceline.display.alerts.wording import message_of, problem_lines, seconds_text
+from paceline.display.dates import date_text
+from paceline.model.alert_message import AlertMessage
+from paceline.model.problem import Problem, flattened
+
+FAULTS = frozenset((
+    "link-down", "interface-down", "quorum-device-down", "qdevice-stopped", "qdevice-not-voting",
+    "disk-low", "file-differs", "remote-key-missing", "clock-skew", "certificate-expiring",
+    "api-down", "unfenceable", "fence-test-failed",
+))  # fmt: skip
+SETTINGS = frozenset(("fencing-disabled", "not-at-boot", "program-missing", "unit-enabled"))
+"""These are sent when they begin, and not again at each start of the API service."""
+HOLD_MS = 5_000
+"""A warning must last this long. The nodes' reports of one fault do not all arrive at once."""
+GONE_MS = 10_000
+"""It is resolved after this long, in which a restarted daemon has found it again if it lasts."""
+SETTLED_MS = 15_000
+"""All nodes have reported their settings this long after this node has joined."""
+
+
+@dataclass(slots=True, kw_only=True)
+class _Warning:
+    """One warning. `date_ms` values are by the looks' clock, the others are monotonic."""
+
+    problem: Problem
+    began_ms: int
+    seen_ms: int
+    first_date_ms: int
+    last_date_ms: int
+    unreported: frozenset[str]
+    is_old: bool
+    is_told: bool = False
+    is_sent_here: bool = False
+
+
+class RedundancyAlarm:
+    """What one receiver knows. As with `Alarm`, every node follows and one sends."""
+
+    def __init__(self, now_ms: int) -> None:
+        """Begin before the first look."""
+        self._settled_ms = now_ms + SETTLED_MS
+        self._open: dict[str, _Warning] = {}
+        self._told_ms: dict[str, int] = {}
+
+    def pause(self, now_ms: int) -> None:
+        """Note that no daemon answers here, or that there is no quorum."""
+        self._settled_ms = now_ms + SETTLED_MS
+
+    def handle(self, look: Troubles, *, quiet_ms: int, now_ms: int) -> list[AlertMessage]:
+        """Return what this node is to send after this look."""
+        if not look.is_quorate:
+            self.pause(now_ms)
+            return []
+        self._told_ms = {name: ms for name, ms in self._told_ms.items() if now_ms - ms < AGAIN_MS}
+        return [*self._follow_open(look, now_ms), *self._raise(look, quiet_ms, now_ms)]
+
+    def _follow_open(self, look: Troubles, now_ms: int) -> Iterator[AlertMessage]:
+        present = {each.id: each for each in flattened(look.problems)}
+        for name, warning in list(self._open.items()):
+            now = present.get(name)
+            if now is not None and not now.acknowledged:
+                warning.problem, warning.seen_ms, warning.last_date_ms = now, now_ms, look.time_ms
+                continue
+            # A fault does not end because the node that reported it has left.
+            if now is None and warning.is_told and not warning.unreported >= set(look.unreported):
+                warning.seen_ms = now_ms
+            if now or now_ms - warning.seen_ms >= GONE_MS or not warning.is_told:
+                del self._open[name]
+                if warning.is_told and (look.is_sender or warning.is_sent_here):
+                    yield _end(look, warning, now)
+
+    def _raise(self, look: Troubles, quiet_ms: int, now_ms: int) -> Iterator[AlertMessage]:
+        for each in warnings_of(look.problems):
+            if each.code not in FAULTS | SETTINGS:
+                continue
+            warning = self._open[each.id] = self._open.get(each.id) or _Warning(
+                problem=each,
+                began_ms=now_ms,
+                seen_ms=now_ms,
+                first_date_ms=each.since_ms or look.time_ms,
+                last_date_ms=look.time_ms,
+                unreported=frozenset(look.unreported),
+                is_old=each.code in SETTINGS and now_ms < self._settled_ms,
+            )
+            is_lasting = now_ms - warning.began_ms >= max(HOLD_MS, quiet_ms)
+            if is_lasting and not (warning.is_told or warning.is_old or each.id in self._told_ms):
+                warning.is_told, warning.is_sent_here = True, look.is_sender
+                self._told_ms[each.id] = now_ms
+                if look.is_sender:
+                    title, lines = f"WARNING: {each.title}", problem_lines((each,), look.time_ms)
+                    yield message_of(look, title, lines, is_over=False, warning=each.id)
+
+
+def _end(look: Troubles, warning: _Warning, now: Problem | None) -> AlertMessage:
+    problem, length = warning.problem, seconds_text(warning.last_date_ms - warning.first_date_ms)
+    title, lines = f"RESOLVED after {length}: {problem.title}", []
+    if now is not None and (one := now.acknowledged):
+        title = f"ACKNOWLEDGED: {problem.title}"
+        lines = [f"By {one.user}, until {date_text(one.until_ms)}: {one.note}"]
+    return message_of(look, title, lines, is_over=True, warning=problem.id)

@@ -1,0 +1,113 @@
+"""A member's report on its own host: links, interfaces, disks, keys, clock and programs.
+
+Each daemon keeps its report in a private node attribute, so every member knows all reports without
+asking anyone, and a change causes no new plan. Times are milliseconds since 1970 by the reporting
+node's clock. Later releases may add fields; unknown ones are ignored.
+"""
+
+from msgspec import Struct
+
+REPORT_ATTRIBUTE = "paceline-report"
+
+MIB = 1024 * 1024
+DISK_FULL_BYTES = 8 * MIB
+"""With less than this free, a configuration change or a log rotation may not fit."""
+DISK_LOW_BYTES, DISK_LOW_PERCENT = 1024 * MIB, 10
+"""A disk is nearly full below both, so that neither a small nor a huge disk raises false alarms."""
+COROSYNC_CONF, COROSYNC_KEY, REMOTE_KEY = "corosync.conf", "corosync-key", "remote-key"
+"""The names of the shared files."""
+CLOCK_APART_MS = 10_000
+"""Clocks that differ by more than this are a problem."""
+
+
+def interface_of(label: str) -> str:
+    """Return the interface of an IPv4 address label: `eth0` for `eth0:web`."""
+    interface, _, _ = label.partition(":")
+    return interface
+
+
+class Link(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """This node's end of a broken Corosync link.
+
+    `unreachable` are the ids of the nodes that it reaches only over other links.
+    """
+
+    number: int
+    address: str = ""
+    interface: str = ""
+    networks: tuple[str, ...] = ()
+    """All networks of that interface, such as 192.0.2.0/24."""
+    unreachable: tuple[int, ...] = ()
+    since_ms: int = 0
+
+
+class DeadInterface(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """An interface that has had an address, and now has no carrier or is disabled."""
+
+    name: str
+    networks: tuple[str, ...] = ()
+    is_disabled: bool = False
+    since_ms: int = 0
+
+
+class Disk(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A file system that the cluster writes to, and that is short of `lacks`.
+
+    `lacks` is `space`, `inodes` or `writes` (mounted read-only). `folder` is the cluster's folder
+    on it, and `mount` its mount point.
+    """
+
+    folder: str
+    mount: str = ""
+    lacks: str = "space"
+    is_full: bool = False
+    since_ms: int = 0
+
+
+class QuorumDevice(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A configured quorum device that gives this node no vote.
+
+    `is_running` says whether the local corosync-qdevice is registered with Corosync.
+    """
+
+    host: str = ""
+    is_running: bool = False
+    since_ms: int = 0
+
+
+class SharedFile(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A file that must be equal on all members. `digest` is short, and empty if it is missing.
+
+    `since_ms` is when it changed, or 0 if it has not since the daemon started.
+    """
+
+    name: str
+    digest: str = ""
+    since_ms: int = 0
+
+
+class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What one member found on its own host. A member of an earlier release has no report."""
+
+    node: str
+    incarnation: int = 0
+    sent_ms: int = 0
+    link_count: int = 0
+    broken_links: tuple[Link, ...] = ()
+    dead_interfaces: tuple[DeadInterface, ...] = ()
+    disks: tuple[Disk, ...] = ()
+    quorum_device: QuorumDevice | None = None
+    files: tuple[SharedFile, ...] = ()
+    not_at_boot: tuple[str, ...] = ()
+    """The cluster's own services that are not enabled."""
+    api_down_since_ms: int = 0
+    certificate_ends_ms: int = 0
+    """When the first of the node's certificates expires."""
+    clocks_ahead: tuple[tuple[str, int], ...] = ()
+    """Members whose clocks are ahead of this node's, with by how many seconds at least."""
+    has_checked_needs: bool = False
+    """Whether the next two fields were determined. They follow a change within a few seconds."""
+    missing: tuple[str, ...] = ()
+    """Agents, programs and units that the configured resources need, and this node lacks."""
+    enabled_units: tuple[str, ...] = ()
+    """Units of the configured resources that this node starts at boot."""

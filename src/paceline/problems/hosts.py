@@ -1,0 +1,232 @@
+"""Lost redundancy that the members report about their own hosts."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from shlex import join
+
+from paceline.display.dates import date_text, length_text
+from paceline.display.problems import names_text
+from paceline.model.node_report import (
+    COROSYNC_CONF,
+    COROSYNC_KEY,
+    DISK_LOW_PERCENT,
+    REMOTE_KEY,
+    Disk,
+    NodeReport,
+    SharedFile,
+)
+from paceline.model.problem import Problem, Remedy, Severity, node
+from paceline.problems.known import Known
+
+DAY_MS = 86_400_000
+CERTIFICATE_WARNING_MS = 30 * DAY_MS
+FILE_SETTLE_MS = 5_000
+"""A file that was sent to all nodes is not reported by all of them at the same moment."""
+
+_FILES = {
+    COROSYNC_CONF: ("corosync.conf", "may not be able to rejoin after a restart"),
+    COROSYNC_KEY: ("the Corosync key", "cannot rejoin the cluster after a restart"),
+    REMOTE_KEY: ("the key for remote nodes", "cannot connect to remote nodes"),
+}
+"""What each shared file is called, and what it means for a node not to have the right one."""
+_NOT_AT_BOOT = {
+    "paceline": (
+        "will not start the cluster at boot",
+        "After a reboot or fencing it stays out of the cluster until someone starts it.",
+    ),
+    "corosync-qdevice": (
+        "will not start corosync-qdevice at boot",
+        "After a reboot it does not get the vote of the quorum device.",
+    ),
+    "paceline-api": (
+        "will not start the API service at boot",
+        "After a reboot it sends no alerts, and other nodes cannot send commands to it.",
+    ),
+}
+"""By unit, the most important first."""
+
+
+def host_problems(known: Known) -> Iterator[Problem]:
+    """Yield what the members found on their hosts, and what differs between them."""
+    reports = known.snapshot.status.reports
+    yield from _quorum_device(reports)
+    for report in reports:
+        yield from (_disk(report.node, each) for each in report.disks)
+        yield from _services(report)
+        yield from _certificate(report, known.now_ms)
+    for name in _FILES:
+        yield from _differing(name, reports, known.now_ms)
+    yield from _clocks(reports)
+
+
+def _warning(code: str, name: str, title: str, cause: str, *remedies: Remedy, key: str = "",
+             since_ms: int = 0) -> Problem:  # fmt: skip
+    return Problem(
+        code=code,
+        severity=Severity.WARNING,
+        subject=node(name),
+        key=key,
+        title=title,
+        cause=cause,
+        remedies=remedies,
+        since_ms=since_ms,
+    )
+
+
+def _quorum_device(reports: Sequence[NodeReport]) -> Iterator[Problem]:
+    cause = "Without its vote, the cluster may lose quorum when a node fails or stops."
+    silent = {each.node: each.quorum_device for each in reports if each.quorum_device}
+    for name, device in silent.items():
+        if not device.is_running:
+            title = f"the quorum device client, corosync-qdevice, is not running on {name}"
+            start = Remedy(text=f"On {name}, start it", command="systemctl start corosync-qdevice")
+            yield _warning("qdevice-stopped", name, title, cause, start, since_ms=device.since_ms)
+    cut_off = {name: device for name, device in silent.items() if device.is_running}
+    if not cut_off:
+        return
+    host = next(iter(cut_off.values())).host or "its host"
+    start = Remedy(text=f"On {host}, start it", command="systemctl start corosync-qnetd")
+    look = Remedy(
+        text=f"Check the network to {host} (port 5403/tcp), and on {names_text(cut_off)} run",
+        command="pcs quorum device status",
+    )
+    is_dead = len(silent) == len(reports)
+    whom = "any node" if is_dead and len(reports) > 1 else names_text(cut_off)
+    yield Problem(
+        code="quorum-device-down",
+        severity=Severity.WARNING,
+        title=f"the quorum device on {host} does not vote for {whom}",
+        cause=f"It is stopped or cannot be reached. {cause}" if is_dead else cause,
+        remedies=(start, look) if is_dead else (look,),
+        since_ms=min(each.since_ms for each in cut_off.values()),
+        caused_by=("no-quorum",),
+    )
+
+
+def _disk(name: str, disk: Disk) -> Problem:
+    mount = disk.mount or disk.folder
+    what = "is full" if disk.is_full else f"is nearly full (less than {DISK_LOW_PERCENT}% free)"
+    text = f"Free some space on {name}; this shows what uses it"
+    command = f"{join(('du', '-xh', '-d', '2', mount))} | sort -h | tail"
+    if disk.lacks == "inodes":
+        what, text = (
+            "is full (no free inodes)",
+            f"Delete files on {name}; this shows where they are",
+        )
+        command = f"{join(('du', '-x', '--inodes', '-d', '2', mount))} | sort -n | tail"
+    elif disk.lacks == "writes":
+        what, text = "is read-only", f"Repair the file system on {name}; this shows its errors"
+        command = "journalctl -k -p warning"
+    when = "" if disk.is_full else "When it is full, "
+    cause = f"{when}Paceline cannot write to {disk.folder}, and services there may fail to start."
+    return Problem(
+        code="disk-full" if disk.is_full else "disk-low",
+        severity=Severity.ERROR if disk.is_full else Severity.WARNING,
+        subject=node(name),
+        key=mount,
+        title=f"the disk {mount} of {name} {what}",
+        cause=cause,
+        remedies=(Remedy(text=text, command=command),),
+        since_ms=disk.since_ms,
+    )
+
+
+def _services(report: NodeReport) -> Iterator[Problem]:
+    name = report.node
+    if units := [unit for unit in _NOT_AT_BOOT if unit in report.not_at_boot]:
+        what, cause = _NOT_AT_BOOT[units[0]]
+        remedies = []
+        if "paceline" in units:  # This enables the quorum device too.
+            command = join(("pcs", "cluster", "enable", name))
+            remedies.append(Remedy(text="Enable it", command=command))
+            units = [unit for unit in units if unit == "paceline-api"]
+        if units:
+            command = join(("systemctl", "enable", *units))
+            remedies.append(Remedy(text=f"On {name}, run", command=command))
+        yield _warning("not-at-boot", name, f"{name} {what}", cause, *remedies)
+    if report.api_down_since_ms:
+        yield _warning(
+            "api-down",
+            name,
+            f"the API service is not running on {name}",
+            "Its web UI, metrics and health checks do not answer, and other nodes cannot send"
+            " commands to it.",
+            Remedy(text=f"On {name}, start it", command="systemctl start paceline-api"),
+            since_ms=report.api_down_since_ms,
+        )
+
+
+def _certificate(report: NodeReport, now_ms: int) -> Iterator[Problem]:
+    name, ends_ms = report.node, report.certificate_ends_ms
+    if ends_ms and ends_ms - now_ms < CERTIFICATE_WARNING_MS:
+        verb = "expires" if ends_ms > now_ms else "expired"
+        yield _warning(
+            "certificate-expiring",
+            name,
+            f"the cluster certificate of {name} {verb} on {date_text(ends_ms)}",
+            "Without a valid certificate, the nodes cannot send commands to each other.",
+            Remedy(text=f"Check the date on {name} first", command="timedatectl"),
+            Remedy(text=f"If it is right, remove {name} from the cluster and add it again"),
+        )
+
+
+def _differing(file: str, reports: Sequence[NodeReport], now_ms: int) -> Iterator[Problem]:
+    """Take the most common version as the right one; of equally common ones, the older."""
+    copies = {each.node: one for each in reports for one in each.files if one.name == file}
+    changed_ms = max((each.since_ms for each in copies.values()), default=0)
+    if 0 <= now_ms - changed_ms < FILE_SETTLE_MS:
+        return
+    counts = Counter(each.digest for each in copies.values())
+    present = sorted(
+        (-counts[each.digest], each.since_ms, name) for name, each in copies.items() if each.digest
+    )
+    source = present[0][2] if present else ""
+    for name, copy in copies.items():
+        # A missing key for remote nodes matters only with such nodes: see remote-key-missing.
+        is_wrong = copy.digest != copies[source].digest if copy.digest else file != REMOTE_KEY
+        if is_wrong:
+            yield _wrong_file(name, copy, source)
+
+
+def _wrong_file(name: str, copy: SharedFile, source: str) -> Problem:
+    what, consequence = _FILES[copy.name]
+    title = f"{what} on {name} differs from that on {source}"
+    text = f"If the one on {source} is right, run there" if copy.digest else f"On {source}, run"
+    remedies = [Remedy(text=text, command="pcs cluster sync")]
+    if not source:
+        remedies = [Remedy(text=f"Restore {what} from a backup before any node restarts")]
+    elif copy.name == COROSYNC_KEY:
+        remedies = [Remedy(text=text, command="pcs cluster authkey corosync /etc/corosync/authkey")]
+    elif copy.name == REMOTE_KEY:
+        command = "rm -f /var/lib/paceline/cluster/remote-authkey /etc/pacemaker/authkey"
+        remedies = [
+            Remedy(text=f"If the one on {source} is right, run on {name}", command=command),
+            Remedy(text=f"Then run on {source}", command="pcs cluster sync"),
+        ]
+    return _warning(
+        "file-differs",
+        name,
+        title if copy.digest else f"{what} is missing on {name}",
+        f"{name} {consequence}.",
+        *remedies,
+        key=copy.name,
+        since_ms=copy.since_ms,
+    )
+
+
+def _clocks(reports: Sequence[NodeReport]) -> Iterator[Problem]:
+    """Name the node that disagrees with the most others."""
+    apart = [(ahead, each.node, s) for each in reports for ahead, s in each.clocks_ahead]
+    if not apart:
+        return
+    counts = Counter(name for ahead, behind, _ in apart for name in (ahead, behind))
+    name = counts.most_common(1)[0][0]
+    ahead, behind, seconds = next(each for each in apart if name in each[:2])
+    relation = f"ahead of {behind}'s" if name == ahead else f"behind {ahead}'s"
+    yield Problem(
+        code="clock-skew",
+        severity=Severity.WARNING,
+        title=f"the clock of {name} is {length_text(1000 * seconds)} {relation}",
+        cause="Time-based rules and failure timeouts go wrong, and logs cannot be compared.",
+        remedies=(Remedy(text="On both nodes, turn on NTP", command="timedatectl set-ntp true"),),
+    )

@@ -1,0 +1,262 @@
+"""Broken Corosync links, and dead interfaces under virtual IP addresses."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from ipaddress import ip_address, ip_network
+from itertools import combinations
+from shlex import join
+from typing import NamedTuple
+
+from paceline.display.problems import names_text
+from paceline.display.status.view import places, primitives
+from paceline.foresight.design.members import members_of
+from paceline.model.corosync_conf import UDP_PORT, read_link_ports
+from paceline.model.identifiers import base_name
+from paceline.model.node_report import DeadInterface, Link, NodeReport, interface_of
+from paceline.model.problem import (
+    CLUSTER,
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    node,
+    problem_id,
+)
+from paceline.problems.known import Known
+
+_ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
+
+Pair = frozenset[str]
+
+
+class _Address(NamedTuple):
+    """A virtual IP address, its service, and the nodes on which it is active."""
+
+    resource: str
+    ip: str
+    nic: str
+    service: str
+    nodes: frozenset[str]
+
+    def is_on(self, interface: str, networks: Sequence[str]) -> bool:
+        if self.nic:
+            return self.nic == interface
+        with suppress(ValueError):
+            return any(ip_address(self.ip) in ip_network(each) for each in networks)
+        return False
+
+
+def network_problems(known: Known) -> Iterator[Problem]:
+    """Yield the problems of the networks, as the members report them."""
+    reports = {each.node: each for each in known.snapshot.status.reports}
+    if not any(each.broken_links or each.dead_interfaces for each in reports.values()):
+        return
+    addresses = tuple(_addresses(known))
+    for report in reports.values():
+        for dead in report.dead_interfaces:
+            if used := [each for each in addresses if each.is_on(dead.name, dead.networks)]:
+                yield _interface_down(known, report.node, dead, used)
+    for number in sorted({link.number for each in reports.values() for link in each.broken_links}):
+        yield from _link_problems(known, number, reports, addresses)
+
+
+def dead_interfaces_under(known: Known, name: str, nodes: Collection[str]) -> tuple[str, ...]:
+    """Return the ids of the problems that explain why an address has failed on these nodes."""
+    reports = (each for each in known.snapshot.status.reports if each.node in nodes)
+    return tuple(
+        problem_id("interface-down", report.node, dead.name)
+        for report in reports
+        for dead in report.dead_interfaces
+        for address in _addresses(known)
+        if address.resource == name and address.is_on(dead.name, dead.networks)
+    )
+
+
+def _addresses(known: Known) -> Iterator[_Address]:
+    where: dict[str, set[str]] = {}
+    for each in primitives(known.view.resources):
+        where.setdefault(base_name(each.id), set()).update(on.node for on in places(each))
+    for member in members_of(known.snapshot.configuration):
+        ip = member.parameters.get(_ADDRESS_PARAMETERS.get(member.ocf_type, ""))
+        if ip:
+            nic = interface_of(member.parameters.get("nic", ""))
+            yield _Address(member.id, ip, nic, member.top, frozenset(where.get(member.id, ())))
+
+
+def _impacts(used: Sequence[_Address], state: ServiceState, since_ms: int) -> tuple[Impact, ...]:
+    names = dict.fromkeys(each.service for each in used)
+    return tuple(Impact(service=name, state=state, since_ms=since_ms) for name in names)
+
+
+def _state_text(dead: DeadInterface) -> str:
+    return "is disabled" if dead.is_disabled else "has no carrier"
+
+
+def _repair(name: str, interface: str, dead: DeadInterface | None) -> Remedy:
+    if dead is not None and dead.is_disabled:
+        command = join(("ip", "link", "set", interface, "up"))
+        return Remedy(text=f"On {name}, enable the interface", command=command)
+    return Remedy(text=f"Check the cable, switch port and VLAN of {interface} on {name}")
+
+
+def _firewall(known: Known, number: int) -> Remedy:
+    """Each link has a port of its own, and that of the second one is easily forgotten."""
+    conf = known.corosync.conf
+    port = (read_link_ports(conf) if conf else {}).get(number, UDP_PORT + number)
+    return Remedy(text=f"If this link has never worked, check that port {port}/udp is open")
+
+
+def _evacuation(known: Known, name: str, networks: Sequence[str]) -> tuple[Remedy, ...]:
+    """Return the step that moves a node's services, if another node still has that network."""
+    cut_off = {
+        report.node
+        for report in known.snapshot.status.reports
+        if any(set(networks) & set(each.networks) for each in report.dead_interfaces)
+    }
+    has_room = any(
+        each.kind == "member" and each.is_online and not each.is_standby
+        for each in known.view.nodes
+        if each.name != name and each.name not in cut_off
+    )
+    text = "Move its services to another node until that is repaired"
+    return (Remedy(text=text, command=join(("pcs", "node", "standby", name))),) * has_room
+
+
+def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Address]) -> Problem:
+    here = [each for each in used if each.nodes == {name}]
+    ips = names_text(each.ip for each in here or used)
+    repair = _repair(name, dead.name, dead)
+    if not here:
+        cause = f"After a failover to {name}, clients could not reach {ips}."
+        state, remedies = ServiceState.AT_RISK, [repair]
+    else:
+        cause = (
+            f"Clients cannot reach {ips}. Its agent does not notice that, so nothing fails over."
+        )
+        state, remedies = ServiceState.DOWN, [repair, *_evacuation(known, name, dead.networks)]
+    return Problem(
+        code="interface-down",
+        severity=Severity.OUTAGE if here else Severity.WARNING,
+        subject=node(name),
+        key=dead.name,
+        title=f"network interface {dead.name} of {name} {_state_text(dead)}",
+        cause=cause,
+        # A command that ends the outage comes before a walk to the server room.
+        remedies=tuple(sorted(remedies, key=lambda each: not each.command)),
+        affected=_impacts(here or used, state, dead.since_ms),
+        since_ms=dead.since_ms,
+    )
+
+
+def _link_problems(
+    known: Known, number: int, reports: Mapping[str, NodeReport], addresses: Sequence[_Address]
+) -> Iterator[Problem]:
+    """Blame the nodes whose interface is dead, then a node that all broken paths end at."""
+    names = {int(n.node_id): str(n.name) for n in known.snapshot.status.nodes if n.is_online}
+    ends = {
+        name: link
+        for name, report in reports.items()
+        for link in report.broken_links
+        if link.number == number
+    }
+    pairs = {
+        Pair((name, names[other]))
+        for name, link in ends.items()
+        for other in link.unreachable
+        if names.get(other, name) != name
+    }
+    spare = max(each.link_count for each in reports.values()) - 1
+    for name, link in ends.items():
+        dead = next((x for x in reports[name].dead_interfaces if x.name == link.interface), None)
+        if dead is not None:
+            yield _link_down_at(known, name, link, dead, (), spare)
+            pairs = {each for each in pairs if name not in each}
+    if not pairs:
+        return
+    common = Pair.intersection(*pairs)
+    if len(common) == 1 and len(pairs) == len(names) - 1:
+        (name,) = common
+        link = ends.get(name) or Link(number=number)
+        yield _link_down_at(known, name, link, None, addresses, spare)
+    else:
+        is_everywhere = len(pairs) > 1 and pairs == set(map(Pair, combinations(names.values(), 2)))
+        yield _link_down_between(known, number, pairs, ends, addresses, spare, is_everywhere)
+
+
+def _redundancy_text(spare: int) -> str:
+    if spare > 1:
+        return "Corosync uses its other links."
+    return "Corosync has only one link left: if that fails too, the cluster splits."
+
+
+def _link_down_at(
+    known: Known,
+    name: str,
+    link: Link,
+    dead: DeadInterface | None,
+    addresses: Sequence[_Address],
+    spare: int,
+) -> Problem:
+    interface = link.interface or "its interface"
+    used = [each for each in addresses if each.is_on(link.interface, link.networks)]
+    here = [each for each in used if each.nodes == {name}]
+    why = f"{interface} {_state_text(dead)}" if dead else f"{interface} reaches no other node"
+    cause = _redundancy_text(spare)
+    if here:
+        ips = names_text(each.ip for each in here)
+        cause = f"Clients use the same network, so they probably cannot reach {ips}. {cause}"
+    evacuation = _evacuation(known, name, link.networks) if here else ()
+    firewall = () if dead else (_firewall(known, link.number),)
+    state = ServiceState.UNKNOWN if here else ServiceState.AT_RISK
+    return Problem(
+        code="link-down",
+        severity=Severity.OUTAGE if here else Severity.WARNING,
+        subject=node(name),
+        key=str(link.number),
+        title=f"Corosync link {link.number} of {name} is down: {why}",
+        cause=cause,
+        remedies=(*evacuation, _repair(name, interface, dead), *firewall),
+        affected=_impacts(here or used, state, link.since_ms),
+        since_ms=link.since_ms,
+        caused_by=(problem_id("interface-down", name, link.interface),),
+    )
+
+
+def _link_down_between(
+    known: Known,
+    number: int,
+    pairs: set[Pair],
+    ends: Mapping[str, Link],
+    addresses: Sequence[_Address],
+    spare: int,
+    is_everywhere: bool,
+) -> Problem:
+    """Return the problem of a link whose broken end cannot be told, as with two nodes."""
+    involved = sorted(Pair.union(*pairs))
+    own = {name: ends[name] for name in involved if name in ends}
+    used = [
+        each
+        for each in addresses
+        if any(x in each.nodes and each.is_on(e.interface, e.networks) for x, e in own.items())
+    ]
+    paths = names_text(sorted(" and ".join(sorted(each)) for each in pairs))
+    where = names_text(f"{e.interface or e.address} on {name}" for name, e in own.items())
+    title = f"Corosync link {number} is down between {'all nodes' if is_everywhere else paths}"
+    if used:
+        title += f", and clients may not reach {names_text(each.ip for each in used)}"
+    since_ms = min(each.since_ms for each in own.values())
+    return Problem(
+        code="link-down",
+        severity=Severity.ERROR if used else Severity.WARNING,
+        subject=CLUSTER,
+        key=str(number),
+        title=title,
+        cause=f"The interfaces are up, but no packets pass. {_redundancy_text(spare)}",
+        remedies=(
+            Remedy(text=f"Check the cables, switch and VLAN of {where}"),
+            _firewall(known, number),
+        ),
+        affected=_impacts(used, ServiceState.AT_RISK, since_ms),
+        since_ms=since_ms,
+    )

@@ -1,0 +1,177 @@
+"""Members share their reports without a new plan, and what goes into a report is read rightly."""
+
+import ctypes
+import os
+from pathlib import Path
+
+import pytest
+from cryptography import x509
+from msgspec.structs import replace
+
+from paceline.adapters.agents.installed import is_installed
+from paceline.adapters.auth.certificates import NodeCertificates
+from paceline.adapters.auth.expiry import expiry_ms
+from paceline.adapters.executor.environment import AgentFolders
+from paceline.adapters.host.boot_units import boot_links, is_enabled
+from paceline.adapters.host.disks import shortage_of
+from paceline.adapters.host.interfaces import Interface, InterfaceMemory, read_interfaces
+from paceline.adapters.node_paths import node_paths
+from paceline.daemon.reports import REPEAT_MS, ReportExchange
+from paceline.model.node_report import MIB, REPORT_ATTRIBUTE, DeadInterface, NodeReport
+from paceline.replica.identity import Identity
+from paceline.replica.member.status import SharedReports
+
+NODES = ("n1", "n2")
+
+
+class Ring:
+    """Two members that look every two seconds; a request is delivered at once."""
+
+    def __init__(self) -> None:
+        self.members = {name: ReportExchange(self.identity(name, 1)) for name in NODES}
+        self.found = {name: NodeReport(node=name) for name in NODES}
+        self.clocks_ms = dict.fromkeys(NODES, 1_800_000_000_000)
+        self.shared = SharedReports(can_share=True, incarnations=dict.fromkeys(NODES, 1), texts={})
+        self.now_ms = 0
+
+    @staticmethod
+    def identity(name: str, incarnation: int) -> Identity:
+        return Identity(node=name, node_id=1, boot_id="b", incarnation=incarnation, version="")
+
+    def look(self, times: int = 1) -> int:
+        """Return how many requests were sent."""
+        sent = 0
+        for _ in range(times):
+            self.now_ms += 2000
+            for name, member in self.members.items():
+                times_ms = {"now_ms": self.now_ms, "wall_ms": self.clocks_ms[name] + self.now_ms}
+                if request := member.update(self.found[name], self.shared, **times_ms):
+                    assert request.is_private
+                    text = dict(request.values)[REPORT_ATTRIBUTE]
+                    self.shared = self.shared._replace(texts={**self.shared.texts, name: text})
+                    sent += 1
+        return sent
+
+    def known_on(self, name: str) -> dict[str, NodeReport]:
+        return {each.node: each for each in self.members[name].receive(self.shared, self.now_ms)}
+
+
+def test_report_is_sent_when_it_changes_and_otherwise_rarely() -> None:
+    ring = Ring()
+    assert (ring.look(), ring.look(100)) == (2, 0)
+    ring.found["n2"] = replace(ring.found["n2"], not_at_boot=("paceline",))
+    assert ring.look(5) == 1
+    assert ring.known_on("n1")["n2"].not_at_boot == ("paceline",)
+    assert ring.look(REPEAT_MS // 2000) == 2
+
+
+def test_beside_an_old_member_nothing_is_sent_and_each_knows_its_own() -> None:
+    ring = Ring()
+    ring.shared = ring.shared._replace(can_share=False)
+    assert ring.look(3) == 0
+    assert list(ring.known_on("n1")) == ["n1"]
+
+
+def test_report_that_became_a_public_attribute_is_deleted() -> None:
+    shared = SharedReports(can_share=False, incarnations={"n1": 1}, texts={}, public=("n1",))
+    request = Ring().members["n1"].update(NodeReport(node="n1"), shared, now_ms=0, wall_ms=0)
+    assert request is not None
+    assert request.values == ((REPORT_ATTRIBUTE, None),)
+
+
+def test_report_of_an_earlier_daemon_is_ignored() -> None:
+    ring = Ring()
+    ring.look(2)
+    ring.shared = ring.shared._replace(incarnations={"n1": 1, "n2": 2})
+    assert list(ring.known_on("n1")) == ["n1"]
+
+
+@pytest.mark.parametrize("text", ["", "{", "[]", '{"node": 1}'])
+def test_damaged_report_is_ignored_and_replaced(text: str) -> None:
+    ring = Ring()
+    ring.look(2)
+    ring.shared = ring.shared._replace(texts={**ring.shared.texts, "n2": text})
+    assert list(ring.known_on("n1")) == ["n1"]
+    assert (ring.look(2), list(ring.known_on("n1"))) == (1, ["n1", "n2"])
+
+
+@pytest.mark.parametrize(("step_s", "behind", "ahead"), [(60, "n1", "n2"), (-60, "n2", "n1")])
+def test_clock_that_is_set_is_noticed_until_it_is_set_back(
+    step_s: int, behind: str, ahead: str
+) -> None:
+    ring = Ring()
+    ring.look(2)
+    ring.clocks_ms["n2"] += 1000 * step_s
+    ring.look(3)
+    ((name, seconds),) = ring.known_on(ahead)[behind].clocks_ahead
+    assert name == ahead
+    assert 57 < seconds <= 60
+    assert ring.look(20) == 0
+    ring.clocks_ms["n2"] -= 1000 * step_s
+    ring.look(3)
+    assert not any(each.clocks_ahead for each in ring.known_on("n1").values())
+
+
+@pytest.mark.parametrize(
+    ("size_mib", "free_mib", "inodes", "flags", "expected"),
+    [
+        (256, 200, 999, 0, None),
+        (256, 20, 999, 0, ("space", False)),
+        (256, 0, 999, 0, ("space", True)),
+        (5, 4, 999, 0, None),
+        (1_000_000, 50_000, 999, 0, None),
+        (256, 200, 0, 0, ("inodes", True)),
+        (256, 200, 999, os.ST_RDONLY, ("writes", True)),
+    ],
+)
+def test_disk_shortage(
+    size_mib: int, free_mib: int, inodes: int, flags: int, expected: object
+) -> None:
+    usage = (MIB, MIB, size_mib, free_mib, free_mib, 1000, inodes, inodes, flags, 255)
+    assert shortage_of(os.statvfs_result(usage)) == expected
+
+
+def test_unit_is_enabled_by_its_link_also_under_an_alias_unless_masked(tmp_path: Path) -> None:
+    assert boot_links(tmp_path / "none") is None
+    wants = tmp_path / "multi-user.target.wants"
+    wants.mkdir()
+    for name in ("mariadb.service", "nginx.service"):
+        (wants / name).symlink_to(f"/lib/systemd/system/{name}")
+    (tmp_path / "mysql.service").symlink_to("/lib/systemd/system/mariadb.service")
+    (tmp_path / "nginx.service").symlink_to(os.devnull)
+    links = boot_links(tmp_path) or frozenset()
+    names = ("mariadb", "mysql", "nginx", "apache2")
+    assert [x for x in names if is_enabled(f"{x}.service", links, (tmp_path,))] == list(names[:2])
+
+
+def test_interface_is_remembered_when_it_loses_its_address_with_its_carrier() -> None:
+    memory, address = InterfaceMemory(), (bytes((192, 0, 2, 1)), bytes((255, 255, 255, 0)))
+    memory.update(
+        {"e": Interface(is_enabled=True, has_carrier=True, addresses=frozenset({address}))}
+    )
+    assert memory.dead() == ()
+    for _ in range(2):
+        memory.update({"e": Interface(is_enabled=True, has_carrier=False)})
+    assert memory.dead() == (DeadInterface(name="e", networks=("192.0.2.0/24",)),)
+    assert memory.find("192.0.2.1") == ("e", ("192.0.2.0/24",))
+    assert "lo" not in read_interfaces(ctypes.CDLL(None))
+
+
+def test_expiry_is_that_of_the_certificate(tmp_path: Path) -> None:
+    paths = node_paths({"PACELINE_STATE_DIR": str(tmp_path)})
+    NodeCertificates(paths, name="n1").ensure_own()
+    pem = paths.node_certificate.read_bytes()
+    assert (
+        expiry_ms(pem) == 1000 * x509.load_pem_x509_certificate(pem).not_valid_after_utc.timestamp()
+    )
+    assert (expiry_ms(b""), expiry_ms(pem[:200])) == (0, 0)
+
+
+def test_agents_and_programs_are_found_without_running_them(tmp_path: Path) -> None:
+    agent = tmp_path / "resource.d/own/app"
+    agent.parent.mkdir(parents=True)
+    agent.touch(mode=0o755)
+    folders = AgentFolders(tools=tmp_path, ocf_root=tmp_path)
+    there = ("ocf:own:app", "ocf:pacemaker:controld", "ocf:pacemaker:remote", "sh", str(agent))
+    missing = ("ocf:own:other", "stonith:fence_none", "systemd:none-such", "lsb:none", "/bin/none")
+    assert tuple(x for x in there + missing if is_installed(x, folders, {})) == there
