@@ -8,6 +8,7 @@ import msgspec
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.design import design_of
 from paceline.commands.request.output_format import as_json, output_format
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
@@ -51,6 +52,8 @@ def foresee(request: Request, ports: Ports) -> Outcome:
     if only is not None:
         only = _subject(steady, racks, only)
     found = survey(steady, racks, spread, has_doubles=not request.has("single"), only=only)
+    if only is None:
+        found = msgspec.structs.replace(found, design=design_of(steady.snapshot, ports.agents))
     status = 1 if found.mistakes else 0
     if wanted == "json":
         return as_json(survey_record(found), status=status)

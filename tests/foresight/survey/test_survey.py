@@ -64,7 +64,39 @@ def test_dead_node_with_a_dead_device_is_a_limit() -> None:
 
 def test_bmc_that_loses_power_with_its_node_is_a_limit() -> None:
     found = GOOD["BMCs only"].findings("limit", "--single")
-    assert [each["code"] for each in found] == ["fence-device-dies-too"]
+    assert "fence-device-dies-too" in [each["code"] for each in found]
+
+
+def test_close_fence_race_promises_no_recovery_until_one_node_has_a_head_start() -> None:
+    (race,) = (f for f in GOOD["pair"].findings("limit", "--single") if "race" in f["code"])
+    assert race["cases"][0]["at_risk"] == ["ip", "web"]
+    delay = race["change"].split()[-1].removesuffix(".")
+    delayed = GOOD["pair"].plus(f"stonith update pdu pcmk_delay_base={delay} --force")
+    assert not [f for f in delayed.findings("limit", "--single") if "fence" in f["code"]]
+    assert "fence-race" in [f["code"] for f in delayed.findings("recovered", "--single")]
+
+
+def test_design_mistakes_count_and_no_mistake_says_what_was_checked() -> None:
+    assert re.search(
+        "no configuration mistakes.*Also checked: addresses",
+        GOOD["pair"].made().ok("foresee --single"),
+        re.DOTALL,
+    )
+    pcs = (
+        GOOD["pair"]
+        .plus(
+            "resource create vip ocf:heartbeat:IPaddr2 ip=10.0.0.9 --force",
+            "resource create shop ocf:heartbeat:apache --force",
+        )
+        .made()
+    )
+    status, out, _ = pcs("foresee --single")
+    assert status == 1
+    assert re.search("Design mistakes:.*`pcs constraint colocation add", out, re.DOTALL), out
+    told = json.loads(pcs("foresee --single --output-format=json")[1])
+    assert "address-apart" in [each["code"] for each in told["design"]["mistakes"]]
+    page = html.fromstring(pcs("foresee --single --output-format=html")[1])
+    assert page.findtext(".//h2") == "Design mistakes"
 
 
 def test_node_that_cannot_be_fenced_is_reported_with_the_services_that_come_to_run_there() -> None:

@@ -6,6 +6,7 @@ from shlex import quote
 from msgspec import Struct
 
 from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.display.dates import length_text
 from paceline.display.reasons.causes import HELD, cause_text, leaving_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.scores import contribution_text
@@ -24,6 +25,10 @@ from paceline.scheduler.work import Resource, Role
 
 LEFT_BY_MOVES = ("cli-ban-", "cli-prefer-")
 SENTENCES_MAX = 6
+DETECTION_SKEW_MS = 2_000
+"""The two sides of a partition do not notice it at the same moment."""
+HEAD_START_MS_MIN = 5_000
+"""A head start that is safe with a fence device whose speed was never measured."""
 _ON_PURPOSE = frozenset({"target-role", "stop-all-resources", "ticket", "may-not-be-promoted"})
 _SAID_ELSEWHERE = ("no-node", "fail-count", "failed-first")
 _FAILED_THERE = ("failures", "hard-failure")
@@ -122,6 +127,30 @@ def find_unfenced(steady: Steady, played: Played) -> Reason | None:
     """Return why a node cannot be fenced, if the survivors try in vain."""
     fencings = played.survivors[0].unfenced.values() if played.survivors else ()
     return next((_not_fenced(steady, played, each) for each in fencings), None)
+
+
+def find_close_race(played: Played) -> Reason | None:
+    """Return the risk that the loser of a fence race sends its own request before it is off.
+
+    A request that a device has received is carried out, whatever becomes of its sender.
+    """
+    for winner in played.survivors:
+        for loser in (each for each in played.partitions if each not in played.survivors):
+            ours = [at_ms for name, at_ms in winner.fenced.items() if name in loser.side]
+            theirs = [at_ms for name, at_ms in loser.fenced.items() if name in winner.side]
+            needed_ms = max(HEAD_START_MS_MIN, winner.fencing_ms + DETECTION_SKEW_MS)
+            if ours and theirs and (lead_ms := min(theirs) - max(ours)) < needed_ms:
+                return Reason(
+                    code="close-fence-race",
+                    why=f"Both partitions fence each other, and {', '.join(winner.side)} is only"
+                    f" {length_text(max(0, lead_ms))} ahead. It usually wins, but if the fence"
+                    " device is slower than that, both sides are switched off.",
+                    advice="Add a quorum device (`pcs quorum device add`), or give one node a head"
+                    " start: set pcmk_delay_base on its fence device to"
+                    f" {winner.side[0]}:{-(-needed_ms // 1000) + 5}s.",
+                    is_mistake=False,
+                )
+    return None
 
 
 def why_interrupted(played: Played) -> Reason:

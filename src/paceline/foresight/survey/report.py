@@ -5,6 +5,7 @@ from html import escape
 
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import COMMAND, paragraph
+from paceline.foresight.design.mistake import Mistake
 from paceline.foresight.survey.fencing import NO_ANSWER_MS
 from paceline.foresight.survey.partition import UNMEASURED_MS
 from paceline.foresight.survey.survey import Case, Finding, Level, Survey
@@ -15,6 +16,7 @@ WIDTH = 100
 NAMES_MAX = 5
 OTHERS_MAX = 3
 """So many services, and further cases, are named unless all are asked for."""
+DESIGN_HEADING = "Design mistakes"
 HEADINGS = {
     Level.MISTAKE: "Configuration mistakes",
     Level.LIMIT: "Failures that this cluster is not designed to survive",
@@ -32,10 +34,17 @@ h3 { font-size: 1rem } code { background: #8883; padding: 0 .2em } details { mar
 def survey_text(survey: Survey, *, is_full: bool) -> str:
     """Return the findings under their headings; `is_full`: with every case and every name."""
     lines = [_verdict(survey)]
+    if survey.design.mistakes:
+        lines += ["", f"{DESIGN_HEADING}:"]
+    for mistake in survey.design.mistakes:
+        lines.append(_wrap("  * ", f"{mistake.title}."))
+        lines += [_wrap(f"    {label:<8}", text) for label, text in _design_reasons(mistake)]
     for level, found in _by_level(survey):
         lines += ["", f"{HEADINGS[level]}:"]
         for each in found:
             lines += _finding_lines(survey, each, is_full=is_full)
+    if checked := _checked(survey):
+        lines += ["", *(_wrap("", each) for each in checked)]
     lines += ["", "Assumptions:", *(_wrap("  * ", each) for each in _assumptions(survey))]
     return "\n".join(lines)
 
@@ -49,6 +58,11 @@ def survey_record(survey: Survey) -> JsonRecord:
         "placements": len(survey.placements.found),
         "mistakes": survey.mistakes,
         "assumptions": list(_assumptions(survey)),
+        "design": {
+            "mistakes": [_mistake_record(each) for each in survey.design.mistakes],
+            "checked": list(survey.design.checked),
+            "unchecked": list(survey.design.unchecked),
+        },
         "findings": [
             {
                 "level": each.level.value,
@@ -71,6 +85,14 @@ def survey_page(survey: Survey) -> str:
         f"<title>Failure analysis</title>\n<style>{_STYLE}</style>\n</head>\n<body>",
         f"<h1>Failure analysis</h1>\n<p>{_verdict(survey)}</p>",
     ]
+    if survey.design.mistakes:
+        lines.append(f"<h2>{DESIGN_HEADING}</h2>")
+    for mistake in survey.design.mistakes:
+        lines += [
+            f'<article class="mistake">\n<h3>{escape(mistake.title)}.</h3>',
+            *(f"<p><b>{label}</b> {_marked(text)}</p>" for label, text in _design_reasons(mistake)),
+            "</article>",
+        ]
     for level, found in _by_level(survey):
         lines.append(f"<h2>{HEADINGS[level]}</h2>")
         for each in found:
@@ -82,6 +104,7 @@ def survey_page(survey: Survey) -> str:
                 f"<details><summary>All cases ({len(each.cases)})</summary>{cases}</details>",
                 "</article>",
             ]
+    lines += [f"<p>{escape(each)}</p>" for each in _checked(survey)]
     lines += ["<h2>Assumptions</h2>", _list(list(_assumptions(survey))), "</body>\n</html>"]
     return "\n".join(lines)
 
@@ -122,6 +145,30 @@ def _reasons(finding: Finding) -> list[tuple[str, str]]:
     return [(label, text) for label, text in both if text]
 
 
+def _design_reasons(mistake: Mistake) -> list[tuple[str, str]]:
+    commands = ", then ".join(f"`{each}`" for each in mistake.commands)
+    fix = f"{mistake.remedy}: {commands}" if commands else f"{mistake.remedy}."
+    return [("Why:", mistake.consequence), ("Fix:", fix)]
+
+
+def _checked(survey: Survey) -> list[str]:
+    """Return what the design check has covered, without which "no mistakes" would say too much."""
+    both = (("Also checked", survey.design.checked), ("Not checked", survey.design.unchecked))
+    return [f"{label}: {'; '.join(parts)}." for label, parts in both if parts]
+
+
+def _mistake_record(mistake: Mistake) -> JsonRecord:
+    return {
+        "code": mistake.code,
+        "resources": list(mistake.resources),
+        "nodes": list(mistake.nodes),
+        "title": mistake.title,
+        "why": mistake.consequence,
+        "change": mistake.remedy,
+        "commands": list(mistake.commands),
+    }
+
+
 def _faults_text(case: Case) -> str:
     return " and ".join(fault.text for fault in case.faults)
 
@@ -139,6 +186,8 @@ def _case_text(survey: Survey, case: Case, typical_ms: int = 0, *, is_full: bool
         parts.append(f"{say(effect.twice, 'may', 'may')} run on two nodes at once")
     if effect.lost:
         parts.append(f"{say(effect.lost, 'stays', 'stay')} down until an administrator intervenes")
+    if case.at_risk:
+        parts.append(f"{say(case.at_risk, 'may', 'may')} stay down")
     if effect.away_ms and (is_full or not parts):
         names = sorted(effect.away_ms, key=lambda name: -effect.away_ms[name])
         usual, worst = length_text(typical_ms), length_text(effect.longest_ms)
@@ -160,6 +209,7 @@ def _case_record(survey: Survey, case: Case) -> JsonRecord:
         "lost": list(case.effect.lost),
         "twice": list(case.effect.twice),
         "away_ms": dict(case.effect.away_ms),
+        "at_risk": list(case.at_risk),
         "unfenced": list(case.unfenced),
         "after": list(survey.placements.found[case.placement].moves),
     }

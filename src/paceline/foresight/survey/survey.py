@@ -8,8 +8,10 @@ from typing import Protocol, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.foresight.design.mistake import DesignCheck
 from paceline.foresight.survey.causes import (
     Reason,
+    find_close_race,
     find_unfenced,
     why_interrupted,
     why_lost,
@@ -79,6 +81,8 @@ class Case(Struct, frozen=True, kw_only=True):
     restart: Plan | None = None
     placement: int = 0
     unfenced: tuple[str, ...] = ()
+    at_risk: tuple[str, ...] = ()
+    """The services that are lost too if a race ends badly."""
 
 
 class Finding(Struct, frozen=True, kw_only=True):
@@ -102,11 +106,13 @@ class Survey(Struct, frozen=True, kw_only=True):
     singles: int
     doubles: int
     findings: tuple[Finding, ...]
+    design: DesignCheck = DesignCheck()
 
     @property
     def mistakes(self) -> int:
-        """How many findings are mistakes."""
-        return sum(each.level is Level.MISTAKE for each in self.findings)
+        """How many mistakes the simulation and the design check have found."""
+        simulated = sum(each.level is Level.MISTAKE for each in self.findings)
+        return simulated + len(self.design.mistakes)
 
 
 def survey(
@@ -214,10 +220,13 @@ def judge(
     is_longer = effect.longest_ms > max((each.effect.longest_ms for each in alone), default=0)
     unfenced = tuple(played.survivors[0].unfenced) if played.survivors else ()
     is_stuck = bool(unfenced) and faults[0].kind is FaultKind.CRASH
+    race = None if alone else find_close_race(played)
     if set(effect.twice).difference(*(each.effect.twice for each in alone)):
         reason = why_twice(steady)
     elif lost:
         reason = why_lost(steady, played, lost)
+    elif race is not None:
+        reason = race
     elif is_stuck and not alone:  # Nothing runs there now, but the node never comes back.
         reason = find_unfenced(steady, played)
     elif is_longer and faults[0].kind is FaultKind.RETURN:
@@ -225,6 +234,9 @@ def judge(
     elif is_longer and not effect.lost and not effect.twice:
         reason = Reason(code="two-faults") if alone else why_interrupted(played)
     case = Case(faults=faults, effect=effect, reason=reason, newly_lost=lost, unfenced=unfenced)
+    if race is not None:
+        services = dict.fromkeys(map(steady.service_of, steady.copies))
+        case = replace(case, at_risk=tuple(name for name in services if name not in effect.lost))
     if alone or not played.partitions:
         return case
     plan = played.partitions[0].first_plan if faults[0].kind is FaultKind.SERVICE else None
@@ -263,7 +275,7 @@ def _rank(case: Case) -> tuple[int, ...]:
 def _level(case: Case, reason: Reason) -> Level:
     if reason.is_mistake:
         return Level.MISTAKE
-    if not case.effect.lost and not case.effect.twice and not case.unfenced:
+    if not (case.effect.lost or case.effect.twice or case.unfenced or case.at_risk):
         return Level.RECOVERED
     return Level.MISTAKE if reason.is_mistake is None and len(case.faults) < 2 else Level.LIMIT
 

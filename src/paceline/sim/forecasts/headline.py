@@ -6,10 +6,12 @@ from lxml import etree
 from msgspec.structs import replace
 
 from paceline.display.problems import headline
+from paceline.model.identifiers import base_name
 from paceline.model.problem import Severity
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.problems.finder import find_problems, known_from
+from paceline.sim.forecasts.reading import PROMOTED
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
 
@@ -37,9 +39,10 @@ class Headlines:
         self.asked = 0
 
     def find_reassuring(
-        self, statuses: Sequence[tuple[Machine, bytes, ClusterStatus]]
+        self, statuses: Sequence[tuple[Machine, bytes, ClusterStatus]], down: Sequence[str]
     ) -> Iterator[tuple[Machine, str]]:
-        """Yield the nodes that report nothing worse than a warning, with their headline."""
+        """Yield the nodes that report only warnings about other things, with their headline."""
+        names = {base_name(each.removesuffix(PROMOTED)) for each in down}
         for machine, configuration, status in statuses:
             key = (configuration, replace(status, now_ms=0, local_node=""))
             if key in self._seen:
@@ -48,5 +51,7 @@ class Headlines:
             self.asked += 1
             snapshot = Snapshot(configuration=self._planner.read(configuration), status=status)
             problems = find_problems(known_from(snapshot))
-            if all(each.severity is Severity.WARNING for each in problems):
+            if all(
+                p.severity is Severity.WARNING and p.subject.name not in names for p in problems
+            ):
                 yield machine, headline(problems, status.now_ms)

@@ -53,6 +53,6 @@ def read_foresee(text: str, kind: str, node: str) -> Promise:
         for finding in json.loads(text)["findings"]
         for case in finding["cases"]
         if all((fault["kind"], fault["nodes"]) == (kind, [node]) for fault in case["faults"])
-        for name in case["lost"]
+        for name in (*case["lost"], *case["at_risk"])
     }
     return Promise(interrupted=None, lost=frozenset(lost))

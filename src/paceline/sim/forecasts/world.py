@@ -320,7 +320,7 @@ class ForecastWorld(CommandWorld):
         states = self._states() if self._wiring.headline_is_fresh else self._before
         if not self._is_fault:
             states = [each for each in states if self._is_unwanted(down, *each[1:])]
-        for machine, text in self._headlines.find_reassuring(states):
+        for machine, text in self._headlines.find_reassuring(states, down):
             self.judge.accuse("F3", machine.name, f"'{text}' while {', '.join(down)} is down")
 
     def _is_unwanted(self, down: list[str], configuration: bytes, status: ClusterStatus) -> bool:
