@@ -9,5 +9,6 @@ Begin with `executor`, which runs resource agents, and `corosync`, which deliver
     auth, clients              who may call; calls to the daemon and to other nodes
     host, programs, terminal   this machine; other projects' programs; the user's terminal
     agents, own_agents         the installed agents; those that Paceline ships
+    postgresql                 the code of the agent for replicated PostgreSQL
     adoption                   switching between Pacemaker and Paceline
 """

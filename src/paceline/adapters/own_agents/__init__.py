@@ -1,7 +1,6 @@
-"""OCF agents that Paceline ships because distributions package them with Pacemaker's daemons.
+"""OCF agents that Paceline ships: its own, and those that come only with Pacemaker's daemons.
 
-They are stored as PROVIDER/TYPE, so far only under `pacemaker`. An installed agent of the same name
-takes precedence.
+They are stored as PROVIDER/TYPE. An installed agent of the same name takes precedence.
 """
 
 import os

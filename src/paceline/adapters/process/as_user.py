@@ -80,22 +80,22 @@ class UserFiles:
 
     def read(self, path: str) -> str:
         """Return the text."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.read(path)
 
     def write(self, path: str, text: str) -> None:
         """Replace the file as a whole."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             self._files.write(path, text)
 
     def names_in(self, path: str) -> tuple[str, ...] | None:
         """Return the names in a folder; None where the path is no folder."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.names_in(path)
 
     def exists(self, path: str) -> bool:
         """Say whether there is such a file."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.exists(path)
 
 
@@ -108,27 +108,28 @@ class UserReportFiles:
 
     def collect(self, since_ms: int, until_ms: int) -> tuple[tuple[str, bytes], ...]:
         """Return those logs that he may read."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.collect(since_ms, until_ms)
 
     def read_agent_log(self) -> bytes:
         """Return the agents' output, if the user may read it."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.read_agent_log()
 
     def write(self, path: str, content: bytes, *, replaces: bool = False) -> None:
         """Write a file of his."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             self._files.write(path, content, replaces=replaces)
 
     def read(self, path: str, *, bytes_max: int) -> bytes:
         """Return a file that he may read."""
-        with _rights_of(self._ids):
+        with rights_of(self._ids):
             return self._files.read(path, bytes_max=bytes_max)
 
 
 @contextlib.contextmanager
-def _rights_of(ids: UserIds) -> Iterator[None]:
+def rights_of(ids: UserIds) -> Iterator[None]:
+    """Change the effective user of the whole process, until the block ends."""
     groups, gid, uid = os.getgroups(), os.getegid(), os.geteuid()
     os.setgroups(ids.groups)
     os.setegid(ids.gid)

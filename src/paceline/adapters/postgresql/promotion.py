@@ -1,0 +1,125 @@
+"""Promotion: hold an election, fetch the missing WAL, reserve a timeline, and let PAF promote.
+
+`paceline.model.postgresql` explains why these steps lose no acknowledged commit.
+"""
+
+import contextlib
+import time
+
+from paceline.adapters.postgresql.cluster import Cluster, log
+from paceline.adapters.postgresql.instance import Instance
+from paceline.adapters.postgresql.settings import SUCCESS, AgentError, Settings
+from paceline.model.postgresql import (
+    ELECTION,
+    MAY_LOSE,
+    STANDBYS,
+    Election,
+    Server,
+    elect,
+    format_standbys,
+)
+
+PATIENCE_S = 20
+"""How long to wait without any progress. The cluster then restarts the standby and tries again."""
+PRIMARY_SCORE = 1001
+"""What PAF gives the primary."""
+PASSED_OVER_SCORE = -1500
+"""Below what PAF gives to any standby."""
+
+
+def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
+    """Promote the local standby if that is safe. Raises AgentError with the reason if not."""
+    last = cluster.last_election()
+    own, best, reason = _hold_election(settings, instance, cluster, last)
+    if best.node != settings.node:
+        if not (best.position.contains(own.position) and _catch_up(settings, instance, best)):
+            cluster.set_score(settings.node, PASSED_OVER_SCORE)
+            cluster.set_score(best.node, PRIMARY_SCORE)
+            raise AgentError(f"{best.node} has later commits, and this node cannot follow it")
+        reason += f". Fetched the missing WAL from {best.node}"
+    timeline = max(last.timeline if last else 0, instance.newest_timeline()) + 1
+    election = Election(
+        node=settings.node,
+        timeline=timeline,
+        system=own.system,
+        time_s=int(time.time()),
+        reason=f"{_occasion(settings, cluster, last)}. {reason}." if last else "First start.",
+    )
+    log(f"Election: {election}")
+    cluster.store(ELECTION, str(election))
+    cluster.use_up(MAY_LOSE)
+    instance.skip_timelines(range(best.position.timeline + 1, timeline))
+    cluster.skip_paf_election()
+    status = cluster.run_paf("promote")
+    if status != SUCCESS:
+        return status
+    promoted = instance.find_own_state()
+    if promoted is None or promoted.position.timeline != timeline:
+        raise AgentError(f"PostgreSQL did not switch to timeline {timeline}")
+    # A former primary still has this score, and would take the role back when it returns.
+    cluster.set_score(settings.node, PRIMARY_SCORE)
+    cluster.publish(STANDBYS, format_standbys(()))
+    with contextlib.suppress(AgentError):
+        # pg_rewind sees the new timeline only after a checkpoint, which goes on after the timeout.
+        instance.query("set statement_timeout = '1s'; checkpoint")
+    return SUCCESS
+
+
+def _hold_election(
+    settings: Settings, instance: Instance, cluster: Cluster, last: Election | None
+) -> tuple[Server, Server, str]:
+    """Return the local server, the one with the latest WAL, and the votes as text."""
+    is_forced = cluster.has(MAY_LOSE)
+    is_first = last is None and settings.node == settings.initial_primary
+    needed = 1 if is_first or is_forced else settings.voters_needed
+    required: set[str] = set()
+    if last is not None and not settings.is_synchronous and not is_forced:
+        # Only the former primary is sure to have every commit. Do not go on without it if it runs.
+        running = cluster.notified("active") - cluster.notified("stop") | cluster.notified("start")
+        required = running & {last.node}
+    seen, deadline = None, 0.0
+    while True:
+        servers, errors = instance.ask(settings.nodes)
+        servers = [one for one in servers if last is None or one.system == last.system]
+        verdict = elect(
+            settings.node, list(settings.nodes), servers, needed=needed, required=required
+        )
+        if verdict.best is not None:
+            own = next(one for one in servers if one.node == settings.node)
+            forced = ". An administrator accepted data loss" if is_forced else ""
+            return own, verdict.best, verdict.reason + forced
+        positions = [one.position for one in servers if not one.is_primary]
+        if positions != seen:
+            seen, deadline = positions, time.monotonic() + PATIENCE_S
+        if time.monotonic() > deadline:
+            for node, error in errors.items():
+                log(f"{node}: {error}")
+            raise AgentError(verdict.reason)
+        time.sleep(1)
+
+
+def _catch_up(settings: Settings, instance: Instance, best: Server) -> bool:
+    """Stream from the best voter until all of its WAL is replayed; say whether that worked."""
+    instance.configure(source=settings.nodes[best.node])
+    try:
+        instance.control("reload")
+        seen, deadline = None, time.monotonic() + PATIENCE_S
+        while time.monotonic() < deadline:
+            own = instance.find_own_state()
+            if own is not None and own.position.contains(best.position):
+                return True
+            if own is not None and own.position != seen:
+                seen, deadline = own.position, time.monotonic() + PATIENCE_S
+            time.sleep(0.3)
+    finally:
+        instance.configure()
+        instance.control("reload")
+    return False
+
+
+def _occasion(settings: Settings, cluster: Cluster, last: Election) -> str:
+    if last.node == settings.node:
+        return f"Restart of the primary on {last.node}"
+    if last.node in cluster.notified("demote") - cluster.notified("stop"):
+        return f"Switchover from {last.node}"
+    return f"The primary on {last.node} failed or was stopped"
