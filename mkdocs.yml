@@ -82,6 +82,7 @@ nav:
           - guide/web-ui.md
       - Larger setups:
           - guide/shared-storage.md
+          - guide/postgresql.md
           - guide/multi-site.md
           - guide/bundles.md
           - guide/remote-nodes.md

@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 from tests.commands.adopt.two_managers import Cluster as PacemakerCluster
 from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import install
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
@@ -206,6 +207,9 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
         f"service {verb}": (install_servers, "resource delete web", "service add web")
         for verb in ("list", "show", "remove")
     },
+    "service add postgresql": (install_postgresql,),
+    "service switchover": (install_postgresql, "service add postgresql"),
+    "service rejoin": (install_postgresql, "service add postgresql"),
     "service check remove": ("service check add",),
     "tag delete": ("tag create",),
     "tag update": ("tag create",),

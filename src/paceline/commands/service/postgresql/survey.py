@@ -1,0 +1,179 @@
+"""Find PostgreSQL on the nodes, and refuse to touch data that the user has not named."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from posixpath import dirname
+
+from paceline.commands.service.recipe import Job, report_missing
+from paceline.model.postgresql import VERSION_MIN
+from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram, WriteFile
+
+PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
+_BIN_DIRS = (
+    "/usr/lib/postgresql/*/bin",
+    "/usr/pgsql-*/bin",
+    "/usr/lib/postgresql*/bin",
+    "/usr/bin",
+)
+_DATA_DIRS = ("/var/lib/postgresql/*/*", "/var/lib/pgsql/data", "/var/lib/pgsql/*/*")
+_KEPT_ASIDE = re.compile(r".*\.(incoming|(diverged|replaced)-\w+)")
+_PLAIN_PATH = re.compile(r"(/[\w.+-]+)+", re.ASCII)
+_DEBIAN_CONFIGS = "/etc/postgresql/*/*"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Survey:
+    """Where the database goes, and what is in its way.
+
+    `config_dir` is set if an existing database has its configuration outside the data directory.
+    `occupied` are the standbys whose data is replaced. `units` and `changes` keep the system from
+    starting a server on the same port or directory.
+    """
+
+    bin_dir: str
+    data_dir: str
+    config_dir: str
+    occupied: tuple[str, ...]
+    units: tuple[str, ...]
+    changes: tuple[tuple[str, WriteFile], ...]
+
+
+def survey(job: Job) -> Survey:
+    """Inspect all nodes. Raises InvalidRequestError with every reason to refuse."""
+    source = job.answers["from"]
+    for name in ("bin-dir", "data-dir", "config-dir"):
+        if job.answers[name] and not _PLAIN_PATH.fullmatch(job.answers[name].rstrip("/")):
+            job.error("bad-path", f"--{name} may contain only letters, digits and / . _ + -")
+    if not source and (job.answers["config-dir"] or job.answers["replace-data"]):
+        job.error("needs-from", "--config-dir and --replace-data apply only together with --from")
+    job.request.findings.stop_if_errors()
+    data_dir, version = _find_existing(job, source) if source else ("", "")
+    bin_dir, version, family = _find_programs(job, version)
+    home = "/var/lib/postgresql" if family == "debian" else "/var/lib/pgsql"
+    data_dir = data_dir or job.answers["data-dir"].rstrip("/") or f"{home}/{version}/{job.name}"
+    wanted = InspectHost(
+        paths=(data_dir, dirname(data_dir), f"{data_dir}/postgresql.conf"),
+        files=(f"{_DEBIAN_CONFIGS}/postgresql.conf", f"{_DEBIAN_CONFIGS}/start.conf"),
+    )
+    hosts = job.inspect(wanted)
+    occupied = tuple(node for node, host in hosts.items() if _check_data(job, node, host, data_dir))
+    rivals = {
+        node: _find_rivals(host, data_dir, job.answers["port"]) for node, host in hosts.items()
+    }
+    config_dir = _find_config(job, hosts[source], data_dir) if source else ""
+    job.request.findings.stop_if_errors()
+    instances = sorted({"-".join(one.split("/")[-2:]) for each in rivals.values() for one in each})
+    units = [f"postgresql@{instance}" for instance in instances]
+    return Survey(
+        bin_dir=bin_dir,
+        data_dir=data_dir,
+        config_dir=config_dir,
+        occupied=occupied,
+        units=tuple(units if family == "debian" else ("postgresql", f"postgresql-{version}")),
+        changes=tuple(
+            (node, WriteFile(path=f"{folder}/start.conf", text="manual\n"))
+            for node, folders in rivals.items()
+            for folder in folders
+            if _is_started_at_boot(hosts[node], folder)
+        ),
+    )
+
+
+def _find_existing(job: Job, node: str) -> tuple[str, str]:
+    """Return the data directory and the version of the database on `node`."""
+    given = job.answers["data-dir"].rstrip("/")
+    patterns = tuple(f"{folder}/PG_VERSION" for folder in ((given,) if given else _DATA_DIRS))
+    paths = job.hosts.inspect([node], InspectHost(files=patterns))[node].paths
+    found = {dirname(path): state.text.strip() for path, state in sorted(paths.items())}
+    folders = [folder for folder in found if given or not _KEPT_ASIDE.fullmatch(folder)]
+    if len(folders) != 1:
+        what = f"several databases: {', '.join(folders)}" if folders else "no database"
+        where = f" in {given}" if given else ""
+        job.error("no-database", f"{node} has {what}{where}", "Name its directory with --data-dir.")
+        job.request.findings.stop_if_errors()
+    return folders[0], found[folders[0]]
+
+
+def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
+    """Return the programs' directory, which all nodes must have, their version, and the family."""
+    given = job.answers["bin-dir"].rstrip("/")
+    patterns = tuple(f"{folder}/initdb" for folder in ((given,) if given else _BIN_DIRS))
+    hosts = job.inspect(InspectHost(paths=(PAF, *patterns)))
+    first = job.answers["from"] or job.nodes[0]
+    versions = {}
+    for path in sorted(hosts[first].paths.keys() - {PAF}):
+        printed = job.hosts.query(first, RunProgram(argv=(path, "--version"), user="postgres")).out
+        if (found := re.search(r"\) (\d+)", printed)) and version in ("", found[1]):
+            versions[dirname(path)] = found[1]
+    bin_dir = max(versions, key=lambda folder: int(versions[folder]), default="")
+    version = versions.get(bin_dir, version)
+    if bin_dir and int(version) < VERSION_MIN:
+        job.error("too-old", f"{first} has PostgreSQL {version}; {VERSION_MIN} or later is needed")
+    for node, host in hosts.items():
+        has_any = bool(host.paths.keys() - {PAF}) and node != first
+        if not (f"{bin_dir}/initdb" in host.paths if bin_dir else has_any):
+            what = " ".join(filter(None, ("PostgreSQL", version, given and f"in {given}")))
+            package = f"postgresql-{version}" if version else "postgresql"
+            server = "postgresql-server"
+            report_missing(job, node, host, what, debian=package, redhat=server, suse=server)
+        if PAF not in host.paths:
+            paf = "resource-agents-paf"
+            report_missing(job, node, host, "The PAF agent", debian=paf, redhat=paf)
+    job.request.findings.stop_if_errors()
+    return bin_dir, version, hosts[first].family
+
+
+def _check_data(job: Job, node: str, host: HostInspected, data_dir: str) -> bool:
+    """Report what is wrong with a node's data directory; say whether its data is replaced."""
+    state, parent = host.paths.get(data_dir), host.paths.get(dirname(data_dir))
+    source = job.answers["from"]
+    if (parent is not None and parent.owner != "postgres") or (state and state.is_mount_point):
+        job.error(
+            "bad-data-dir",
+            f"{node}: the user postgres cannot rename {data_dir}, which a base backup requires",
+            "Choose a --data-dir that is not a mount point, in a directory that postgres owns.",
+        )
+    if node == source or state is None or state.is_empty:
+        return False
+    if not source:
+        advice = f"To replicate that database, add --from {node}. Or choose another --data-dir."
+        job.error("has-data", f"{data_dir} on {node} is not empty", advice)
+    elif not job.answers["replace-data"]:
+        advice = f"To move it aside and copy the database from {source}, add --replace-data."
+        job.error("has-data", f"{data_dir} on {node} is not empty", advice)
+    return True
+
+
+def _debian_instances(host: HostInspected) -> Mapping[str, dict[str, str]]:
+    """Return the port and data directory of each of Debian's instances, by its directory."""
+    setting = re.compile(r"^\s*(port|data_directory)\s*=?\s*'?([^'\s#]+)", re.MULTILINE)
+    return {
+        dirname(path): {"port": "5432", **dict(setting.findall(state.text))}
+        for path, state in sorted(host.paths.items())
+        if path.startswith("/etc/postgresql/") and path.endswith("/postgresql.conf")
+    }
+
+
+def _find_rivals(host: HostInspected, data_dir: str, port: str) -> list[str]:
+    return [
+        folder
+        for folder, settings in _debian_instances(host).items()
+        if settings["port"] == port or settings.get("data_directory") == data_dir
+    ]
+
+
+def _is_started_at_boot(host: HostInspected, folder: str) -> bool:
+    state = host.paths.get(f"{folder}/start.conf")
+    return state is None or bool(re.search(r"^\s*auto\b", state.text, re.MULTILINE))
+
+
+def _find_config(job: Job, host: HostInspected, data_dir: str) -> str:
+    if job.answers["config-dir"] or f"{data_dir}/postgresql.conf" in host.paths:
+        return job.answers["config-dir"].rstrip("/")
+    for folder, settings in _debian_instances(host).items():
+        if settings.get("data_directory") == data_dir:
+            return folder
+    message = f"cannot find the postgresql.conf of {data_dir} on {job.answers['from']}"
+    job.error("no-config", message, "Name its directory with --config-dir.")
+    return ""

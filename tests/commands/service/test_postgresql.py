@@ -1,0 +1,103 @@
+"""The PostgreSQL recipe and its commands on real replicas, with the nodes' systems in memory."""
+
+import json
+from pathlib import Path
+
+import pytest
+from tests.commands.examples.example_cluster import NODES, RESOURCES, ExampleCluster
+from tests.commands.service.hosts_with_postgresql import INITDB, install_postgresql
+from tests.commands.service.hosts_with_servers import RUNNING
+
+from paceline.commands.service.postgresql.survey import PAF
+from paceline.ports.host_calls import HostChanged, PathKind, PathState, WriteFile
+
+ADD = "paceline service add postgresql pg --address 192.168.222.60/24"
+MAIN = "/var/lib/postgresql/15/main"
+
+
+class Cluster(ExampleCluster):
+    def __init__(self, folder: Path) -> None:
+        super().__init__(folder, NODES, RESOURCES[:3])
+        install_postgresql(self)
+        self.systems = {name: self.network.nodes[name].system for name in NODES}
+
+    def give_database(self, node: str) -> None:
+        system = self.systems[node]
+        system.paths[MAIN] = PathState(kind=PathKind.DIRECTORY, owner="postgres")
+        system.write(f"{MAIN}/PG_VERSION", "15\n")
+        system.write("/etc/postgresql/15/main/postgresql.conf", f"data_directory = '{MAIN}' # x\n")
+        system.units["postgresql@15-main"] = RUNNING
+
+    def refused(self, line: str) -> str:
+        """Run a command that must fail and change nothing."""
+        before = self.run("paceline cluster cib scope=configuration")
+        said = self.run(line, 1)
+        assert self.run("paceline cluster cib scope=configuration") == before
+        changes = [change for system in self.systems.values() for change in system.changes]
+        assert not any(isinstance(change, WriteFile) for change in changes)
+        return said
+
+    def shown(self) -> dict:
+        return json.loads(self.run("paceline service show pg --output-format=json"))
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path)
+
+
+def test_missing_and_old_software_is_named_for_each_node(cluster: Cluster) -> None:
+    del cluster.systems["node2"].paths[INITDB], cluster.systems["node3"].paths[PAF]
+    said = cluster.refused(ADD)
+    assert "Run on node2: apt install postgresql-15" in said
+    assert "Run on node3: apt install resource-agents-paf" in said
+    cluster.systems["node1"].run = lambda _: HostChanged(out="initdb (PostgreSQL) 13.4")
+    assert "14 or later" in cluster.refused(ADD)
+
+
+def test_bad_options_and_a_cluster_without_fencing_are_refused(cluster: Cluster) -> None:
+    assert "not a network" in cluster.refused(f"{ADD} --clients everyone")
+    assert "only together with --from" in cluster.refused(f"{ADD} --replace-data")
+    assert "at least two nodes" in cluster.refused(f"{ADD} --nodes node1")
+    assert "may contain only" in cluster.refused(f"{ADD} --data-dir /srv/däta")
+    assert "node1 has no database" in cluster.refused(f"{ADD} --from node1")
+    cluster.run("paceline property set stonith-enabled=false --force")
+    assert "fencing is disabled" in cluster.refused(ADD)
+    assert "pcs resource create pg" in cluster.run(f"{ADD} --force --dry-run")
+
+
+def test_existing_data_is_used_or_replaced_only_by_option(cluster: Cluster) -> None:
+    cluster.give_database("node2")
+    cluster.give_database("node3")
+    assert "add --from node2" in cluster.refused(f"{ADD} --data-dir {MAIN}")
+    assert f"{MAIN} on node3 is not empty" in cluster.refused(f"{ADD} --from node2")
+    said = cluster.run(f"{ADD} --from node2 --replace-data --take-over")
+    assert "initial_primary=node2 initial_config=/etc/postgresql/15/main" in said
+    assert "node2: systemctl disable --now postgresql@15-main" in said
+    assert cluster.systems["node3"].paths["/etc/postgresql/15/main/start.conf"].text == "manual\n"
+    assert [line for line in said.splitlines() if "replace-data" in line] == [
+        "+ pcs node attribute node3 pg-replace-data=yes"
+    ]
+    assert cluster.shown()["primary"] == "node2"
+
+
+def test_switchover_picks_the_least_lag_and_refuses_a_stopped_node(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    assert "node3 is now the primary" in cluster.run("paceline service switchover pg")
+    cluster.run("paceline node standby node2 --wait")
+    for line, reason in (
+        ("switchover pg node2", "node2 does not stream"),
+        ("switchover pg node9", "not a node of pg"),
+        ("switchover pg node1 --accept-data-loss", "no loss to accept"),
+        ("rejoin pg node3", "node3 is the primary"),
+    ):
+        assert reason in cluster.refused(f"paceline service {line}")
+
+
+def test_show_says_when_commits_wait_and_when_nobody_is_promoted(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --synchronous")
+    assert cluster.shown()["warnings"] == []
+    cluster.run("paceline node standby node2 node3 --wait")
+    assert "Commits are blocked" in cluster.shown()["warnings"][0]
+    cluster.run("paceline resource ban pg-clone node1 --promoted --wait")
+    assert "may be only on node2 or node3" in cluster.shown()["warnings"][0]
