@@ -21,7 +21,7 @@ REFUSED = {
     "break": f"Error: there is no imported lab '{NAME}'",
 }
 """These need a lab of machines, or an imported one; each with its refusal on this lab."""
-ONLY_PARSED = ("page", "import", "campaign", "upgrade", "rehearse")
+ONLY_PARSED = ("page", "import", "campaign", "postgresql", "upgrade", "rehearse")
 """These run until Ctrl-C, or build labs of their own for minutes. Each has its own tests."""
 
 

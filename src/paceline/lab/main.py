@@ -18,10 +18,12 @@ from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
 from paceline.lab.page import PageDoors
 from paceline.lab.parser import WordsParser
+from paceline.lab.postgresql import main as postgresql
 from paceline.lab.upgrade import main as upgrade
 
 Words = argparse.Namespace
 CAMPAIGN_NAME = "campaign"
+POSTGRESQL_NAME = "postgresql"
 REHEARSAL_NAME = "rehearsal"
 UPGRADE_NAME = "upgrade"
 
@@ -102,6 +104,9 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "campaign":
             campaign.add_arguments(one)
             one.set_defaults(name=CAMPAIGN_NAME)
+        case "postgresql":
+            postgresql.add_arguments(one)
+            one.set_defaults(name=POSTGRESQL_NAME)
         case "upgrade":
             upgrade.add_arguments(one)
             one.set_defaults(name=UPGRADE_NAME)
@@ -334,6 +339,10 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     ),
     "probe": (_probe, "monitor a URL or an address from the client and print each outage"),
     "campaign": (campaign.run, "inject random faults into a separate lab and check the invariants"),
+    "postgresql": (
+        postgresql.run,
+        "cut power and networks under a replicated PostgreSQL, and check that no commit is lost",
+    ),
     "upgrade": (
         upgrade.run,
         "test a rolling upgrade from an older release while a client measures downtime",

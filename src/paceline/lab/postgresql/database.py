@@ -1,0 +1,153 @@
+"""The PostgreSQL service in a lab, as its clients see it."""
+
+import json
+import shlex
+import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from typing import TypeVar
+
+from paceline.lab import cluster
+from paceline.lab.lab import Lab, LabError
+from paceline.lab.postgresql.judge import Term, find_terms, find_violations
+
+SERVICE = "db"
+ADDRESS = "192.168.222.30"
+TOKEN_MS = 5000
+"""Long enough that a busy host does not add faults of its own."""
+DISK_MIB = 2048
+WAIT_S = 300
+_PASSWORD = "campaign"
+_TCP = "connect_timeout=3 tcp_user_timeout=3000 keepalives_idle=2 keepalives_interval=1"
+_SCHEMA = f"""
+create role client login password '{_PASSWORD}' in role pg_monitor;
+create table commits (id uuid primary key default gen_random_uuid(), at timestamptz default now());
+grant all on commits to client;
+"""
+_WRITE = r"insert into commits default values returning id \watch 0.05"
+_WATCH = (
+    "select '{node}', pg_postmaster_start_time(), extract(epoch from clock_timestamp()),"
+    r" not pg_is_in_recovery() \watch 0.1"
+)
+_STREAMING = (
+    "select string_agg(application_name, ' ')"
+    " from pg_stat_replication where state = 'streaming' and not pg_is_in_recovery()"
+)
+
+Found = TypeVar("Found")
+
+
+def wait_for(what: str, look: Callable[[], Found | None]) -> Found:
+    """Return the first true result of `look`. Raises LabError after `WAIT_S`."""
+    deadline = time.monotonic() + WAIT_S
+    while time.monotonic() < deadline:
+        with suppress(LabError):  # A node is down.
+            if found := look():
+                return found
+        time.sleep(1)
+    raise LabError(f"waited {WAIT_S} s in vain for {what}")
+
+
+class Database:
+    """All methods raise LabError."""
+
+    def __init__(self, lab: Lab) -> None:
+        """Change nothing yet."""
+        self.lab = lab
+
+    def set_up_cluster(self) -> None:
+        """Make a cluster with fencing."""
+        cluster.set_up(self.lab, lambda _line: None)
+        hosts = f"pcmk_host_list={' '.join(self.lab.spec.node_names)}"
+        self.lab.nodes[0].run(["pcs", "stonith", "create", "power", "fence_lab", hosts]).check()
+
+    def add(self, *options: str) -> str:
+        """Add the service, and the clients' role and table. Return what the command printed."""
+        first = self.lab.nodes[0]
+        words = ["paceline", "service", "add", "postgresql", SERVICE]
+        done = first.run([*words, f"--address={ADDRESS}/24", *options], timeout_s=2 * WAIT_S)
+        done.check()
+        psql = ["runuser", "-u", "postgres", "--", "psql", "-qX", "-v", "ON_ERROR_STOP=1"]
+        shown = first.run(["paceline", "service", "show", SERVICE, "--output-format=json"]).check()
+        primary = self.lab.node(json.loads(shown.out)["primary"])
+        primary.run(psql, text=_SCHEMA, folder="/").check()
+        return done.out + done.err
+
+    def ask(self, sql: str, host: str = ADDRESS) -> str:
+        """Run SQL from the client."""
+        return self.lab.client.run([*_psql(host), "-c", sql]).check().out.strip()
+
+    def find_primary(self, standbys: int) -> str | None:
+        """Return the node that answers at the address, if it streams to so many standbys."""
+        names = set(self.ask(_STREAMING).split()) & set(self.lab.spec.node_names)
+        if len(names) != standbys:
+            return None
+        others = [node for node in self.lab.nodes if node.name not in names]
+        primaries = [node.name for node in others if self._is_primary(node.address)]
+        return primaries[0] if len(primaries) == 1 else None
+
+    def _is_primary(self, host: str) -> bool:
+        with suppress(LabError):
+            return self.ask("select pg_is_in_recovery()", host) == "f"
+        return False
+
+    def wait_until_whole(self) -> str:
+        """Wait until all other nodes stream from the primary and the cluster rests; return it."""
+
+        def look() -> str | None:
+            standbys = len(self.lab.nodes) - 1
+            primary = self.find_primary(standbys)
+            if primary is None or not self.lab.node(primary).shell("pcs status wait 20").is_ok:
+                return None
+            return primary if self.find_primary(standbys) == primary else None
+
+        return wait_for("a primary with all its standbys", look)
+
+    @contextmanager
+    def clients(self) -> Iterator[None]:
+        """Write through the address, and ask every server for its role, until the block ends."""
+        jobs = [(ADDRESS, _WRITE, "acknowledged")]
+        jobs += [(n.address, _WATCH.format(node=n.name), f"role-{n.name}") for n in self.lab.nodes]
+        with ExitStack() as stack:
+            for host, sql, name in jobs:
+                once = f"{shlex.join(_psql(host))} <<<{shlex.quote(sql)} >>/root/{name} 2>/dev/null"
+                loop = f"while true; do {once}; sleep 0.5; done"
+                stack.enter_context(self.lab.client.start(["bash", "-c", loop]))
+            yield
+
+    def acknowledged(self) -> list[str]:
+        """Return the ids of the rows that the client saw committed."""
+        return self._lines("acknowledged")
+
+    def wait_for_commits(self) -> None:
+        """Wait until the client has seen some more commits."""
+        wanted = len(self.acknowledged()) + 5
+        wait_for("new commits", lambda: len(self.acknowledged()) >= wanted)
+
+    def terms(self) -> list[Term]:
+        """Return when each server was a primary."""
+        return find_terms(self._lines("role-*"))
+
+    def judge(self) -> list[str]:
+        """Return all violations so far. Every node must be up, and the client must be writing."""
+        acknowledged = self.acknowledged()
+        written = self.ask("select pg_current_wal_lsn()")
+        replayed = f"select not pg_is_in_recovery() or pg_last_wal_replay_lsn() >= '{written}'"
+        wait_for(
+            "the standbys to replay",
+            lambda: all(self.ask(replayed, node.address) == "t" for node in self.lab.nodes),
+        )
+        stored = {
+            node.name: set(self.ask("select id from commits", node.address).split())
+            for node in self.lab.nodes
+        }
+        return find_violations(acknowledged, stored, self.terms())
+
+    def _lines(self, files: str) -> list[str]:
+        """Return the complete lines: a client may be in the middle of one."""
+        script = f'for file in /root/{files}; do head -n "$(wc -l <$file)" $file; done'
+        return [line for line in self.lab.client.shell(script).out.splitlines() if line]
+
+
+def _psql(host: str) -> list[str]:
+    return ["psql", "-qAtX", f"host={host} dbname=postgres user=client password={_PASSWORD} {_TCP}"]

@@ -1,0 +1,80 @@
+"""The faults of a campaign: drawn from the seed, and injected into the lab."""
+
+import time
+from dataclasses import dataclass
+from enum import StrEnum
+from random import Random
+
+from paceline.lab.layout import PUBLIC
+from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database, wait_for
+
+LAG_S = 2
+"""How long the client writes while a standby receives nothing."""
+
+
+class Kind(StrEnum):
+    """What goes wrong."""
+
+    POWER_CUT = "power cut"
+    PARTITION = "partition"
+    SWITCHOVER = "switchover"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Fault:
+    """One fault. Nodes are given by role, because the seed does not decide who is the primary.
+
+    `standby` picks the target of a switchover, or the victim unless `hits_primary`. Before the
+    primary loses power, replication to `lagging` standbys is cut, beginning with that one.
+    """
+
+    kind: Kind
+    hits_primary: bool
+    standby: int
+    lagging: int
+
+
+def draw_faults(seed: int, count: int) -> list[Fault]:
+    """Return the faults. Each three hold one of every kind, and the first three hit the primary."""
+    random = Random(seed)
+    kinds = [kind for _ in range(0, count, len(Kind)) for kind in random.sample(list(Kind), 3)]
+    return [
+        Fault(
+            kind=kind,
+            hits_primary=random.random() < 0.75 or number < len(Kind),
+            standby=random.randrange(2),
+            lagging=random.randrange(3),
+        )
+        for number, kind in enumerate(kinds[:count])
+    ]
+
+
+def inject(database: Database, fault: Fault, primary: str) -> str:
+    """Inject a fault, wait until the victim is fenced, repair the network, and describe it all."""
+    lab = database.lab
+    standbys = [name for name in lab.spec.node_names if name != primary]
+    standbys = standbys[fault.standby :] + standbys[: fault.standby]
+    if fault.kind is Kind.SWITCHOVER:
+        words = ["paceline", "service", "switchover", SERVICE, standbys[0]]
+        lab.node(primary).run(words, timeout_s=WAIT_S).check()
+        return f"switchover from {primary} to {standbys[0]}"
+    victim = primary if fault.hits_primary else standbys[0]
+    text = f"{fault.kind} of {'the primary' if fault.hits_primary else 'the standby'} {victim}"
+    known = len(lab.ledger())
+    if fault.kind is Kind.PARTITION:
+        # The client still reaches the victim, and would notice if it acknowledged a commit.
+        for other in set(lab.spec.node_names) - {victim}:
+            lab.cut(victim, other)
+    else:
+        if lagging := standbys[: fault.lagging if fault.hits_primary else 0]:
+            for standby in lagging:
+                lab.cut(primary, standby, device=PUBLIC.device)
+            time.sleep(LAG_S)
+            text += f", with {' and '.join(lagging)} behind"
+        lab.crash(victim)
+    wait_for(
+        f"the fencing of {victim}",
+        lambda: any(entry.plug == victim and entry.is_done for entry in lab.ledger()[known:]),
+    )
+    lab.heal()
+    return text

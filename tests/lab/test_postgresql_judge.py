@@ -1,0 +1,28 @@
+"""The PostgreSQL campaign's judge and its choice of faults, without real nodes."""
+
+from paceline.lab.postgresql.faults import Kind, draw_faults
+from paceline.lab.postgresql.judge import find_terms, find_violations
+
+HANDOVER = ["a|boot1|1.0|t", "b|boot1|1.5|f", "a|boot1|2.0|t", "b|boot1|3.0|t", "b|boot1|4.0|t"]
+
+
+def test_primaries_in_turn_and_unacknowledged_extra_rows_are_no_violation() -> None:
+    terms = find_terms([*HANDOVER, "a|boot2|5.0|t"])
+    assert len(terms) == 3
+    assert find_violations(["x"], {"a": {"x", "y"}}, terms) == []
+
+
+def test_commit_that_one_node_lacks_is_a_violation() -> None:
+    found = find_violations(["x", "y"], {"a": {"x", "y"}, "b": {"x"}}, [])
+    assert found == ["b lacks 1 acknowledged commits, such as y"]
+
+
+def test_primary_that_answers_again_after_a_silence_was_one_all_the_time() -> None:
+    found = find_violations([], {}, find_terms([*HANDOVER, "a|boot1|9.0|t"]))
+    assert found == ["a and b were both primaries for 1.0 s"]
+
+
+def test_seed_decides_the_faults_and_every_kind_is_equally_frequent() -> None:
+    faults = draw_faults(1, 30)
+    assert faults == draw_faults(1, 30) != draw_faults(2, 30)
+    assert [sum(fault.kind is kind for fault in faults) for kind in Kind] == [10, 10, 10]

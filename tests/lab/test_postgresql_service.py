@@ -1,0 +1,61 @@
+"""`paceline service add postgresql` on empty nodes, and a short part of `./dev postgresql`.
+
+The tests share three nodes and run in order.
+"""
+
+import json
+import os
+from collections.abc import Iterator
+
+import paf_guide
+import pytest
+from lab_needs import need_lab
+from real_things import need_programs, run
+
+from paceline.lab.lab import Lab
+from paceline.lab.postgresql.database import DISK_MIB, TOKEN_MS, Database, wait_for
+from paceline.lab.postgresql.faults import Fault, Kind
+from paceline.lab.postgresql.main import play
+
+pytestmark = [pytest.mark.lab, pytest.mark.large]
+
+
+@pytest.fixture(scope="module")
+def added() -> Iterator[tuple[Database, str]]:
+    need_lab()
+    need_programs(*paf_guide.PROGRAMS)
+    with Lab(f"pgs-{os.getpid()}", nodes=3, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        yield database, database.add("--synchronous", "--rejoin=auto")
+
+
+def test_replication_password_is_not_shown_anywhere(added: tuple[Database, str]) -> None:
+    database, printed = added
+    node = database.lab.nodes[1]
+    password = run(node, "cibsecret get db replication_password").strip()
+    assert len(password) >= 32
+    shown = run(node, "cibadmin -Q; paceline agent-log; cat /var/lib/postgresql/*/db/*.conf")
+    assert "paceline_replication" in shown
+    assert password not in printed + shown
+
+
+def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
+    added: tuple[Database, str],
+) -> None:
+    database = added[0]
+    # Both standbys are cut off before the power cut, so that the primary diverges.
+    faults = [Fault(kind=kind, hits_primary=True, standby=0, lagging=2) for kind in Kind]
+    with database.clients():
+        assert play(database, faults, print) == []
+    node = database.lab.node("worker1")
+    assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
+
+    def find_shown() -> dict | None:
+        shown = json.loads(run(node, "paceline service show db --output-format=json"))
+        return shown if sum(one["state"] == "streaming" for one in shown["members"]) == 2 else None
+
+    shown = wait_for("both standbys in 'service show'", find_shown)
+    assert shown["primary"] == shown["last_election"]["node"] == database.find_primary(2)
+    assert f"Compared {shown['members'][0]['node']} at " in shown["last_election"]["reason"]
+    assert "pg_rewind" in shown["members"][0]["last_rejoin"]
