@@ -64,7 +64,7 @@ def test_data_is_never_replaced_without_the_option(database: Database) -> None:
         done = node.shell(f"{ADD} {options}")
         assert (done.code, advice in done.err) == (1, True), done.err
     assert "+ pcs resource create db" in run(node, f"{ADD} --from worker2 --replace-data --dry-run")
-    assert "pgsqlms" not in run(node, "cibadmin -Q")
+    assert "db-clone" not in run(node, "cibadmin -Q")
 
 
 def test_existing_database_and_its_settings_reach_every_node(database: Database) -> None:

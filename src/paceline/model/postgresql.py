@@ -1,6 +1,6 @@
 """PostgreSQL replication: positions in the WAL, and the election of a primary.
 
-The agent `ocf:paceline:pgsqlms` decides with these functions, and `paceline service` reads the
+The agent `ocf:paceline:paf` decides with these functions, and `paceline service` reads the
 node attributes that are named here.
 
 Why synchronous mode loses no acknowledged commit
@@ -39,7 +39,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-AGENT = "ocf:paceline:pgsqlms"
+AGENT = "ocf:paceline:paf"
 VERSION_MIN = 14
 """The first in which a standby can insist on a primary (`target_session_attrs=primary`)."""
 

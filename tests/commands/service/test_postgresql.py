@@ -63,7 +63,7 @@ def test_bad_options_and_a_cluster_without_fencing_are_refused(cluster: Cluster)
     assert "node1 has no database" in cluster.refused(f"{ADD} --from node1")
     cluster.run("paceline property set stonith-enabled=false --force")
     assert "fencing is disabled" in cluster.refused(ADD)
-    assert "pcs resource create pg" in cluster.run(f"{ADD} --force --dry-run")
+    assert "pcs resource create pg" in cluster.run(f"{ADD} --without-fencing --dry-run")
 
 
 def test_existing_data_is_used_or_replaced_only_by_option(cluster: Cluster) -> None:

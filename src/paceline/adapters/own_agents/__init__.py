@@ -1,6 +1,7 @@
 """OCF agents that Paceline ships: its own, and those that come only with Pacemaker's daemons.
 
-They are stored as PROVIDER/TYPE. An installed agent of the same name takes precedence.
+They are stored as PROVIDER/TYPE, under `paceline` and `pacemaker`. An installed agent of the same
+name takes precedence.
 """
 
 import os

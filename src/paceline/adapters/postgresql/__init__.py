@@ -1,4 +1,4 @@
-"""The agent `ocf:paceline:pgsqlms`: PAF's `pgsqlms`, unchanged, with checks around its actions.
+"""The agent `ocf:paceline:paf`: PAF's `pgsqlms`, unchanged, with checks around its actions.
 
 Begin with `agent`. The decisions and the safety argument are in `paceline.model.postgresql`.
 

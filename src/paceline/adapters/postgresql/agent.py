@@ -1,4 +1,4 @@
-"""The actions of `ocf:paceline:pgsqlms`. PAF does each one that finds a server in good order.
+"""The actions of `ocf:paceline:paf`. PAF does each one that finds a server in good order.
 
 PAF alone leaves three things to the administrator, which are done here:
 

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from paceline.model.identifiers import base_name
 from paceline.model.postgresql import voters_needed
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_INSTALLED = 0, 1, 2, 3, 5
@@ -71,7 +72,7 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
         if not re.fullmatch(form, values[name], re.ASCII):
             raise AgentError(f"parameter '{name}' is missing or invalid", ERR_ARGS)
     return Settings(
-        resource=environment.get("OCF_RESOURCE_INSTANCE", "").partition(":")[0],
+        resource=base_name(environment.get("OCF_RESOURCE_INSTANCE", "")),
         node=node,
         bindir=Path(values["bindir"]),
         pgdata=Path(values["pgdata"]),

@@ -68,12 +68,12 @@ def _check_cluster(job: Job) -> None:
         job.error("too-few-nodes", "a replicated database needs at least two nodes")
     if job.answers["from"] not in ("", *job.nodes):
         job.error("not-a-node", f"{job.answers['from']} is not one of the service's nodes")
-    if not options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled:
-        job.request.findings.error(
+    has_fencing = options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled
+    if not has_fencing and not job.answers["without-fencing"]:
+        job.error(
             "no-fencing",
             "fencing is disabled, so a partition could leave two primaries and lose commits",
-            advice="  Set it up with 'paceline init'.",
-            is_forceable=True,
+            "Set up fencing first. For a trial, add --without-fencing.",
         )
     if job.answers["synchronous"] and len(job.nodes) == 2:
         message = "with two nodes in synchronous mode, commits wait while either node is down"
@@ -209,6 +209,12 @@ RECIPE = Recipe(
         Option(name="bin-dir", help="Directory of PostgreSQL's programs", type=OptionType.PATH),
         Option(name="port", help="TCP port", type=OptionType.PORT, default="5432"),
         Option(name="clients", help="Network that may log in with a password"),
+        Option(
+            name="without-fencing",
+            help="Go on although fencing is disabled, which can lose commits",
+            type=OptionType.FLAG,
+            is_saved=False,
+        ),
     ),
     plan=plan,
     details=lambda job, _service: describe(job.name, read_replication(job)),
