@@ -29,7 +29,7 @@ CIB = f"""<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epo
 
 
 def test_ban_for_failures_is_listed_once_for_each_instance() -> None:
-    blocks = CommandLine(CIB).ok("why db-clone").split("\n\n")
+    blocks = CommandLine(CIB).ok("why db-clone").partition("\n\nProblem:")[0].split("\n\n")
     assert [block.count("its fail count reached migration-threshold") for block in blocks] == [
         1,
         1,
@@ -39,7 +39,7 @@ def test_ban_for_failures_is_listed_once_for_each_instance() -> None:
 
 def test_instance_without_a_place_has_no_promotion_score_on_a_node() -> None:
     text = CommandLine(CIB).ok("why db-clone")
-    assert "It is not promoted: it is not assigned to any node." in text and "on none" not in text
+    assert "no node can run it" in text and "on none" not in text and "not assigned" not in text
 
 
 def test_cleanup_is_advised_without_the_number_of_the_instance() -> None:
@@ -50,7 +50,7 @@ def test_cleanup_is_advised_without_the_number_of_the_instance() -> None:
 def _others(cib: str) -> list[str]:
     """Return the scores of other instances that the promoted one's explanation lists."""
     (found,) = re.findall(
-        r"It is promoted on .* \(others: (.*)\)", CommandLine(cib).ok("why db-clone")
+        r"It is chosen for promotion on .* \(others: (.*)\)", CommandLine(cib).ok("why db-clone")
     )
     return found.split(", ")
 

@@ -194,7 +194,7 @@ def test_a_service_follows_its_ticket(lab: Lab) -> None:
         pcs(lab, f"resource create Site {WITNESS} --disabled")
         pcs(lab, "constraint ticket add TicketA Site loss-policy=stop")
         pcs(lab, "resource enable Site")
-        wait_for_reason(lab, "Site", "Site is stopped", "ticket TicketA is not granted")
+        wait_for_reason(lab, "Site", "Site is stopped", "Ticket TicketA is not granted")
         assert places(lab, "Site") == []
 
         ticket(lab, "grant")
@@ -202,7 +202,7 @@ def test_a_service_follows_its_ticket(lab: Lab) -> None:
         wait_for_reason(lab, "Site", "and will stay there")
         ticket(lab, "revoke")
         wait_for_places(lab, "Site")
-        wait_for_reason(lab, "Site", "Site is stopped", "ticket TicketA is not granted")
+        wait_for_reason(lab, "Site", "Site is stopped", "Ticket TicketA is not granted")
 
 
 def ticket(lab: Lab, what: str) -> None:

@@ -50,6 +50,9 @@ def both_ways(moment: dict, names: list[str]) -> dict[str, str]:
         terminal = SimpleNamespace(out=said[way].append, err=said["err"].append)
         for name in names:
             run_words(["why", name, *options], session=session, terminal=terminal, make_ports=ports)
+    # Only a live answer knows the node's own problems, and the change before a failure.
+    for way in ("live", "later"):
+        said[way] = [text.partition("\n\nProblem: ")[0].rstrip("\n") + "\n" for text in said[way]]
     return {way: "".join(texts) for way, texts in said.items()}
 
 

@@ -40,7 +40,7 @@ STORIES = (
     ("migration-dangles", "vm",
      "A live migration from a1 reached its target, but the resource was not yet stopped on a1."),
     # Nodes that are not possible.
-    ("asymmetric-cluster", "web", "a1 cannot run it: no location constraint allows it there"),
+    ("asymmetric-cluster", "web", "a1, a2 cannot run it: no location constraint allows it there"),
     ("bundle-host-dies", "A:0", "n1 cannot run it: the node is not its container."),
     ("pending-node", "web", "a2 cannot run it: the node has not finished joining."),
     ("maintenance-of-a-node", "r2", "a1 cannot run it: the node is in maintenance mode."),
@@ -49,7 +49,7 @@ STORIES = (
     ("silent-daemon-is-left-alone", "web", "The Paceline daemon on a1 is not responding, so the"),
     ("lost-node-without-fencing", "web", "a2 cannot run it: the node is offline."),
     ("capacity-refuses", "web", "a1 lacks capacity: it needs cpu=4, and the node has cpu=2 left."),
-    ("utilization", "web", "No node can run it. The reason for each node follows."),
+    ("utilization", "web", "web is stopped: no node can run it."),
     ("not-critical-member", "m2", "It is not critical (critical=false)"),
     # It is left alone.
     ("on-fail-block", "web", "It is blocked: its monitor (every 10 s) failed on a1 with exit"),
@@ -118,7 +118,7 @@ STORIES = (
     ("guest-host-cannot-be-fenced", "A", "It cannot stop on g1 now: the node is unclean."),
     ("order-require-any-of-disabled", "then", "one of r1, r2 must start first (order o)"),
     # Who is promoted.
-    ("promotable-clone", "db:1", "It is promoted on a2 with promotion score 10 (others: 5 on a1)."),
+    ("promotable-clone", "db:1", "chosen for promotion on a2 with promotion score 10 (others: 5"),
     ("anti-colocation-with-promoted", "st:0",
      "on a1 is 10, and another instance was chosen (score 20 on a2)."),
     ("promotable-role-unpromoted", "db",
@@ -128,10 +128,10 @@ STORIES = (
     ("clone-follows-several-promoted", "st:2", "It is not promoted: its promotion score on a3 is"),
     ("promotable-none", "db", "It is not promoted: promoted-max of db-clone is 0."),
     # Nodes.
-    ("lost-node-is-fenced", "@a2", "a2 will be fenced (reboot). It is unclean: peer is no longer"),
+    ("lost-node-is-fenced", "@a2", "a2 will be fenced (reboot). It is unclean: it stopped"),
     ("on-fail-fence", "@a1", "It is unclean: the monitor (every 10 s) of web failed on a1"),
     ("stop-failed-with-fencing", "@a1", "It is unclean: the stop of web failed on a1"),
-    ("startup-fencing", "@a2", "It is unclean: node has not been seen by the cluster."),
+    ("startup-fencing", "@a2", "It is unclean: it was missing when the cluster started"),
     ("ticket-fence", "@a1", "It is unclean: deadman ticket T was lost."),
     ("fencing-delay-for-the-heavier-node", "@a2", "highest total resource priority"),
     ("guest-host-dies", "@g1", "A guest node is fenced by stopping its container, V."),

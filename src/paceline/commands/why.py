@@ -1,53 +1,48 @@
 """`why RESOURCE [NODE]`: where it is and why, and for failures what the agent itself said."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache, partial
 from shlex import quote
 
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.booth.holders import say_holder
 from paceline.commands.dispatch.rendering import with_program
+from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.history import AT, get_moment
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
-from paceline.display.reasons.explanation import node_text, why_text
+from paceline.display.reasons.collectives import group_text, without_siblings_nodes
+from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import last_tries
-from paceline.display.reasons.records import explanation_record, node_task_record, score_record
+from paceline.display.reasons.problems import problem_lines, problems_about
+from paceline.display.reasons.records import explanation_record, score_record
 from paceline.display.reasons.scores import score_blocks
-from paceline.display.status.activations import BlockingRecord, blocking_records, refusal_text
+from paceline.display.status.activations import BlockingRecord, refusal_text
 from paceline.display.status.history import task_text
-from paceline.display.status.records import agent_text, failure_record, fencing_record
+from paceline.display.status.records import failure_record
 from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.sections import outcome_text
-from paceline.display.status.view import StatusView, find_resources, primitives, view_of
+from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.exit_status import rc_text
 from paceline.model.explanation import Explanation, ScoreTable
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.json import JsonRecord
+from paceline.model.problem import Kind, Subject
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.status import Repetition
-from paceline.scheduler.explain.explanation import explain_all, explain_nodes, score_tables
+from paceline.problems.finder import find_problems, known_from
+from paceline.problems.known import Known
+from paceline.scheduler.explain.explanation import explain_all, score_tables
 
 DIAGNOSIS = "/var/log/paceline/diagnosis"
-HINTS = {
-    2: "the agent rejected a parameter: compare `pcs resource config {name}` with `pcs "
-    "resource describe {agent}`",
-    4: "the agent was denied access to a file or program: check the owner and mode of the "
-    "files that its parameters name",
-    5: "a program or file that the agent needs is missing on {node}: install it there",
-    6: "the resource is misconfigured: compare `pcs resource config {name}` with `pcs "
-    "resource describe {agent}`",
-    7: "the service exited, or was stopped outside the cluster: see the service's own log "
-    "on {node}",
-}
-"""What to look at for an exit status. Source: the OCF resource agent standard."""
 
 
 def why(request: Request, ports: Ports) -> Outcome:
@@ -56,14 +51,17 @@ def why(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     name = request.arguments[0]
     node = request.arguments[1] if len(request.arguments) > 1 else None
-    whole = _cluster(request, ports)
-    view = view_of(whole, updated_ms=whole.status.now_ms)
+    try:
+        known = _known(request, ports, name)
+    except UnreachableError as error:
+        if node is None and (answer := why_node_without_cluster(request, ports, name)):
+            return answer
+        raise UnreachableError("cluster is not currently running on this node") from error
+    view = known.view
     states = find_resources(view.resources, name)
     named = view.node(name)
     if not states and node is None and named is not None:
-        if wants_json(request):
-            return as_json(_node_record(whole, named.name))
-        return Outcome(text=_node(whole, named.name))
+        return why_node(request, ports, known, named.name)
     if not states:
         raise refusal("no-such-resource", f"there is no resource '{name}'")
     if node is not None:
@@ -73,72 +71,108 @@ def why(request: Request, ports: Ports) -> Outcome:
         node = found.name
     parts = tuple(primitives(states))
     if request.has("scores"):
-        tables = _scores(whole, {each.id for each in parts}, node)
+        tables = _scores(known.snapshot, {each.id for each in parts}, node)
         if wants_json(request):
             return as_json({"scores": [score_record(each) for each in tables]})
         return Outcome(text="\n\n".join(score_blocks(tables)))
-    explanations = {each.resource: each for each in explain_all(whole)}
+    explanations = _explanations(known, parts)
+    subjects = _subjects(view, parts)
+    problems = problems_about(find_problems(known), subjects)
     if wants_json(request):
         records = [
-            {
-                **explanation_record(explanations[each.id], node),
-                "failures": [failure_record(one) for one in _failures(each, view, node)],
-                "no_progress": [one.describe() for one in _repetitions(each, view)],
-                "blocking_records": [
-                    {"node": one.record.node, "why": one.why, "command": one.command}
-                    for one in _records(each, view)
-                ],
-            }
+            _record(each, explanations[each.id], view, node)
             for each in parts
             if each.id in explanations
         ]
-        return as_json({"resources": records})
-    holder_of = cache(partial(say_holder, ports))
+        return as_json({"resources": records, "problems": to_builtins(problems)})
+    asks_booth = ports.cib.is_live and not request.has("at")
+    holder_of = cache(partial(say_holder, ports)) if asks_booth else lambda _: ()
     blocks = []
-    for each in parts:
-        explanation = explanations.get(each.id)
-        if explanation is None:
-            continue
-        lines = list(why_text(_without_failures(explanation), each.id, node))
-        for cause in explanation.causes:
-            if cause.code in ("waits-for-fencing", "unfenced"):
-                lines.extend(last_tries(view.fencing, dict(cause.facts)["node"]))
-            if cause.code == "ticket" and ports.cib.is_live and not request.has("at"):
-                lines.extend(holder_of(dict(cause.facts)["ticket"]))
-        lines.extend(one.text for one in _records(each, view))
-        lines.extend(refusal_text(one) for one in view.refusals if _is_of(each, one.resource))
-        lines.extend(map(repetition_text, _repetitions(each, view)))
-        for failure in _failures(each, view, node):
-            lines.extend(_failure(failure, each))
+    for unit in _units(states):
+        members = [each for each in primitives((unit,)) if each.id in explanations]
+        told = [_without_failures(explanations[each.id]) for each in members]
+        if node is None and len(parts) > len(members):
+            every = [explanations[each.id] for each in parts if each.id in explanations]
+            told = [without_siblings_nodes(each, every) for each in told]
+        if len(told) > 1:
+            lines = group_text(unit.id, told, node)
+        else:
+            lines = [line for each in told for line in why_text(each, each.resource, node)]
+        lines += _obstacles(told, view, holder_of)
+        for each in members:
+            lines += _troubles(each, view, node, "Its" if len(told) == 1 else f"{each.id}: Its")
         blocks.append("\n".join(lines))
-    return Outcome(text=with_program("\n\n".join(blocks), request.program))
+    blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
+    return Outcome(text=with_program("\n\n".join(filter(None, blocks)), request.program))
 
 
-def _cluster(request: Request, ports: Ports) -> Snapshot:
+def _known(request: Request, ports: Ports, name: str) -> Known:
     """Return the cluster as it is, or as it was at the time of `--at`."""
-    if (at := request.value("at")) is not None:
-        then = get_moment(request, ports, at)
-        return Snapshot(configuration=read_configuration(then.configuration), status=then.status)
-    try:
-        return cluster_of(ports.cib.read(), ports.now_ms())
-    except UnreachableError as error:
-        raise UnreachableError("cluster is not currently running on this node") from error
+    if (at := request.value("at")) is None:
+        return gather(ports, ports.cib.read())
+    then = get_moment(request, ports, at, about=name)
+    configuration = read_configuration(then.configuration)
+    return known_from(Snapshot(configuration=configuration, status=then.status))
 
 
-def _node(whole: Snapshot, name: str) -> str:
-    """Return what happens to a node, why, and who tried to fence it."""
-    found = [node_text(each) for each in explain_nodes(whole) if each.node == name]
-    found = found or [f"No action is planned for {name}; `pcs status nodes` shows its state."]
-    found += [each.text for each in blocking_records(whole.status) if each.record.node == name]
-    return "\n".join((*found, *last_tries(whole.status.fencing, name)))
+def _explanations(known: Known, parts: Sequence[ResourceState]) -> dict[ResourceId, Explanation]:
+    """Use the reasons that were gathered, if they cover these resources."""
+    gathered = known.situation.parts if known.situation else ()
+    found = {each.state.id: each.reasons for each in gathered}
+    if all(each.id in found for each in parts):
+        return found
+    return {each.resource: each for each in explain_all(known.snapshot)}
 
 
-def _node_record(whole: Snapshot, name: str) -> JsonRecord:
+def _subjects(view: StatusView, parts: Sequence[ResourceState]) -> set[Subject]:
+    """Return the primitives and the services that they are part of."""
+    ids = {each.id for each in parts}
+    tops = (top.id for top in view.resources if any(e.id in ids for e in primitives((top,))))
+    return {Subject(Kind.RESOURCE, base_name(name)) for name in (*ids, *tops)}
+
+
+def _units(states: Iterable[ResourceState]) -> Iterator[ResourceState]:
+    """Yield the groups, and the primitives outside them."""
+    for each in states:
+        yield from (each,) if each.kind in ("group", "primitive") else _units(each.children)
+
+
+def _record(
+    resource: ResourceState, explanation: Explanation, view: StatusView, node: str | None
+) -> JsonRecord:
     return {
-        "node": name,
-        "tasks": [node_task_record(each) for each in explain_nodes(whole) if each.node == name],
-        "fencing": [fencing_record(each) for each in whole.status.fencing if each.target == name],
+        **explanation_record(explanation, node),
+        "failures": [failure_record(one) for one in _failures(resource, view, node)],
+        "no_progress": [one.describe() for one in _repetitions(resource, view)],
+        "blocking_records": [
+            {"node": one.record.node, "why": one.why, "command": one.command}
+            for one in _records(resource, view)
+        ],
     }
+
+
+def _obstacles(
+    told: Sequence[Explanation], view: StatusView, holder_of: Callable[[str], Iterable[str]]
+) -> Iterator[str]:
+    """Yield the attempts at a fencing that is awaited, and who holds a missing ticket."""
+    causes = [cause for each in told for cause in each.causes]
+    fenced = (dict(e.facts)["node"] for e in causes if e.code in ("waits-for-fencing", "unfenced"))
+    for name in dict.fromkeys(fenced):
+        yield from last_tries(view.fencing, name)
+    for ticket in dict.fromkeys(dict(e.facts)["ticket"] for e in causes if e.code == "ticket"):
+        yield from holder_of(ticket)
+
+
+def _troubles(
+    resource: ResourceState, view: StatusView, node: str | None, whose: str
+) -> Iterator[str]:
+    # The problems say what to do about a node that waits to be fenced, with the warning.
+    unclean = {each.name for each in view.nodes if each.is_unclean and view.is_fencing_enabled}
+    yield from (one.text for one in _records(resource, view) if one.record.node not in unclean)
+    yield from (refusal_text(one) for one in view.refusals if _is_of(resource, one.resource))
+    yield from map(repetition_text, _repetitions(resource, view))
+    for failure in _failures(resource, view, node):
+        yield from _failure(failure, whose)
 
 
 def _scores(whole: Snapshot, names: set[ResourceId], node: str | None) -> list[ScoreTable]:
@@ -177,13 +211,12 @@ def _failures(
         yield failure
 
 
-def _failure(failure: FailedOperation, resource: ResourceState) -> Iterator[str]:
-    """Yield what happened, in the agent's own words, and what to look at."""
-    agent = agent_text(resource)
-    name = base_name(resource.id)
+def _failure(failure: FailedOperation, whose: str) -> Iterator[str]:
+    """Yield what happened, in the agent's own words. The diagnosis follows with the problems."""
+    name = base_name(failure.resource)
     when = f" at {date_text(failure.last_rc_change_ms)}" if failure.last_rc_change_ms else ""
     task = task_text(failure)
-    yield f"Its {task} on {failure.node} failed{when}:"
+    yield f"{whose} {task} on {failure.node} failed{when}:"
     if failure.outcome == "timed-out":
         yield f"  it timed out after {failure.exec_ms} ms"
     elif failure.outcome in ("", "done"):
@@ -194,13 +227,10 @@ def _failure(failure: FailedOperation, resource: ResourceState) -> Iterator[str]
         # Of an agent that did not end by itself the words may be ours.
         who = "the agent said" if failure.outcome in ("", "done") else "reason"
         yield f"  {who}: {failure.exit_reason}"
-    hint = HINTS.get(failure.rc, "")
+    yield from (f"  | {line}" for line in failure.evidence if line != failure.exit_reason)
     if failure.outcome == "timed-out":
         yield f"  check: {DIAGNOSIS} on {failure.node} has the process tree at the timeout"
-    elif hint:
-        yield f"  check: {hint.format(name=quote(name), agent=quote(agent), node=failure.node)}"
     yield f"  check: the agent's output, on {failure.node}: paceline agent-log {quote(name)}"
-    yield f"  after you have fixed the cause: pcs resource cleanup {quote(name)}"
 
 
 COMMANDS = (
@@ -213,7 +243,7 @@ COMMANDS = (
         options=("scores", AT, JSON),
         help="Explain why a resource runs where it does, why it does not run on a given node, or "
         "why it is stopped.",
-        details="Given only a node, explain why it is being fenced or needs to be. --scores "
+        details="Given only a node, explain why it is being fenced, or was last fenced. --scores "
         "shows each node's score and how it was calculated. --at explains the state at an "
         "earlier time (03:12, 'yesterday 23:50:10', '10m ago'), or at an incident from `history`.",
     ),

@@ -491,6 +491,8 @@ class Answerer:
                     only_failed=ask.only_failed,
                     task=ask.task,
                     interval_ms=ask.interval_ms,
+                    user=_author(ask, peer),
+                    origin=self._identity.node,
                 )
             case AskDeclareFailed():
                 return DeclareFailed(resource=ask.resource, node=self._node(ask.node))

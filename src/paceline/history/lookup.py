@@ -4,21 +4,10 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
+from paceline.display.reasons.fencing import FENCING_REASONS, LOST
 from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
 from paceline.model.identifiers import base_name
 
-_LOST = "it stopped responding (a crash, a power loss or a network failure)"
-_REASONS = {
-    "node is known to be unclean": "its state was unknown",
-    "peer is no longer part of the cluster": _LOST,
-    "peer process is no longer available": "its Paceline daemon stopped responding",
-    "peer was refused by the cluster": "the cluster refused to let it join",
-    "peer pending timed out on joining the process group": "it did not finish joining in time",
-    "node has not been seen by the cluster": "it was missing when the cluster started"
-    " (startup-fencing)",
-    "cluster does not have quorum": "it had no quorum (no-quorum-policy=fence)",
-}
-"""The scheduler's reasons for fencing, as users read them. Others are shown as they are."""
 _VAGUE = ("", "unclean", "node is known to be unclean")
 
 
@@ -56,12 +45,12 @@ def _reason(step: Step, causes: Sequence[HistoryEvent]) -> tuple[str, str]:
         if cause.kind == "resource-failed" and all(each.kind != "node-lost" for each in causes):
             return cause.text, cause.resource
         if cause.kind == "node-lost":
-            return _LOST, ""
+            return LOST, ""
         if cause.kind == "daemon-lost":
-            return _REASONS["peer process is no longer available"], ""
+            return FENCING_REASONS["peer process is no longer available"], ""
     if step.why.startswith("stonith test on "):
         return f"a fencing test was run on {step.why.split()[3]}", ""
-    return _REASONS.get(step.why, step.why or "its state was unknown"), ""
+    return FENCING_REASONS.get(step.why, step.why or "its state was unknown"), ""
 
 
 def with_later_ends(named: Sequence[tuple[str, Episode]]) -> list[Episode]:

@@ -53,12 +53,15 @@ class NodeVerdict(Struct, frozen=True, gc=False, kw_only=True):
 
     `refusal` is empty where the node was possible; else why not (offline, unclean, standby,
     maintenance, silent, shutting-down, pending, closed, banned, outside, not-allowed).
+    `inherited` has the bans of other resources that reach this one through a group or a colocation,
+    each with the name of that resource.
     """
 
     node: NodeName
     score: int
     refusal: str = ""
     reasons: tuple[ScoreReason, ...] = ()
+    inherited: tuple[tuple[ResourceId, ScoreReason], ...] = ()
 
 
 class StepReason(Struct, frozen=True, gc=False, kw_only=True):

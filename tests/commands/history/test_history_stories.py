@@ -82,6 +82,28 @@ def test_why_at_says_what_was_said_then_also_on_the_lost_node(
         assert pcs.ok(f"why {words} --at {night.then}") == said != pcs.ok(f"why {words}")
 
 
+@pytest.mark.parametrize("node", ["a", "b"])
+def test_why_of_a_node_that_is_back_says_why_it_was_fenced(night: KeptCluster, node: str) -> None:
+    pcs = Prompt(night, node)
+    assert re.match("b was last fenced at .* because it stopped responding", pcs.ok("why b"))
+    incident = json.loads(pcs.ok("why b --json"))["last_fenced"]["incident"]
+    assert "fence b" in pcs.ok(f"history show {incident}")
+    assert "last fenced" not in pcs.ok("why c")
+
+
+def test_fenced_node_says_why_by_incident_and_while_its_cluster_is_off(
+    cluster: KeptCluster,
+) -> None:
+    cluster.failing.add(("stop", "b"))
+    cluster.pcs.ok("node standby b")
+    cluster.cut_power("b")
+    cluster.rest()
+    for said in (Prompt(cluster, "b").ok("why b"), cluster.pcs.ok("why b --at 5")):
+        assert "because web failed to stop on b" in said.splitlines()[0]
+    assert "b will be fenced (reboot)" in said and "paceline release" not in said
+    assert "not currently running" in Prompt(cluster, "b")("why web")[2]
+
+
 def test_node_that_was_away_lists_what_it_missed_once(night: KeptCluster) -> None:
     names = [line.split()[0] for line in Prompt(night, "b").ok("history").splitlines()]
     assert names == ["1", "2", "3", "4", "a/5", "5"]

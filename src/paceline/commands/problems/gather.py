@@ -17,6 +17,7 @@ from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.display.overview.situation import situation_of
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.design.mistake import DesignCheck
+from paceline.history.lookup import with_later_ends
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import Episode, Fencing
@@ -116,6 +117,7 @@ def _fencings(
 def _episodes(ports: Ports) -> Sequence[Episode]:
     """The present is shown even if the history cannot be read; `paceline history` says why."""
     try:
-        return ports.open_history().episodes(limit=EPISODES_MAX)
+        episodes = ports.open_history().episodes(limit=EPISODES_MAX)
+        return with_later_ends([(str(each.number), each) for each in episodes])
     except InvalidRequestError:
         return ()

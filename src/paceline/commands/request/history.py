@@ -9,11 +9,12 @@ from datetime import datetime, time, timedelta
 from typing import NamedTuple
 
 from paceline.commands.request.contract import Ports, Request, UsageError
-from paceline.display.history import time_text
+from paceline.display.history import ROUTINE_TASKS, time_text
 from paceline.model.corosync_conf import read_names
 from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.history import SILENCE_MS_MAX, Episode, Moment, Span
+from paceline.model.history import FENCE, SILENCE_MS_MAX, Episode, Moment, Span, Step
+from paceline.model.identifiers import base_name
 from paceline.model.numbers import clamped_int
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.ports.history import Episodes
@@ -82,16 +83,22 @@ def get_episode(ports: Ports, name: str) -> tuple[Source, Episode]:
     return source, episode
 
 
-def get_moment(request: Request, ports: Ports, text: str) -> Moment:
+def find_named_episode(ports: Ports, text: str) -> tuple[Source, Episode] | None:
+    """Return the episode that a value of `--at` names; None if it is a time."""
+    return get_episode(ports, text) if _NAME.fullmatch(text) else None
+
+
+def get_moment(request: Request, ports: Ports, text: str, *, about: str = "") -> Moment:
     """Return a time's moment, or the input of a decision, and say whose it is.
 
-    `12.2` is the second decision of episode 12, `12` its first one that did something.
+    `12.2` is the second decision of episode 12, `12` its first one that did something; or, if
+    `about` is a node or a resource, the first that fenced, started or stopped that.
     Raises UsageError, InvalidRequestError.
     """
     if not ports.cib.is_live:
         raise UsageError("Cannot use '-f' together with '--at': a file has no history")
     if found := _NAME.fullmatch(text):
-        moment = _get_input(ports, text, found["decision"])
+        moment = _get_input(ports, text, found["decision"], about)
     else:
         moment = _get_moment_at(request, ports, read_time_ms(text, ports.now_ms()))
     when = time_text(moment.status.now_ms, has_ms=True)
@@ -99,11 +106,13 @@ def get_moment(request: Request, ports: Ports, text: str) -> Moment:
     return moment
 
 
-def _get_input(ports: Ports, name: str, place: str | None) -> Moment:
+def _get_input(ports: Ports, name: str, place: str | None, about: str) -> Moment:
     source, episode = get_episode(ports, name)
     decisions = episode.decisions
     if place is None:
         chosen = [step for step in decisions if step.actions] or list(decisions)
+        if first := next((each for each in episode.steps if _acts_on(each, about)), None):
+            chosen = [step for step in chosen if step.number < first.number][-1:] or chosen
     else:
         chosen = [step for at, step in enumerate(decisions, start=1) if at == clamped_int(place)]
     moment = source.past.decided_on(chosen[0].moment) if chosen else None
@@ -113,6 +122,12 @@ def _get_input(ports: Ports, name: str, place: str | None) -> Moment:
             "not-kept", f"the history has no scheduler input for decision {name}", advice=advice
         )
     return moment
+
+
+def _acts_on(step: Step, name: str) -> bool:
+    if step.task == FENCE:
+        return step.node == name
+    return bool(name) and base_name(step.resource) == name and step.task not in ROUTINE_TASKS
 
 
 def _get_moment_at(request: Request, ports: Ports, at_ms: int) -> Moment:

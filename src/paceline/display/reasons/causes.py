@@ -4,13 +4,14 @@ Each code of a `Cause` has one sentence, with its facts in braces; a fact that i
 part out. `{at}` is ` on NODE`, where a node is named.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from shlex import quote
 
 from paceline.display.dates import date_text
+from paceline.display.reasons.fencing import FENCING_REASONS
 from paceline.display.reasons.scores import contribution_text
 from paceline.model.exit_status import rc_text
-from paceline.model.explanation import NO_NODE, Cause, ScoreReason
+from paceline.model.explanation import Cause, ScoreReason
 from paceline.model.identifiers import base_name
 from paceline.model.numbers import clamped_int
 
@@ -48,8 +49,6 @@ _SIMPLE = {
     " started or stopped. Create a fence device, or set stonith-enabled=false (a resource can then"
     " run on two nodes at once when a node is lost).",
     "stop-all-resources": "The cluster property stop-all-resources keeps all resources stopped.",
-    "target-role": "It is disabled (target-role=Stopped is set on {by}). To start it, use `pcs"
-    " resource enable`.",
     "stopped-several": "It was active on {nodes}, and multiple-active=stop_only leaves it stopped.",
     "shutdown-lock": "It is locked to {node}, which was shut down, and waits for that node to"
     " return (shutdown-lock).",
@@ -73,12 +72,12 @@ _SIMPLE = {
     "unfenced": "{node} must be unfenced before it can start there.",
     "waits-for-fencing": "It will start once {node} is fenced.",
     "guest-fenced": "Its guest node {node} must be fenced, which restarts the guest: {why}.",
-    "no-node": "No node can run it. The reason for each node follows.",
+    "no-node": "No node can run it.",
     "no-room": "{node} lacks capacity: it needs {needs}, and the node has {left} left.",
     "not-critical": "It is not critical (critical=false), so the resource that it is colocated"
     " with does not move for it.",
     "cannot-ask": "It cannot {task}{at} yet: it might be running on a node that cannot be probed.",
-    "promoted": "It is promoted on {node} with promotion score {score}{rivals}.",
+    "promoted": "It is {chosen} on {node} with promotion score {score}{rivals}.",
     "outranked": "It is not promoted: its promotion score on {node} is {score}, and another"
     " instance was chosen (score {rivals}).",
     "may-not-be-promoted": "It is not promoted because target-role=Unpromoted is set on {by}.",
@@ -125,8 +124,14 @@ _SHORT = {
     "no-fence-device": "no fence device is configured",
     "removed": "it was removed from the configuration",
     "no-node": "no node can run it",
+    "surplus": "its clone has more instances than clone-max allows",
+    "stopped-several": "it was active on several nodes (multiple-active=stop_only)",
 }
-"""Why another resource does not run, in few words."""
+"""Why a resource does not run, in few words."""
+_STOPPING = (
+    "removed", "surplus", "stop-all-resources", "target-role", "stopped-several", "on-fail-stop",
+    "ticket", "shutdown-lock",
+)  # fmt: skip
 _LEAVES = {
     "offline": "is offline",
     "unclean": "is unclean (not fenced yet)",
@@ -170,8 +175,18 @@ def cause_text(cause: Cause, resource: str = "") -> str:
     text = _SIMPLE[cause.code]
     known = {"at": _at(facts), "by": "it", "argument": _argument(facts), **facts}
     if cause.code == "promoted":
+        known["chosen"] = "chosen for promotion" if "is_new" in facts else "promoted"
         known["rivals"] = f" (others: {facts['rivals']})" if "rivals" in facts else ""
     return text.format(**known)
+
+
+def why_stopped(causes: Sequence[Cause]) -> str:
+    """Return in a few words what stops a resource whatever the scores; "" if nothing does."""
+    for each in causes:
+        is_of_role = each.code == "ticket" and ("role", "Promoted") in each.facts
+        if each.code in _STOPPING and not is_of_role:
+            return _SHORT[each.code]
+    return ""
 
 
 def leaving_text(why: str) -> str:
@@ -235,6 +250,13 @@ def _blocked(facts: dict[str, str]) -> str:
     )
 
 
+def _disabled(facts: dict[str, str]) -> str:
+    by = facts.get("by", "rsc_defaults")
+    enable = f"pcs resource enable {quote(base_name(by))}"
+    command = "pcs resource defaults update target-role=" if by == "rsc_defaults" else enable
+    return f"It is disabled (target-role=Stopped is set on {by}). To start it, run `{command}`."
+
+
 def _on_fail_stop(facts: dict[str, str]) -> str:
     what = f": {failure_text(facts)}" if "task" in facts else ""
     return (
@@ -296,8 +318,6 @@ def _leaves(facts: dict[str, str]) -> str:
 
 
 def _not_promoted(facts: dict[str, str]) -> str:
-    if facts["node"] == NO_NODE:
-        return "It is not promoted: it is not assigned to any node."
     text = f"It is not promoted: its promotion score on {facts['node']} is {facts['score']}"
     if "ban" not in facts:
         return f"{text}."
@@ -316,6 +336,8 @@ def _cannot(facts: dict[str, str]) -> str:
     words = _WHY_NOT.get(why, why or "an action that must come first is not possible")
     if why.startswith("after "):
         words = f"it must wait for the action '{why.removeprefix('after ')}'"
+    elif why.startswith("own "):
+        words = f"its {why.removeprefix('own ')} must come first, and is not possible"
     return f"It cannot {_VERBS.get(facts['task'], facts['task'])}{_at(facts)} now: {words}."
 
 
@@ -349,7 +371,7 @@ def _cannot_with(facts: dict[str, str]) -> str:
 def _unclean(facts: dict[str, str]) -> str:
     if facts["why"] == _NO_KNOWN_REASON:
         return "It is unclean: its state is unknown until it is fenced."
-    return f"It is unclean: {facts['why']}."
+    return f"It is unclean: {FENCING_REASONS.get(facts['why'], facts['why'])}."
 
 
 def _failure(facts: dict[str, str]) -> str:
@@ -358,6 +380,7 @@ def _failure(facts: dict[str, str]) -> str:
 
 _SPECIAL: dict[str, Callable[[dict[str, str]], str]] = {
     "blocked": _blocked,
+    "target-role": _disabled,
     "on-fail-stop": _on_fail_stop,
     "no-quorum": _no_quorum,
     "ticket": _ticket,

@@ -2,14 +2,31 @@
 
 from collections.abc import Iterator, Sequence
 
-from paceline.display.reasons.causes import HELD, cause_text, failure_text, leaving_text
+from paceline.display.reasons.causes import (
+    HELD,
+    cause_text,
+    failure_text,
+    leaving_text,
+    why_stopped,
+)
 from paceline.display.reasons.scores import contribution_text
-from paceline.model.explanation import Explanation, NodeExplanation, NodeVerdict, StepReason
-from paceline.model.scores import format_score
+from paceline.model.explanation import (
+    Cause,
+    Explanation,
+    NodeExplanation,
+    NodeVerdict,
+    ScoreReason,
+    StepReason,
+)
+from paceline.model.scores import MINUS_INFINITY, format_score
 
 SCORES_MAX = 12
 """How many contributions of one node are listed; `simulate --scores` has all."""
 
+GROUP_TIE = "group:"
+"""The source of a score that only keeps the members of a group together begins so."""
+_NODES = "<nodes>"
+"""Stands for the nodes that share a verdict."""
 _FAILURES = ("hard-failure", "not-configured", "probe-failed", "stop-failed")
 _ROLE_VERBS = {"Promoted": "promoted", "Unpromoted": "demoted", "Stopped": "stopped"}
 _TASKS = {
@@ -30,27 +47,62 @@ _NODE_TASKS = {
 
 def why_text(explanation: Explanation, resource: str, node: str | None = None) -> list[str]:
     """Return the lines that say why `resource` is where it is, or not on `node`."""
-    lines = [_answer(explanation, resource)]
-    lines.extend(_causes(explanation, resource))
-    lines.extend(_failures(explanation))
-    lines.extend(_steps(explanation.steps))
-    for verdict in explanation.verdicts:
-        if node is None or verdict.node == node:
-            lines.extend(_verdict(verdict, explanation))
-    return lines
+    return [
+        answer_text(explanation, resource),
+        *detail_lines(explanation, resource),
+        *verdict_lines(explanation, node),
+    ]
+
+
+def detail_lines(explanation: Explanation, resource: str) -> list[str]:
+    """Return the causes, the failures and the next steps."""
+    return [*_causes(explanation, resource), *_failures(explanation), *_steps(explanation.steps)]
+
+
+def verdict_lines(explanation: Explanation, node: str | None = None) -> list[str]:
+    """Return what was weighed for each node, or for one. Nodes that are alike share their lines."""
+    if node is None and not explanation.node_next and why_stopped(explanation.causes):
+        return []  # The scores do not matter.
+    alike: dict[tuple[str, ...], list[str]] = {}
+    for each in sorted(explanation.verdicts, key=lambda v: v.node != explanation.node_next):
+        if node in (None, each.node):
+            lines = (_verdict(each, explanation), *_contributions(each))
+            alike.setdefault(lines, []).append(each.node)
+    return [
+        line
+        for (head, *rest), nodes in alike.items()
+        for line in (head.replace(_NODES, ", ".join(nodes)), *rest)
+    ]
 
 
 def short_reason(explanation: Explanation) -> str:
-    """Return in one line what decided: the causes, or else the scores of the nodes."""
+    """Return in one line what decided: the causes, and the scores where these do not say it."""
     causes = [each for each in explanation.causes if each.code != "no-node"]
-    if causes:
-        return " ".join(dict.fromkeys(cause_text(each, explanation.resource) for each in causes))
+    told = [cause_text(each, explanation.resource) for each in causes]
     chosen = explanation.node_next
-    told = [each for each in explanation.verdicts if not chosen or each.node == chosen]
-    heads = [_verdict(each, explanation) for each in told]
-    return " ".join(
-        head if not rest else f"{head[:-1]} ({rest[0].strip()})." for head, *rest in heads
-    )
+    is_open = len(causes) < len(explanation.causes) and not why_stopped(causes)
+    if not causes or is_open:
+        named = {dict(each.facts)["node"] for each in causes if _rules_out_its_node(each)}
+        alike: dict[str, list[str]] = {}
+        for each in sorted(explanation.verdicts, key=lambda v: v.node not in explanation.nodes_now):
+            if each.node not in named and chosen in ("", each.node):
+                alike.setdefault(_short_verdict(each, explanation), []).append(each.node)
+        told += (text.replace(_NODES, ", ".join(nodes)) for text, nodes in alike.items())
+    return " ".join(dict.fromkeys(told))
+
+
+def _rules_out_its_node(cause: Cause) -> bool:
+    return cause.code in ("no-room", "fenced") or ("reached", "true") in cause.facts
+
+
+def _short_verdict(verdict: NodeVerdict, explanation: Explanation) -> str:
+    """Return a verdict with the one contribution that weighs most."""
+    head, reasons = _verdict(verdict, explanation), _telling(verdict)
+    if not reasons or verdict.refusal not in ("", "banned") or _find_group_ban(verdict):
+        return head
+    reason = (min if verdict.refusal else max)(reasons, key=lambda each: each.score)
+    text = "; ".join((_contribution(reason), *_inherited(verdict)))
+    return f"{head[:-1]} ({text})."
 
 
 def is_hindered(explanation: Explanation, before: Explanation | None) -> bool:
@@ -81,47 +133,61 @@ def is_worth_telling(explanation: Explanation) -> bool:
     )
 
 
-def _answer(explanation: Explanation, resource: str) -> str:
+def answer_text(explanation: Explanation, resource: str) -> str:
+    """Return in one sentence where a resource is, and what will happen to it."""
     where = ", ".join(explanation.nodes_now)
-    role = explanation.role_now.lower()
-    now = f"{role} on {where}" if where else "stopped"
+    now = f"{resource} {_state(explanation)}"
     if any(each.code in HELD for each in explanation.causes):
-        return f"{resource} is {now}, and the cluster will not act on it."
+        return f"{now.removesuffix(',')}, and the cluster will not act on it."
     stops = any(each.task == "stop" and each.is_possible for each in explanation.steps)
     starts = [each for each in explanation.steps if each.task == "start"]
     if not explanation.node_next or (starts and not starts[0].is_possible):
-        why = "no node can run it" if not explanation.node_next else "it cannot start now"
+        why = "it cannot start now"
+        if not explanation.node_next:
+            why = why_stopped(explanation.causes) or "no node can run it"
         if where:
-            verb = "will be stopped" if stops else "should be stopped"
-            return f"{resource} is {now} and {verb}: {why}."
-        return f"{resource} is stopped: {why}."
+            return f"{now} and {'will' if stops else 'should'} be stopped: {why}."
+        return f"{now}: {why}."
     if not where:
-        return f"{resource} is stopped and will start on {explanation.node_next}."
+        return f"{now} and will start on {explanation.node_next}."
     stops = any(s.task == "stop" and s.node == explanation.node_next for s in explanation.steps)
     if explanation.nodes_now == (explanation.node_next,):
-        return _answer_there(explanation, f"{resource} is {now}", where, stops, bool(starts))
+        if starts and not stops and explanation.role_next == explanation.role_now:
+            return f"{resource} is starting on {where}."
+        return _answer_there(explanation, now, stops)
     if explanation.node_next in explanation.nodes_now:
-        return f"{resource} is {now} and will run on {explanation.node_next} only."
-    return f"{resource} is {now} and will move to {explanation.node_next}."
+        return f"{now} and will run on {explanation.node_next} only."
+    return f"{now} and will move to {explanation.node_next}."
 
 
-def _answer_there(
-    explanation: Explanation, begin: str, where: str, stops: bool, starts: bool
-) -> str:
+def _state(explanation: Explanation) -> str:
+    """The scheduler counts as started what has failed, and what ran on a node that is lost."""
+    where = ", ".join(explanation.nodes_now)
+    if not where:
+        return "is stopped"
+    if any(each.code in ("failed", "blocked", "on-fail-stop") for each in explanation.causes):
+        return f"has failed on {where}"
+    unclean = {each.node for each in explanation.verdicts if each.refusal == "unclean"}
+    if unclean.issuperset(explanation.nodes_now):
+        return f"was running on {where}, which is unclean,"
+    return f"is {explanation.role_now.lower()} on {where}"
+
+
+def _answer_there(explanation: Explanation, begin: str, stops: bool) -> str:
+    changes = (each for each in explanation.steps if each.task in ("stop", "promote", "demote"))
+    will = "will" if all(each.is_possible for each in changes) else "should"
     if stops:
-        return f"{begin} and will be restarted there."
+        return f"{begin} and {will} be restarted there."
     if explanation.role_next != explanation.role_now:
         verb = _ROLE_VERBS.get(explanation.role_next, explanation.role_next.lower())
-        return f"{begin} and will be {verb} there."
-    if starts:
-        return f"{begin.partition(' is ')[0]} is starting on {where}."
+        return f"{begin} and {will} be {verb} there."
     if any(each.task == "reload-agent" for each in explanation.steps):
         return f"{begin} and will be reloaded there with its new parameters."
     return f"{begin} and will stay there."
 
 
 def _causes(explanation: Explanation, resource: str) -> list[str]:
-    lines = [cause_text(each, resource) for each in explanation.causes]
+    lines = [cause_text(each, resource) for each in explanation.causes if each.code != "no-node"]
     return list(dict.fromkeys(lines))
 
 
@@ -151,36 +217,68 @@ def _step(step: StepReason) -> str:
     return f"{_TASKS.get(step.task, step.task)}{at}"
 
 
-def _verdict(verdict: NodeVerdict, explanation: Explanation) -> list[str]:
+def _verdict(verdict: NodeVerdict, explanation: Explanation) -> str:
     is_chosen = verdict.node == explanation.node_next
     if is_chosen and verdict.refusal and not explanation.is_managed:
-        head = f"It stays on {verdict.node} because it is unmanaged."
-    elif is_chosen:
-        head = f"{verdict.node} was chosen, with score {format_score(verdict.score)}."
-    elif verdict.refusal == "banned":
-        head = f"{verdict.node} cannot run it: its score there is negative."
-    elif verdict.refusal == "not-allowed":
-        head = (
-            f"{verdict.node} cannot run it: no location constraint allows it there"
+        return f"It stays on {_NODES} because it is unmanaged."
+    if is_chosen:
+        return f"{_NODES} was chosen, with score {format_score(verdict.score)}."
+    if verdict.refusal == "banned" and (group := _find_group_ban(verdict)):
+        return f"{_NODES} cannot run it: {group}."
+    if verdict.refusal == "banned":
+        return f"{_NODES} cannot run it: its score there is negative."
+    if verdict.refusal == "not-allowed":
+        return (
+            f"{_NODES} cannot run it: no location constraint allows it there"
             " (symmetric-cluster=false)."
         )
-    elif verdict.refusal:
-        head = f"{verdict.node} cannot run it: the node {leaving_text(verdict.refusal)}."
-    else:
-        head = f"{verdict.node} could run it, with score {format_score(verdict.score)}."
-    return [head, *_contributions(verdict)]
+    if verdict.refusal:
+        return f"{verdict.node} cannot run it: the node {leaving_text(verdict.refusal)}."
+    return f"{_NODES} could run it, with score {format_score(verdict.score)}."
+
+
+def _find_group_ban(verdict: NodeVerdict) -> str:
+    """Return why a member cannot use a node, if that is only because of its group."""
+    bans = [each for each in verdict.reasons if each.score <= MINUS_INFINITY]
+    if not bans or not all(each.source.startswith(GROUP_TIE) for each in bans):
+        return ""
+    group, *_, other = bans[0].source.removeprefix(GROUP_TIE).split(" ")
+    tie = f"it must run with {'the rest of' if verdict.inherited else other + ' in'} group {group}"
+    return ", and ".join((tie, *_inherited(verdict)))
+
+
+def _telling(verdict: NodeVerdict) -> list[ScoreReason]:
+    """Return the contributions that say something, each once."""
+    found: dict[tuple[str, ...], ScoreReason] = {}
+    for at, each in enumerate(verdict.reasons):
+        is_said = verdict.refusal not in ("", "banned") and (
+            each.code == "node-unusable" or each.source.startswith(GROUP_TIE)
+        )
+        if each.score and not is_said:
+            # A failure stands in the history twice: as the last one, and as the last of its
+            # operation. Each instance of a clone bans the whole clone for the same fail count.
+            is_repeated = each.code in (*_FAILURES, "failures")
+            found.setdefault((each.code, "" if is_repeated else str(at)), each)
+    return list(found.values())
+
+
+def _contribution(reason: ScoreReason) -> str:
+    return f"{format_score(reason.score)}: {contribution_text(reason)}"
+
+
+def _inherited(verdict: NodeVerdict) -> Iterator[str]:
+    for other, reason in verdict.inherited:
+        yield f"{other} cannot run there: {contribution_text(reason)}"
 
 
 def _contributions(verdict: NodeVerdict) -> Iterator[str]:
-    told: set[str] = set()
-    for each in verdict.reasons[:SCORES_MAX]:
-        # A failure stands in the history twice: as the last one, and as the last of its operation.
-        if each.score == 0 or (each.code in _FAILURES and each.code in told):
-            continue
-        line = f"  {format_score(each.score)}: {contribution_text(each)}"
-        # Each instance of a clone bans the whole clone for the same fail count.
-        if each.code != "failures" or line not in told:
-            yield line
-        told.update((each.code, line))
-    if len(verdict.reasons) > SCORES_MAX:
-        yield f"  and {len(verdict.reasons) - SCORES_MAX} more; see `paceline simulate --scores`"
+    if verdict.refusal == "banned" and _find_group_ban(verdict):
+        return
+    reasons = _telling(verdict)
+    # A ban must not be among those that are left out.
+    shown = sorted(reasons, key=lambda each: each.score > MINUS_INFINITY)[:SCORES_MAX]
+    yield from (f"  {_contribution(each)}" for each in reasons if each in shown)
+    if len(reasons) > SCORES_MAX:
+        yield f"  and {len(reasons) - SCORES_MAX} more; see `paceline simulate --scores`"
+    if verdict.refusal == "banned":
+        yield from (f"  {text}" for text in _inherited(verdict))

@@ -9,6 +9,18 @@ from paceline.model.status import FencingRecord
 
 TRIES_MAX = 5
 """A device may fail for hours; `stonith history` has all of it."""
+LOST = "it stopped responding (a crash, a power loss or a network failure)"
+FENCING_REASONS = {
+    "node is known to be unclean": "its state was unknown",
+    "peer is no longer part of the cluster": LOST,
+    "peer process is no longer available": "its Paceline daemon stopped responding",
+    "peer was refused by the cluster": "the cluster refused to let it join",
+    "peer pending timed out on joining the process group": "it did not finish joining in time",
+    "node has not been seen by the cluster": "it was missing when the cluster started"
+    " (startup-fencing)",
+    "cluster does not have quorum": "it had no quorum (no-quorum-policy=fence)",
+}
+"""The scheduler's reasons for fencing, as users read them. Others are shown as they are."""
 
 
 def record_line(record: FencingRecord) -> str:
@@ -29,7 +41,8 @@ def last_tries(records: Sequence[FencingRecord], node: str) -> tuple[str, ...]:
     return (f"Recent attempts to fence or unfence {node}:", *lines[-TRIES_MAX:]) if lines else ()
 
 
-def fencing_sentence(fencing: Fencing) -> str:
+def fencing_sentence(fencing: Fencing, *, is_last: bool = True) -> str:
     """Return when a node was last fenced, and why."""
     when = date_text(fencing.time_ms)
-    return one_line(f"{fencing.node} was last fenced at {when} because {fencing.reason}.")
+    last = " last" * is_last
+    return one_line(f"{fencing.node} was{last} fenced at {when} because {fencing.reason}.")

@@ -24,6 +24,10 @@ def explanation_record(explanation: Explanation, node: str | None = None) -> Jso
                 "score": each.score,
                 "refusal": each.refusal or None,
                 "reasons": _reasons(each.reasons),
+                "inherited": [
+                    {"resource": other, "code": reason.code, "source": reason.source}
+                    for other, reason in each.inherited
+                ],
             }
             for each in explanation.verdicts
             if node in (None, each.node)

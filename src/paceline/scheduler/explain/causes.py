@@ -23,6 +23,8 @@ from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
 from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Work, role_of_word
 
+_RISING = ("start", "running", "promote", "promoted")
+"""Only these are impossible for the reasons that keep a resource stopped."""
 MOVES = ("start", "stop", "promote", "demote", "migrate_to", "migrate_from")
 
 
@@ -288,6 +290,9 @@ def _reason_of_step(work: Work, rsc: Resource, action: Action) -> Iterator[Cause
             if other not in own_names(rsc) and _is_restart(rsc):
                 order = names_of_order(work, rsc, other)
                 yield cause("follows", other=other, task=task, order=order)
+        case "what fills it failed":
+            if action.task == "stop" and not any(map(failures_of, rsc.fillers)):
+                yield cause("inside-failed", inside="A resource")
         case reason if reason.endswith(" failed") and action.task == "stop":
             yield cause("inside-failed", inside=reason.removesuffix(" failed"))
     if action.task == "start" and action.is_runnable:
@@ -358,6 +363,8 @@ def _obstacle(work: Work, rsc: Resource, action: Action) -> Cause:
         other, task = _other(reason)
         if other in own_names(rsc) and task == "monitor":
             return cause("cannot-ask", task=action.task, node=where)
+        if other == rsc.id:
+            return cause("cannot", task=action.task, node=where, why=f"own {task}")
         if task == ANY_OF_SET and (point := _unmet_set(action)) is not None:
             return _nobody_first(work, rsc, action, point, where)
         return cause(
@@ -367,7 +374,7 @@ def _obstacle(work: Work, rsc: Resource, action: Action) -> Cause:
             other=other,
             other_task=task,
             order=names_of_order(work, rsc, other),
-            why=_short_cause(work, other),
+            why=_short_cause(work, other) if task in _RISING else "",
         )
     return cause("cannot", task=action.task, node=where, why=reason)
 
@@ -415,11 +422,13 @@ def _promoted(work: Work, rsc: Resource) -> Iterator[Cause]:
     ranks = {name: (node, score) for name, node, score in work.promotion_log}
     own = ranks.get(instance.id)
     promoted = [each for each in clone.children if each.next_role is Role.PROMOTED]
-    if own is None:
+    if own is None or own[0] == NO_NODE:
         return
     if instance in promoted:
         rivals = _scores_by_node(rank for name, rank in ranks.items() if name != instance.id)
-        yield cause("promoted", node=own[0], score=format_score(own[1]), rivals=rivals)
+        is_new = "" if rsc.role is Role.PROMOTED else "true"
+        score = format_score(own[1])
+        yield cause("promoted", node=own[0], score=score, rivals=rivals, is_new=is_new)
         return
     if rsc.role is not Role.PROMOTED and promoted and own[1] >= 0:
         return

@@ -13,6 +13,7 @@ from paceline.model.scores import MINUS_INFINITY
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.explain.causes import causes_of, refusal
 from paceline.scheduler.explain.failure_facts import told_failures
+from paceline.scheduler.explain.inherited_bans import inherited_bans
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.state.failures import FailCounts
@@ -133,6 +134,7 @@ def _verdicts(work: Work, rsc: Resource, only_node: str | None) -> tuple[NodeVer
                 score=rsc.scores.get(node.name, MINUS_INFINITY),
                 refusal=refusal(work, rsc, node),
                 reasons=work.reasons.of(rsc.id, node.name) if work.reasons is not None else (),
+                inherited=inherited_bans(work, rsc, node.name),
             )
         )
     return tuple(sorted(found, key=lambda each: (bool(each.refusal), -each.score, each.node)))
