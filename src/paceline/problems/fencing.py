@@ -49,7 +49,7 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
     view = known.view
     if not known.sees_configuration:
         return
-    if not view.is_fencing_enabled:
+    if not view.is_fencing_enabled and len(view.nodes) > 1:  # One node cannot split.
         enable = Remedy(text="Enable fencing", command="pcs property set stonith-enabled=true")
         yield Problem(
             code="fencing-disabled",
@@ -59,7 +59,7 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
             " is still running, its resources will run on two nodes at once (split brain).",
             remedies=(enable,) if view.has_devices or view.has_watchdogs else (_CREATE, enable),
         )
-    elif not view.has_devices and not view.has_watchdogs:
+    elif view.is_fencing_enabled and not view.has_devices and not view.has_watchdogs:
         without = Remedy(
             text="For a test cluster only, disable fencing",
             command="pcs property set stonith-enabled=false",
@@ -76,7 +76,7 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
                 for name in ("stonith-enabled", "fencing-enabled")
             ),
         )
-    elif known.situation is not None:
+    elif view.is_fencing_enabled and known.situation is not None:
         yield from _unfenceable(known)
     if known.is_live:
         yield from _watchdog_and_timers(known)

@@ -185,7 +185,7 @@ function cluster(overview, href) {
     make("h3", make("a.head", { href },
       make("span.name", overview.cluster || overview.node),
       sign(overview.level))),
-    make("p.until", first?.acknowledged || !first ? overview.headline : `${first.what} ${first.why}`),
+    make("p.until", first && !first.title ? first.what : overview.headline),
     make("ul", overview.columns.map((node) => make(`li.item.${node.level}`,
       sign(node.level),
       make("span.name", node.name, " ", make("small", node.items.map((each) => each.name).join(", "))),
