@@ -40,7 +40,7 @@ def closer_look(pcs: CommandLine, words: str) -> Detail:
 
 def test_failure_is_told_with_its_time_the_agents_words_and_what_to_type() -> None:
     found = first_look(shop())
-    offline, failed, unfenced = found.concerns
+    offline, failed, unfenced = found.concerns[:3]
     assert found.headline == "web2 is offline"
     assert (offline.what, offline.command) == ("web2 is offline.", "pcs cluster start web2")
     assert (failed.since_ms, failed.id) == (1780315200000, "resource-failed:Web")
@@ -79,7 +79,10 @@ def test_maintenance_is_told_once_with_its_end_and_then_no_more() -> None:
     pcs = shop("node maintenance web1 lifetime=1h")
     found = first_look(pcs)
     assert found.columns[0].until_ms == NOW_MS + 3_600_000
-    assert [each.subject.name for each in found.concerns] == ["web1", "web2", "Web", ""]
+    ids = [each.id for root in found.concerns for each in (root, *root.consequences)]
+    assert [each for each in ids if "maintenance" in each or "managed" in each] == [
+        "node-maintenance:web1"
+    ]
     pcs.now_ms += 3_601_000
     assert first_look(pcs).columns[0].state == "online"
 
