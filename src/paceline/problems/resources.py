@@ -40,8 +40,11 @@ _BY_PROPERTY = {
 
 
 def service_problems(known: Known) -> Iterator[Problem]:
-    """Yield a problem for each service that is down, and the causes that only it reveals."""
-    if known.view.settings.stop_all:
+    """Yield a problem for each service that is down, and the causes that only it reveals.
+
+    Callers that cannot afford the scheduler's reasons do not show these problems.
+    """
+    if known.view.settings.stop_all or (known.sees_configuration and not known.situation):
         return
     parts = {str(each.state.id): each for each in known.situation.parts} if known.situation else {}
     for top in services(known.view):
@@ -226,8 +229,10 @@ def resource_problems(known: Known) -> Iterator[Problem]:
             cause=f"A ban or move constraint still applies to '{name}'.",
             remedies=(Remedy(text="Remove it", command=join(("pcs", "resource", "clear", name))),),
         )
+    if known.situation is None:
+        return
     by_top: dict[str, list[Part]] = {}
-    for part in known.situation.parts if known.situation else ():
+    for part in known.situation.parts:
         by_top.setdefault(part.top.id, []).append(part)
         yield from _of_part(part)
     down = {top.id for top in services(known.view) if missing_parts(top) or lacks_promoted(top)}

@@ -6,7 +6,6 @@ import msgspec
 
 from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.commands.peers.members import read_conf
-from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Alias,
@@ -19,14 +18,11 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import view_of_snapshot
-from paceline.display.problems import STATUS_CODES, headline, status_warnings
 from paceline.display.status.classic import classic_resources, classic_status
 from paceline.display.status.entries import Entry, Layout, resource_entries
 from paceline.display.status.last_fenced import (
-    LastFenced,
     last_fenced_lines,
     last_fenced_of,
-    overdue_text,
 )
 from paceline.display.status.records import (
     cluster_record,
@@ -43,16 +39,11 @@ from paceline.display.status.xml import status_xml
 from paceline.model.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.json import Json
-from paceline.model.problem import Severity
 from paceline.model.rights import Right
-from paceline.model.ring_timers import has_setups_step
 from paceline.model.state import NodeState, ResourceState
 from paceline.model.tool_output import quorum_record, read_members
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import Service, ServiceState
-from paceline.problems.finder import find_problems
-from paceline.problems.known import Known
-from paceline.problems.services import is_any_down
 
 NOT_RUNNING = "cluster is not currently running on this node"
 SERVICES = (
@@ -101,12 +92,13 @@ def status(request: Request, ports: Ports) -> Outcome:
         raise UsageError("Only one of '--full', '--hide-inactive' can be used")
     snapshot = _read_cib(ports)
     services = _begin_services(ports) if ports.cib.is_live else None
-    known = gather(ports, snapshot, Depth.STATUS)
+    from paceline.commands.status.warnings import read_warnings, warn_person  # slow to load
+
+    known, found = read_warnings(request, ports, snapshot)
     view, is_full = _named(request, ports, known.view), request.has("full")
-    found = status_warnings(find_problems(known), _warning_codes(request, known))
     fenced = last_fenced_of(view, known.fenced_ms) if ports.cib.is_live else ()
     if ports.cib.is_live and request.is_terminal and not request.is_classic:
-        _warn_person(request, ports, snapshot, view, fenced)
+        warn_person(request, ports, snapshot, view, fenced)
     if wants_json(request):
         record = status_record(view, has_inactive=not request.has("hide-inactive"))
         states = {
@@ -143,37 +135,6 @@ def status(request: Request, ports: Ports) -> Outcome:
     if fenced and not request.is_classic and (is_full or view.option(FENCE_TESTS)):
         text += "\n\n" + "\n".join(last_fenced_lines(fenced, view.updated_ms))
     return Outcome(text=text)
-
-
-def _warning_codes(request: Request, known: Known) -> tuple[str, ...]:
-    """Return the codes of the problems to list under WARNINGS."""
-    is_full, conf = request.has("full"), known.corosync.conf
-    # People who disabled fencing know it, and those who chose quick timers were warned then.
-    optional = {
-        "fencing-disabled": is_full and not known.view.lost,
-        "leftover-constraint": not request.is_classic,
-        "timers-too-short": is_full or (conf is not None and has_setups_step(conf)),
-    }
-    first = ("no-quorum",) if known.corosync.waits_for_all else ()
-    return (*first, *STATUS_CODES, *(code for code, is_shown in optional.items() if is_shown))
-
-
-def _warn_person(
-    request: Request,
-    ports: Ports,
-    read: CibSnapshot,
-    view: StatusView,
-    fenced: Sequence[LastFenced],
-) -> None:
-    """Say on standard error what pcs's layout does not say, and scripts do not expect."""
-    if is_any_down(view):
-        problems = find_problems(gather(ports, read))
-        if problems and problems[0].severity is Severity.OUTAGE:
-            text = f"{headline(problems, view.updated_ms)}. For the cure, run:  paceline overview"
-            request.findings.warn("outage", text)
-    if not view.option(FENCE_TESTS) and (text := overdue_text(fenced, view.updated_ms)):
-        advice = "To test it, run:  pcs stonith test NODE"
-        request.findings.warn("fencing-untested", f"{text} {advice}")
 
 
 def _ticket_lines(view: StatusView) -> list[str]:

@@ -7,7 +7,6 @@ from paceline.cib.edit.option_edits import get_property_set
 from paceline.cib.features.fence_tests import parse_schedule
 from paceline.cib.nvsets import update_set
 from paceline.cib.tree import Element
-from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
     Alias,
@@ -25,7 +24,6 @@ from paceline.commands.status.status import no_arguments, read_view
 from paceline.display.problems import status_warnings
 from paceline.display.status.last_fenced import last_fenced_lines, last_fenced_of
 from paceline.model.rights import Right
-from paceline.problems.finder import find_problems
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -37,6 +35,9 @@ def show(request: Request, ports: Ports) -> Outcome:
     if wants_json(request):
         return as_json({"schedule": text or None, "last_fenced": list(to_builtins(found))})
     lines = last_fenced_lines(found, view.updated_ms) if found else []
+    from paceline.commands.problems.gather import Depth, gather  # slow to load
+    from paceline.problems.finder import find_problems
+
     problems = find_problems(gather(ports, ports.cib.read(), Depth.STATUS))
     lines += status_warnings(problems, ("fence-test-failed",))
     return Outcome(text="\n".join((f"Schedule: {text or 'none'}", *lines)))
