@@ -173,7 +173,7 @@ def elect(
         return Verdict(
             best=None,
             reason=f"the latest commits may be only on {' or '.join(missing)},"
-            " where PostgreSQL does not answer",
+            " where PostgreSQL is not ready",
         )
     best = max(answered.values(), key=lambda one: (one.position, one.node == candidate))
     votes = ", ".join(f"{node} at {answered[node].position}" for node in nodes if node in answered)

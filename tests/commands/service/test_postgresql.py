@@ -98,6 +98,6 @@ def test_show_says_when_commits_wait_and_when_nobody_is_promoted(cluster: Cluste
     cluster.run(f"{ADD} --synchronous")
     assert cluster.shown()["warnings"] == []
     cluster.run("paceline node standby node2 node3 --wait")
-    assert "Commits are blocked" in cluster.shown()["warnings"][0]
+    assert "Commits wait for standbys" in cluster.shown()["warnings"][0]
     cluster.run("paceline resource ban pg-clone node1 --promoted --wait")
     assert "may be only on node2 or node3" in cluster.shown()["warnings"][0]

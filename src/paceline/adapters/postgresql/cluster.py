@@ -57,6 +57,11 @@ class Cluster:
         """Return the nodes in a list of the transition, such as `start` or `demote`."""
         return set(self._environment.get(f"OCF_RESKEY_CRM_meta_notify_{kind}_uname", "").split())
 
+    def offline_nodes(self) -> set[str]:
+        """Return the nodes that have left the cluster."""
+        nodes = self._daemon.state("status").nodes
+        return {str(node["name"]) for node in nodes if not node.get("is_member")}
+
     def last_election(self) -> Election | None:
         """Return the latest election, or None if there never was a primary."""
         name = self._name(ELECTION)

@@ -77,21 +77,24 @@ def _hold_election(
         # Only the former primary is sure to have every commit. Do not go on without it if it runs.
         running = cluster.notified("active") - cluster.notified("stop") | cluster.notified("start")
         required = running & {last.node}
-    seen, deadline = None, 0.0
+    nodes, seen, deadline = list(settings.nodes), None, 0.0
     while True:
-        servers, errors = instance.ask(settings.nodes)
+        # Asking a node that has no power would only add a timeout to the downtime.
+        servers, errors = instance.ask(settings.nodes.keys() - cluster.offline_nodes())
         servers = [one for one in servers if last is None or one.system == last.system]
-        verdict = elect(
-            settings.node, list(settings.nodes), servers, needed=needed, required=required
-        )
+        positions = {one.position for one in servers if not one.is_primary}
+        if positions != seen:
+            seen, deadline = positions, time.monotonic() + PATIENCE_S
+        is_late = time.monotonic() > deadline
+        if is_late:
+            # A node whose replay is stuck counts as absent; the others may be enough.
+            servers = [one for one in servers if one.is_primary or one.has_replayed_all]
+        verdict = elect(settings.node, nodes, servers, needed=needed, required=required)
         if verdict.best is not None:
             own = next(one for one in servers if one.node == settings.node)
             forced = ". An administrator accepted data loss" if is_forced else ""
             return own, verdict.best, verdict.reason + forced
-        positions = [one.position for one in servers if not one.is_primary]
-        if positions != seen:
-            seen, deadline = positions, time.monotonic() + PATIENCE_S
-        if time.monotonic() > deadline:
+        if is_late:
             for node, error in errors.items():
                 log(f"{node}: {error}")
             raise AgentError(verdict.reason)

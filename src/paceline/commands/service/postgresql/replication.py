@@ -96,13 +96,15 @@ def read_replication(job: Job) -> Replication:
         if node not in online or node == primary:
             role = "primary" if node in online else "offline"
             return Member(node=node, role=role, last_rejoin=rejoin)
-        if node in running and (row := standbys.get(node)):
+        row = standbys.get(node) if node in running else None
+        # A standby that has diverged is connected too, but never gets past the state "startup".
+        if row is not None and row.state != "startup":
             return Member(role="standby", last_rejoin=rejoin, **asdict(row))
         problem = online[node].get(prefix + PROBLEM, "none")
         return Member(
             node=node,
             role="standby" if node in running else "stopped",
-            state="not connected" if node in running else "",
+            state="not streaming" if node in running else "",
             problem="" if problem == "none" else problem,
             last_rejoin=rejoin,
         )
@@ -191,7 +193,7 @@ def _warnings(name: str, replication: Replication, commit: int, voters: int) -> 
     if replication.primary:
         streaming = sum(member.is_streaming for member in members)
         if streaming < commit:
-            return [f"Commits are blocked: {streaming} standbys stream, and {commit} must."]
+            return [f"Commits wait for standbys: {commit} needed, {streaming} at the last monitor."]
         return []
     missing = [member.node for member in members if member.role != "standby"]
     if len(missing) == len(members) or len(members) - len(missing) >= voters:
