@@ -7,7 +7,15 @@ from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Downtime, Troubles
 from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import Acknowledgement, Impact, Problem, Remedy, Severity, node
+from paceline.model.problem import (
+    Acknowledgement,
+    Impact,
+    Problem,
+    Remedy,
+    Severity,
+    node,
+    resource,
+)
 
 START_MS = 1_800_000_000_000
 ERROR, OUTAGE, WARNING = Severity.ERROR, Severity.OUTAGE, Severity.WARNING
@@ -140,3 +148,9 @@ def test_open_warning_does_not_keep_an_outage_from_paging() -> None:
         ("paceline-c-link-down:1", "warning"),
         ("paceline-c", "critical"),
     ]
+
+
+def test_failure_that_healed_between_two_looks_is_sent_with_its_cause() -> None:
+    left = replace(A, severity=WARNING, subject=resource("A"), title="A has failed (out of memory)")
+    said = sent([LOOKS["."], replace(LOOKS["m"], problems=(STANDBY, left))])
+    assert said[0][1].title == "[c] PROBLEM: A has failed (out of memory)"

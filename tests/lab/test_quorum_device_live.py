@@ -42,6 +42,13 @@ def _quorum(lab: Lab) -> str:
     return lab.node("worker1").shell("pcs quorum status 2>&1").out
 
 
+def _wait_for_problem(lab: Lab, title: str) -> None:
+    def listed() -> str:
+        return run(lab.node("worker1"), "paceline problem list")
+
+    wait_until(lambda: title in listed(), listed)
+
+
 def test_either_node_goes_on_alone_with_the_devices_vote(lab: Lab) -> None:
     wait_until(lambda: "Total votes:      3" in _quorum(lab), lambda: _quorum(lab))
     lab.crash("worker2")
@@ -69,7 +76,14 @@ def test_dead_device_is_reported_and_keeps_a_node_from_being_stopped(lab: Lab) -
     assert "The quorum device does not vote" in run(first, "pcs status")
     assert "warn  quorum device" in first.shell("paceline doctor").out
     assert "loss of the quorum" in first.shell("pcs cluster stop worker2").err
+    _wait_for_problem(lab, "the quorum device on worker3 does not vote for any node")
     run(lab.node("worker3"), "pcs qdevice start net")
+
+
+def test_stopped_client_of_the_device_is_named_on_the_other_node(lab: Lab) -> None:
+    run(lab.node("worker2"), "systemctl stop corosync-qdevice")
+    _wait_for_problem(lab, "corosync-qdevice, is not running on worker2")
+    run(lab.node("worker2"), "systemctl start corosync-qdevice")
 
 
 def test_the_device_is_taken_away_while_the_cluster_runs(lab: Lab) -> None:

@@ -39,6 +39,8 @@ NETWORK_HOLD_MS = 1_500
 """A link or a carrier must be down at two looks. A node's links never come up all at once."""
 SERVICE_HOLD_MS = 5_000
 """The quorum device and the API service get this long to start or restart."""
+SETUP_MS = 5_000
+"""Files and installed software change rarely and cost the most, so most looks skip them."""
 DIGEST_LENGTH = 8
 """As much of a key's checksum as `doctor` shows to anybody who may read."""
 NAMES_MAX = 100
@@ -91,6 +93,10 @@ class SelfCheck:
         self._api_pid = 0
         self._offered = self._parsed = b""
         self._needs: Needs | None = None
+        self._setup = NodeReport(node=node)
+        self._setup_due_ms = 0
+        self._addresses: dict[int, str] = {}
+        self._has_device = False
 
     def look(self, configuration: bytes, *, now_ms: int, wall_ms: int) -> NodeReport:
         """Return the report, without what the sender adds."""
@@ -98,8 +104,10 @@ class SelfCheck:
         self._durations.begin_look(now_ms=now_ms, wall_ms=wall_ms)
         with contextlib.suppress(OSError):
             self._interfaces.update(read_interfaces(self._libc))
-        report = NodeReport(
-            node=self._node,
+        if self._has_new_needs(configuration) or now_ms >= self._setup_due_ms:
+            self._setup, self._setup_due_ms = self._read_setup(wall_ms), now_ms + SETUP_MS
+        report = replace(
+            self._setup,
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]
@@ -109,16 +117,13 @@ class SelfCheck:
                 replace(each, since_ms=since_ms(f"disk {each.folder} {each.is_full}"))
                 for each in short_disks(self._written)
             ),
-            files=tuple(self._shared_files(wall_ms)),
             api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
-            certificate_ends_ms=self._certificate_ends_ms(),
         )
         try:
-            report, has_device = self._with_corosync(report)
+            return self._with_corosync(report)
         except UnreachableError:
             self.close()
-            has_device = False
-        return self._with_software(report, configuration, has_device=has_device)
+            return report
 
     def close(self) -> None:
         """Disconnect from Corosync, until the next look."""
@@ -126,25 +131,41 @@ class SelfCheck:
             self._corosync.close()
             self._corosync = None
 
-    def _with_corosync(self, report: NodeReport) -> tuple[NodeReport, bool]:
-        """Add what Corosync knows, and say whether a quorum device is configured."""
-        since_ms = self._durations.since_ms
-        corosync = self._corosync = self._corosync or Redundancy()
-        addresses = {n: self._resolve(name) for n, name in corosync.link_addresses().items()}
-        links = tuple(self._lasting_links(corosync.broken_links(addresses)))
-        has_device = corosync.has_device()
-        device = corosync.silent_device() if has_device else None
-        since = since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
-        files = report.files
-        if not self._shared[COROSYNC_KEY].digest and not corosync.needs_key_file():
-            files = tuple(each for each in files if each.name != COROSYNC_KEY)
+    def _connected(self) -> Redundancy:
+        self._corosync = self._corosync or Redundancy()
+        return self._corosync
+
+    def _read_setup(self, wall_ms: int) -> NodeReport:
+        """Return the part of the report that only an administrator changes."""
+        files = {each.name: each for each in self._shared_files(wall_ms)}
+        needs_key = False
+        try:
+            corosync = self._connected()
+            self._addresses = {n: self._resolve(x) for n, x in corosync.link_addresses().items()}
+            self._has_device = corosync.has_device()
+            needs_key = corosync.needs_key_file()
+        except UnreachableError:
+            self.close()
+        if not (needs_key or files[COROSYNC_KEY].digest):
+            del files[COROSYNC_KEY]
+        report = NodeReport(
+            node=self._node,
+            link_count=len(self._addresses),
+            files=tuple(files.values()),
+            certificate_ends_ms=self._certificate_ends_ms(),
+        )
+        return self._with_software(report)
+
+    def _with_corosync(self, report: NodeReport) -> NodeReport:
+        corosync = self._connected()
+        links = tuple(self._lasting_links(corosync.broken_links(self._addresses)))
+        device = corosync.silent_device() if self._has_device and corosync.has_device() else None
+        since = self._durations.since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
         return replace(
             report,
-            link_count=len(addresses),
             broken_links=links,
             quorum_device=replace(device, since_ms=since) if device and since else None,
-            files=files,
-        ), has_device
+        )
 
     def _lasting_links(self, links: tuple[Link, ...]) -> Iterator[Link]:
         for link in links:
@@ -211,17 +232,15 @@ class SelfCheck:
         self._api_pid = _CREDENTIALS.unpack(peer)[0]
         return True
 
-    def _with_software(
-        self, report: NodeReport, configuration: bytes, *, has_device: bool
-    ) -> NodeReport:
-        links, needs = boot_links(), self._find_needs(configuration)
+    def _with_software(self, report: NodeReport) -> NodeReport:
+        links, needs = boot_links(), self._needs
         if links is not None:
             # The unit `paceline` requires Corosync, and `pacemaker` is another name for it.
             is_pacemaker = is_enabled("pacemaker.service", links)
             wanted = (
                 *(() if is_pacemaker else (Service.PACELINE,)),
                 Service.NODE_SERVICE,
-                *((Service.QDEVICE,) if has_device else ()),
+                *((Service.QDEVICE,) if self._has_device else ()),
             )
             off = (each.value for each in wanted if not is_enabled(f"{each.value}.service", links))
             report = replace(report, not_at_boot=tuple(off))
@@ -240,11 +259,12 @@ class SelfCheck:
             enabled_units=tuple(enabled)[:NAMES_MAX],
         )
 
-    def _find_needs(self, configuration: bytes) -> Needs | None:
+    def _has_new_needs(self, configuration: bytes) -> bool:
         """Parse a configuration once it has lasted for two looks: a series of changes is free."""
-        if configuration == self._offered and configuration != self._parsed:
+        is_new = configuration == self._offered and configuration != self._parsed
+        self._offered = configuration
+        if is_new:
             self._parsed, self._needs = configuration, None
             with contextlib.suppress(InvalidRequestError):
                 self._needs = needs_of(read_configuration(parse_cib(configuration)))
-        self._offered = configuration
-        return self._needs
+        return is_new

@@ -20,7 +20,7 @@ from paceline.problems.known import Known
 
 DAY_MS = 86_400_000
 CERTIFICATE_WARNING_MS = 30 * DAY_MS
-FILE_SETTLE_MS = 5_000
+FILE_SETTLE_MS = 8_000
 """A file that was sent to all nodes is not reported by all of them at the same moment."""
 
 _FILES = {

@@ -47,6 +47,23 @@ def test_a_file_that_is_no_key_changes_nothing(pcs: ClusterLine, words: str, mes
     assert len(before[0]) == 256
 
 
+@pytest.mark.parametrize("state", ["connected", "disconnected"])
+def test_lost_key_file_is_restored_on_a_running_node_that_is_in_the_ring(
+    pcs: ClusterLine, state: str
+) -> None:
+    pcs.ok("cluster authkey corosync good")
+    pcs.ok("cluster start --all")
+    second = pcs.network.nodes["n2"]
+    second.links = ((0, 1, state),)
+    del second.files[FileName.COROSYNC_AUTHKEY]
+    assert "would split the cluster" in pcs.refused("cluster authkey corosync odd --force")
+    if state == "connected":
+        pcs.ok("cluster authkey corosync good")
+        assert _keys(pcs) == [b"k" * 256] * 2
+    else:
+        assert "Corosync is running on n2" in pcs.refused("cluster authkey corosync good")
+
+
 def test_an_odd_length_can_be_forced(pcs: ClusterLine) -> None:
     pcs.ok("cluster authkey corosync odd --force")
     assert _keys(pcs) == [b"k" * 200] * 2

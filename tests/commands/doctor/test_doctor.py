@@ -74,6 +74,20 @@ def _running() -> MemoryNetwork:
     return network
 
 
+def test_doctor_does_not_blame_the_firewall_for_one_of_two_links() -> None:
+    network = _running()
+    network.nodes["worker1"].links = ((0, 2, "connected"), (1, 2, "disconnected"))
+    outcome = examine_nodes(ask("doctor").request, ports_of(network, "worker1"))
+    assert (outcome.status, "firewall-cmd" in outcome.text) == (1, False)
+    assert "-> check the interface, cable and switch of that link" in outcome.text
+
+
+def test_doctor_warns_of_a_node_that_will_not_start_at_boot() -> None:
+    text = examine_nodes(ask("doctor").request, ports_of(_running(), "worker1")).text
+    assert "active/disabled: it will not rejoin after a reboot or fencing" in text
+    assert "-> pcs cluster enable worker2" in text
+
+
 def test_doctor_takes_links_as_cut_when_both_nodes_run() -> None:
     outcome = examine_nodes(ask("doctor").request, ports_of(_running(), "worker1"))
     assert outcome.status == 1

@@ -176,7 +176,10 @@ def _raise(
     is_up_again = incident.owes_update and critical and now_ms - incident.down_ms >= CALM_MS
     if not (is_due or is_up_again):
         return None
-    lines = [*problem_lines(critical, look.time_ms), *dict.fromkeys(incident.story.values())]
+    # What healed between two looks has left a warning with its cause.
+    names = {key.split()[1] for key in incident.story}
+    shown = critical or [x for x in warnings_of(look.problems) if x.subject.name in names]
+    lines = [*problem_lines(shown, look.time_ms), *dict.fromkeys(incident.story.values())]
     first = (lines or ["Recovery is still in progress"])[0].removesuffix(".")
     title = f"PROBLEM: {first}"
     if incident.owes_update and not is_down and critical:
