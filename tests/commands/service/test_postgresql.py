@@ -101,3 +101,14 @@ def test_show_says_when_commits_wait_and_when_nobody_is_promoted(cluster: Cluste
     assert "Commits wait for standbys" in cluster.shown()["warnings"][0]
     cluster.run("paceline resource ban pg-clone node1 --promoted --wait")
     assert "may be only on node2 or node3" in cluster.shown()["warnings"][0]
+
+
+def test_repeated_add_accepts_the_data_of_the_service_and_still_checks_the_software(
+    cluster: Cluster,
+) -> None:
+    cluster.run(ADD)
+    for system in cluster.systems.values():
+        system.paths["/var/lib/postgresql/15/pg"] = PathState(kind=PathKind.DIRECTORY)
+    assert "already configured" in cluster.run(ADD)
+    del cluster.systems["node1"].paths[INITDB]
+    assert "Run on node1: apt install postgresql-15" in cluster.refused(ADD)

@@ -39,21 +39,18 @@ synchronous mode the election makes any node safe to promote, so that must not b
 
 def plan(job: Job) -> Plan:
     """Check the nodes, and return the resources and constraints."""
-    commands: Sequence[Words] = ()
-    found = None
     if not job.is_configured:
         _check_cluster(job)
-        found = survey(job)
-        commands = _commands(job, found)
-    port = job.answers["port"]
+    found, port = survey(job), job.answers["port"]
     return Plan(
         resources=(f"{job.name}-clone", f"{job.name}-ip"),
-        commands=tuple(commands),
+        commands=tuple(_commands(job, found)),
         check=endpoint(job, "postgresql", port),
         ports=(int(port),),
         programs=("postgres", "postmaster"),
-        units=found.units if found else (),
-        changes=found.changes if found else (),
+        units=found.units,
+        changes=found.changes,
+        detected={"bin-dir": found.bin_dir, "data-dir": found.data_dir},
         prepare=lambda: _store_password(job),
         finish=lambda: _start_standbys(job),
         notes=(

@@ -40,12 +40,15 @@ class Survey:
 
 
 def survey(job: Job) -> Survey:
-    """Inspect all nodes. Raises InvalidRequestError with every reason to refuse."""
-    source = job.answers["from"]
+    """Inspect all nodes. Raises InvalidRequestError with every reason to refuse.
+
+    The data of a configured service is not looked at: the agent rebuilds a node that lacks it.
+    """
+    source = "" if job.is_configured else job.answers["from"]
     for name in ("bin-dir", "data-dir", "config-dir"):
         if job.answers[name] and not _PLAIN_PATH.fullmatch(job.answers[name].rstrip("/")):
             job.error("bad-path", f"--{name} may contain only letters, digits and / . _ + -")
-    if not source and (job.answers["config-dir"] or job.answers["replace-data"]):
+    if not job.answers["from"] and (job.answers["config-dir"] or job.answers["replace-data"]):
         job.error("needs-from", "--config-dir and --replace-data apply only together with --from")
     job.request.findings.stop_if_errors()
     data_dir, version = _find_existing(job, source) if source else ("", "")
@@ -100,7 +103,8 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
     given = job.answers["bin-dir"].rstrip("/")
     patterns = tuple(f"{folder}/initdb" for folder in ((given,) if given else _BIN_DIRS))
     hosts = job.inspect(InspectHost(paths=(PAF, *patterns)))
-    first = job.answers["from"] or job.nodes[0]
+    installed = [node for node, host in hosts.items() if host.paths.keys() - {PAF}]
+    first = job.answers["from"] if version else next(iter(installed), job.nodes[0])
     versions = {}
     for path in sorted(hosts[first].paths.keys() - {PAF}):
         printed = job.hosts.query(first, RunProgram(argv=(path, "--version"), user="postgres")).out
@@ -111,7 +115,7 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
     if bin_dir and int(version) < VERSION_MIN:
         job.error("too-old", f"{first} has PostgreSQL {version}; {VERSION_MIN} or later is needed")
     for node, host in hosts.items():
-        has_any = bool(host.paths.keys() - {PAF}) and node != first
+        has_any = node in installed and node != first
         if not (f"{bin_dir}/initdb" in host.paths if bin_dir else has_any):
             what = " ".join(filter(None, ("PostgreSQL", version, given and f"in {given}")))
             package = f"postgresql-{version}" if version else "postgresql"
@@ -134,7 +138,7 @@ def _check_data(job: Job, node: str, host: HostInspected, data_dir: str) -> bool
             f"{node}: the user postgres cannot rename {data_dir}, which a base backup requires",
             "Choose a --data-dir that is not a mount point, in a directory that postgres owns.",
         )
-    if node == source or state is None or state.is_empty:
+    if job.is_configured or node == source or state is None or state.is_empty:
         return False
     if not source:
         advice = f"To replicate that database, add --from {node}. Or choose another --data-dir."
