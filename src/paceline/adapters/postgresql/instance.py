@@ -175,9 +175,9 @@ class Instance:
         """Return how to connect to the server at an address."""
         return f"host={host} port={self._settings.port} user={ROLE} {_TCP}"
 
-    def query(self, sql: str) -> str:
-        """Run SQL on the local server. Raises AgentError."""
-        return self.run("psql", *self._psql_words(self._settings.node), text=sql)
+    def query(self, sql: str, node: str = "") -> str:
+        """Run SQL on a node's server, by default the local one. Raises AgentError."""
+        return self.run("psql", *self._psql_words(node or self._settings.node), text=sql)
 
     def _psql_words(self, node: str, more: str = "") -> tuple[str, ...]:
         settings = self._settings

@@ -11,6 +11,8 @@ from paceline.adapters.postgresql.settings import AgentError, Settings
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql import MAY_REJOIN, REJOINED, REPLACE_DATA, Obstacle, Server
 
+CHECKPOINT_WAIT_S = 600
+
 
 class Rejoin:
     """The ways in which the stopped local server becomes a copy of the primary."""
@@ -79,6 +81,7 @@ class Rejoin:
 
     def _rewind(self, primary: Server) -> None:
         instance = self._instance
+        self._wait_for_checkpoint(primary)
         with instance.as_owner():
             replace_file(self._rewinding, b"", mode=0o600)
         source = f"{self._source(primary)} dbname=postgres"
@@ -88,6 +91,14 @@ class Rejoin:
             sync_folder(instance.path.parent)
         if not (instance.path / "backup_label").exists():
             raise AgentError("pg_rewind found nothing to rewind")
+
+    def _wait_for_checkpoint(self, primary: Server) -> None:
+        """Wait for the primary's first checkpoint: only then does pg_rewind see its timeline."""
+        sql = "select timeline_id from pg_control_checkpoint()"
+        for _ in range(CHECKPOINT_WAIT_S):
+            if int(self._instance.query(sql, primary.node)) >= primary.position.timeline:
+                return
+            time.sleep(1)
 
     def _keep_copy(self) -> Path:
         """Copy the whole directory if half of the disk stays free, and otherwise only its WAL."""
