@@ -103,8 +103,8 @@ def forecast(
     timings, votes = timings or Timings(), votes or present_ring(now)
     course = Course(now, timings, votes, with_reasons=True).follow(steps)
     untouched = run(now, with_reasons=True)
-    due = frozenset(changes(untouched))
-    rounds = [(each.work, changes(each.work)) for each in course.rounds]
+    due = frozenset(_actions(untouched))
+    rounds = [(each.work, _actions(each.work)) for each in course.rounds]
     actions = dict.fromkeys(action for _, found in rounds for action in found)
     deciding = {
         base_name(action.resource): work
@@ -149,6 +149,17 @@ def forecast_lines(found: Forecast | None) -> list[str]:
     if found.pending:
         lines += [ANYWAY, *_bullets(found.pending)]
     return lines
+
+
+def _actions(work: Work) -> tuple[Action, ...]:
+    """`crm_simulate` blames the stop of a deleted resource on "node availability"; we need not."""
+    deleted = {each.id for each in work.primitives() if each.is_removed and each.clone is None}
+    return tuple(
+        replace(each, reason="its deletion")
+        if each.resource in deleted and each.reason == "node availability"
+        else each
+        for each in changes(work)
+    )
 
 
 def _bullets(actions: Sequence[Action]) -> list[str]:

@@ -176,6 +176,15 @@ def test_without_fencing_it_goes_below_the_default_timers_only_when_asked() -> N
     assert cluster.timers == (500, 200)
 
 
+def test_advice_that_keeps_the_token_says_what_else_would_change() -> None:
+    cluster = Cluster("totem", "token=5000", "consensus=2500")
+    cluster.property = UNFENCED
+    said = cluster.tune()
+    rows = [line.split("  ")[0] for line in said.splitlines() if line.startswith("5000 + 2500")]
+    assert len(set(rows)) == len(rows) == 2
+    assert "Add --apply to set other link timers" in said and "2500 ms as before" in said
+
+
 def test_programs_are_told_the_false_alarms_of_each_step() -> None:
     cluster = Cluster()
     cluster.seen = structs.replace(CALM, standstills={400: 2, 600: 1}, silences={500: 1})

@@ -4,6 +4,7 @@ import shlex
 from collections.abc import Sequence
 from functools import partial
 
+from paceline.cib.access.masking import secrets_of_document
 from paceline.cib.diff.compare import Difference, difference_records, differences, things_of
 from paceline.cib.edit.option_messages import bad_value
 from paceline.cib.edit.resources import find_resource, is_stonith
@@ -298,7 +299,12 @@ def export(request: Request, ports: Ports) -> Outcome:
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):
         message = f"'{path}' already exists"
         raise refusal("file-exists", message, is_forceable=True)
+    is_new = not ports.files.exists(path)
     ports.files.write(path, text)
+    if next(secrets_of_document(root), None) is not None:
+        mode = "It is readable only by you" if is_new else "It keeps the permissions that it had"
+        message = f"'{path}' contains passwords or other secrets in clear text. {mode}"
+        request.findings.warn("secrets-exported", message)
     return Outcome()
 
 

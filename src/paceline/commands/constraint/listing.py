@@ -40,9 +40,16 @@ def listing_of(
         for_programs = _other_format(request, ports, kinds)
         if for_programs is not None:
             return for_programs
-        return Outcome(text="\n".join(lines(request, read_cib(ports), _shown(request, ports))))
+        return _listed(request, lines(request, read_cib(ports), _shown(request, ports)))
 
     return handler
+
+
+def _listed(request: Request, lines: list[str]) -> Outcome:
+    """Scripts get nothing for an empty list, as from pcs 0.12; a person gets a notice."""
+    if not lines and request.is_terminal:
+        request.findings.inform("nothing-listed", "No constraints to show")
+    return Outcome(text="\n".join(lines))
 
 
 def _other_format(request: Request, ports: Ports, kinds: tuple[str, ...]) -> Outcome | None:
@@ -124,7 +131,7 @@ def location_config(request: Request, ports: Ports) -> Outcome:
             lines = _titled(by_node(root, only, shown))
         case (keyword, *_):
             raise UsageError(f"Unknown keyword '{keyword}'. Allowed keywords: 'nodes', 'resources'")
-    return Outcome(text="\n".join(lines))
+    return _listed(request, lines)
 
 
 def _titled(lines: list[str]) -> list[str]:

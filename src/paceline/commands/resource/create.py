@@ -21,7 +21,7 @@ from paceline.cib.edit.resources import (
 )
 from paceline.cib.names import already_exists, check_new_id
 from paceline.cib.nvsets import update_first_set
-from paceline.cib.tree import Element, add_element, get_section, has_id
+from paceline.cib.tree import Element, add_element, get_section, has_id, parse_cib
 from paceline.commands.request.arguments import parse_pairs, split_sections
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
@@ -30,6 +30,7 @@ from paceline.commands.request.notices import (
     note_stonith_meta,
     note_unchecked_meta,
 )
+from paceline.commands.request.snapshots import options_of
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.resource.agent_lookup import (
     fence_agent_name,
@@ -79,8 +80,25 @@ def create(request: Request, ports: Ports) -> Outcome:
         request.findings.stop_if_errors()
     agent = metadata_or_unknown(request, ports, name)
     edit_cib(request, ports, lambda root: _create(request, ports, root, agent, wanted, "resource"))
+    if ports.cib.is_live and not request.has("dry-run"):
+        _warn_without_fence_device(request, ports, wanted.resource_id)
     wait_if_asked(request, ports, [wanted.resource_id])
     return Outcome()
+
+
+def _warn_without_fence_device(request: Request, ports: Ports, resource_id: str) -> None:
+    """A user who cannot see all of the configuration may not see the devices either."""
+    read = ports.read_before_change()
+    if read is None or read.is_partial or read.status is None or b'"stonith"' in read.document:
+        return
+    is_enabled = options_of(parse_cib(read.document), ports.now_ms()).fencing_enabled
+    if is_enabled and not read.status.has_watchdog_fencing:
+        request.findings.warn(
+            "no-fence-device",
+            f"'{resource_id}' will not start: fencing is enabled, but there is no fence device. "
+            f"Create one with '{request.program} stonith create', or for a test cluster only, "
+            f"run '{request.program} property set stonith-enabled=false'",
+        )
 
 
 def create_stonith(request: Request, ports: Ports) -> Outcome:

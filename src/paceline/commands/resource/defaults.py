@@ -109,6 +109,8 @@ def _config(section: Section) -> Handler:
             root, section, shows_ids=request.has("full"), shows_expired=request.has("all"),
             now_ms=None if request.has("no-expire-check") else now_ms,
         )  # fmt: skip
+        if not lines and request.is_terminal:
+            request.findings.inform("nothing-listed", "No defaults set")
         return Outcome(text="\n".join(lines))
 
     return handler

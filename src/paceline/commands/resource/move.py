@@ -441,11 +441,27 @@ def clear(request: Request, ports: Ports) -> Outcome:
         expired_ms = ports.now_ms() if request.has("expired") else None
         for removed in _clear(root, resource_id, node, expired_ms=expired_ms):
             request.findings.inform("constraint-removed", f"Removing constraint: {removed}")
+        if expired_ms is None:
+            _warn_of_inherited(request, root, resource_id, node)
         return ""
 
     edit_cib(request, ports, change)
     wait_if_asked(request, ports)
     return Outcome()
+
+
+def _warn_of_inherited(request: Request, root: Element, resource_id: str, node: str) -> None:
+    """A ban or move of its group, its clone or another member holds the resource just the same."""
+    top = _find(request, root, resource_id)
+    while (parent := parent_resource(top)) is not None:
+        top = parent
+    for other in (each.get("id", "") for each in top.iter(*RESOURCE_TAGS)):
+        if left := [each.get("id", "") for each in _left_behind(root, other, node)]:
+            request.findings.warn(
+                "constraint-remains",
+                f"'{resource_id}' is still affected by {', '.join(left)}, which is set on "
+                f"'{other}'. To remove it:  {request.program} resource clear {other}",
+            )
 
 
 def _refuse_unknown_place(root: Element, resource_id: str, node: str) -> None:
@@ -465,20 +481,25 @@ def _clear(
     With `expired_ms` only those whose time was over at that moment.
     """
     removed: list[str] = []
-    for one in list(iterate_constraints(root, (LOCATION,))):
+    for one in _left_behind(root, resource_id, node):
+        if expired_ms is None or _lifetime_effect(one, expired_ms) is Effect.EXPIRED:
+            remove(one)
+            removed.append(one.get("id", ""))
+    return sorted(removed)
+
+
+def _left_behind(root: Element, resource_id: str, node: str) -> list[Element]:
+    """Return the constraints that move and ban made for a resource, on one node or on any."""
+    found = []
+    for one in iterate_constraints(root, (LOCATION,)):
         name = one.get("id", "")
         is_prefer = name == f"{PREFER}-{resource_id}"
         is_ban = name.startswith(f"{BAN}-{resource_id}-on-")
-        if not (is_prefer or is_ban) or one.get("rsc") != resource_id:
-            continue
-        if expired_ms is not None and _lifetime_effect(one, expired_ms) is not Effect.EXPIRED:
-            continue
         named = (_node_of(one), name.removeprefix(f"{BAN}-{resource_id}-on-"))
-        if node and find_name(node, named) is None:
-            continue
-        remove(one)
-        removed.append(name)
-    return sorted(removed)
+        is_own = (is_prefer or is_ban) and one.get("rsc") == resource_id
+        if is_own and (not node or find_name(node, named) is not None):
+            found.append(one)
+    return found
 
 
 def _lifetime_effect(constraint: Element, now_ms: int) -> Effect:

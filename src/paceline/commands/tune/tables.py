@@ -52,6 +52,16 @@ def seen_lines(seen: Mapping[str, Seen], nodes: Sequence[ConfNode]) -> list[str]
     ]
 
 
+def has_same_totals(one: Timers, other: Timers) -> bool:
+    """Say whether two sets of timers differ at most in how the links are checked."""
+    return (one.token_ms, one.consensus_ms) == (other.token_ms, other.consensus_ms)
+
+
+def link_timers_text(timers: Timers) -> str:
+    """Return the timers of knet's link checks."""
+    return f"ping {timers.ping_ms}/{timers.ping_timeout_ms} ms, pong count {timers.pong_count}"
+
+
 def verdict_lines(verdicts: Sequence[Verdict], now: Timers, advised: Timers | None) -> list[str]:
     """Return what would have come of each set of timers."""
     rows = []
@@ -62,9 +72,12 @@ def verdict_lines(verdicts: Sequence[Verdict], now: Timers, advised: Timers | No
             "recommended": timers == advised,
             "risky": not verdict.is_safe,
         }
+        name = f"{timers.token_ms} + {timers.consensus_ms}"
+        if sum(has_same_totals(timers, each.timers) for each in verdicts) > 1:
+            name += f" ({link_timers_text(timers)})"
         rows.append(
             (
-                f"{timers.token_ms} + {timers.consensus_ms}",
+                name,
                 f"{timers.noticed_ms / 1000:.1f} s",
                 f"{timers.borne_ms} ms",
                 str(verdict.by_pauses),

@@ -8,7 +8,12 @@ from paceline.commands.peers.asking import START_THEM, check_all_present
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.tune.tables import seen_lines, verdict_lines
+from paceline.commands.tune.tables import (
+    has_same_totals,
+    link_timers_text,
+    seen_lines,
+    verdict_lines,
+)
 from paceline.commands.tune.trial import change_timers, find_disorder, read_rings
 from paceline.foresight.false_alarms import judge
 from paceline.model.corosync_conf import Section, read_nodes
@@ -83,14 +88,14 @@ def tune(request: Request, ports: Ports) -> Outcome:
     if advised == now:
         return Outcome(text="The current timers are the recommended ones.")
     if not request.has("apply"):
-        return Outcome(text=f"Add --apply to set {_in_words(advised)}.")
+        return Outcome(text=f"Add --apply to set {_in_words(advised, now)}.")
     if disorder := find_disorder(conf, rings):
         raise refusal("ring-not-whole", disorder, advice="  to find out why:  paceline doctor")
     if advised.noticed_ms > now.noticed_ms:
         _check_watchdogs(request, ports, settings, advised)
     change_timers(request, ports, conf, confs[advised], watch_ms=watch_ms, days=days)
     return Outcome(
-        text="" if request.has("dry-run") else f"All nodes now use {_in_words(advised)}."
+        text="" if request.has("dry-run") else f"All nodes now use {_in_words(advised, now)}."
     )
 
 
@@ -165,7 +170,12 @@ def _floor(
     return 0, ""
 
 
-def _in_words(timers: Timers) -> str:
+def _in_words(timers: Timers, now: Timers) -> str:
+    if has_same_totals(timers, now):
+        return (
+            f"other link timers ({link_timers_text(timers)}), with token {timers.token_ms} ms and "
+            f"consensus {timers.consensus_ms} ms as before"
+        )
     return (
         f"token {timers.token_ms} ms and consensus {timers.consensus_ms} ms: a node failure is "
         f"detected within {timers.noticed_ms / 1000:.1f} s"

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from paceline.display.problems import names_text
 from paceline.display.reasons.explanation import GROUP_TIE, answer_text, detail_lines, verdict_lines
 from paceline.model.explanation import Explanation
+from paceline.model.identifiers import base_name
 
 _IN_GROUP = ("follows", "cannot-after", "cannot-with")
 
@@ -59,7 +60,7 @@ def _without_group_order(member: Explanation, members: Sequence[Explanation]) ->
 
 def without_siblings_nodes(instance: Explanation, every: Sequence[Explanation]) -> Explanation:
     """Leave out the nodes that other instances of the clone have taken."""
-    name = instance.resource.partition(":")[0]
-    taken = {each.node_next for each in every if each.resource.partition(":")[0] == name}
+    name = base_name(instance.resource)
+    taken = {each.node_next for each in every if base_name(each.resource) == name}
     taken -= {instance.node_next, *instance.nodes_now}
     return replace(instance, verdicts=tuple(v for v in instance.verdicts if v.node not in taken))
