@@ -21,6 +21,7 @@ MODULES: Mapping[str, str] = {
     "cluster export": "cluster.apply",
     "cluster plan": "cluster.apply",
     "cluster edit": "cluster.edit",
+    "cluster patch": "cluster.patch.command",
     "cluster config": "cluster.config",
     "cluster auth": "host",
     "cluster setup": "cluster.setup",

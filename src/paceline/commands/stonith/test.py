@@ -35,13 +35,9 @@ from paceline.commands.request.waiting import wait_until_idle
 from paceline.commands.stonith.fence import FENCE_MS_MAX
 from paceline.display.dates import length_text
 from paceline.display.reasons.fencing import record_line
+from paceline.foresight.draining import Objection, objections_before, objections_when_empty
 from paceline.foresight.dry_run import configure, foresee
-from paceline.foresight.fence_test import (
-    Objection,
-    find_due,
-    objections_before,
-    objections_when_empty,
-)
+from paceline.foresight.fence_test import find_due, objections_to_fencing
 from paceline.model.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.plain_text import one_line
@@ -130,7 +126,7 @@ def _begin(
     mark(root, name, problem=NOT_OVER, standby_until_ms=now_ms + 2 * wait_ms + FENCE_MS_MAX)
     now = cluster_of(read, now_ms)
     emptied = with_configuration(now, root)
-    found = list(objections_before(now, emptied, node))
+    found = [*objections_to_fencing(now, node), *objections_before(now, emptied, node)]
     if node.is_online and node.kind == "member":
         found += [*_to_quorum(ports, node), *_to_coming_back(ports, name)]
     for text, is_forceable in found:
@@ -187,7 +183,9 @@ def _empty(
     read, now_ms = ports.cib.read(), ports.now_ms()
     if node.name not in under_test(parse_cib(read.document), now_ms):
         raise refusal("test-canceled", f"the test was canceled; {node.name} was not fenced")
-    found = objections_when_empty(cluster_of(read, now_ms), node.name, serving_in(before))
+    now = cluster_of(read, now_ms)
+    found = objections_when_empty(now, node.name, serving_in(before))
+    found += objections_to_fencing(now, node)
     found += _to_quorum(ports, node)
     texts = [each.text for each in found if not (each.is_forceable and request.is_forced)]
     return f"it was not fenced: {'; '.join(texts)}" if texts else ""

@@ -1,0 +1,264 @@
+"""`cluster patch`: check, confirm, and patch one node after another."""
+
+import shlex
+from collections.abc import Mapping, Sequence
+
+from paceline.cib.tree import Element, parse_cib
+from paceline.commands.cluster.patch.cycle import (
+    Run,
+    draining_commands,
+    objections_to,
+    patch_node,
+    returning_commands,
+    serious_problems,
+)
+from paceline.commands.cluster.patch.jobs import Job
+from paceline.commands.cluster.patch.order import choose_next
+from paceline.commands.cluster.patch.progress import (
+    Phase,
+    Progress,
+    read_progress,
+    run_id,
+    write_progress,
+)
+from paceline.commands.peers.hosts import Hosts
+from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.lifetime import read_lifetime_ms
+from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
+from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line
+from paceline.commands.request.waiting import wait_until_idle
+from paceline.model.errors import refusal
+from paceline.model.node_name import find_name
+from paceline.model.rights import Right
+from paceline.ports.host_calls import InspectHost
+
+WAIT_MS = 3600 * 1000
+"""The default for each wait: updates are slow, and so are servers that count their memory."""
+WAIT_MS_MAX = 24 * WAIT_MS
+_RUN_OPTIONS = ("reboot", "nodes", "patience", "force", "yes")
+
+
+def patch(request: Request, ports: Ports) -> Outcome:
+    """Begin or resume a run; without a command, show or cancel the present one."""
+    progress = read_progress(read_cib(ports))
+    if not request.arguments:
+        if any(map(request.has, _RUN_OPTIONS)):
+            raise UsageError("specify the command after --, for example: -- apt-get -y upgrade")
+        if request.has("cancel"):
+            return _cancel(request, ports, progress)
+        return Outcome(text=_progress_text(progress))
+    if request.has("cancel"):
+        raise UsageError("--cancel takes no command")
+    run = _run_of(request, ports, is_resumed=bool(progress))
+    names = _node_names(request, ports)
+    if progress:
+        _check_same_run(run, progress, names)
+        request.progress(f"Resuming the patch run:\n{_progress_text(progress)}")
+    else:
+        _check_all(run, names)
+    if request.has("dry-run"):
+        _show_plan(run, progress or dict.fromkeys(names, Progress(run.id)))
+        return Outcome(text=DRY_RUN_NOTICE)
+    if not progress:
+        _begin(run, names)
+    return _patch_all(run)
+
+
+def _run_of(request: Request, ports: Ports, *, is_resumed: bool) -> Run:
+    """One argument with spaces is a shell command, as for ssh."""
+    words, patience = request.arguments, request.value("patience")
+    command = ("sh", "-c", *words) if len(words) == 1 and " " in words[0] else words
+    # The problems of an unfinished run are its own, and must be gone before it goes on.
+    is_lenient = request.is_forced or not is_resumed
+    return Run(
+        request=request,
+        ports=ports,
+        steps=Steps(request, ports),
+        id=run_id(command, reboots=request.has("reboot")),
+        command=command,
+        reboots=request.has("reboot"),
+        wait_ms=WAIT_MS if patience is None else min(read_lifetime_ms(patience), WAIT_MS_MAX),
+        known_problems=frozenset(serious_problems(ports) if is_lenient else ()),
+    )
+
+
+def _node_names(request: Request, ports: Ports) -> list[str]:
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    members: list[str] = [each.name for each in view.nodes if each.kind == "member"]
+    if len(members) < 2:
+        raise refusal("one-node", "a cluster of one node has no other node to take over")
+    given = request.value("nodes")
+    names = []
+    for word in members if given is None else given.split(","):
+        if (name := find_name(word, members)) is None:
+            raise refusal("no-such-node", f"'{word}' is not one of {', '.join(members)}")
+        names.append(name)
+    return list(dict.fromkeys(names))
+
+
+def _check_same_run(run: Run, progress: Mapping[str, Progress], names: Sequence[str]) -> None:
+    has_other_nodes = run.request.has("nodes") and set(names) != set(progress)
+    if has_other_nodes or any(each.run != run.id for each in progress.values()):
+        raise refusal(
+            "patch-under-way",
+            "a patch run with another command or other options is not finished:\n"
+            + _progress_text(progress),
+            advice="  To continue it: run its command again\n"
+            f"  To give it up: {run.request.program} cluster patch --cancel",
+        )
+
+
+def _check_all(run: Run, names: Sequence[str]) -> None:
+    """Refuse at the start what would stop the run in the middle."""
+    request, ports = run.request, run.ports
+    wait_until_idle(request, ports, run.wait_ms)
+    read = ports.cib.read()
+    for text in dict.fromkeys(text for name in names for text in objections_to(run, read, name)):
+        request.findings.error("not-patched", text)
+    if run.known_problems and not request.findings.has_errors():
+        for title in serious_problems(ports).values():
+            request.findings.error("not-patched", title, is_forceable=True)
+    request.findings.stop_if_errors()
+    program = run.command[0]
+    found = Hosts(request, ports, run.steps).inspect(names, InspectHost(programs=(program,)))
+    if lacking := [name for name in names if program not in found[name].programs]:
+        raise refusal(
+            "no-such-program",
+            f"'{program}' is not an executable program on {', '.join(lacking)}",
+            advice="  Give a name on the PATH, or an absolute path that exists on every node.",
+        )
+
+
+def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
+    """The order is the best one for now; a real run chooses again after each node."""
+    ports, show = run.ports, run.request.progress
+    read, left = ports.cib.read(), dict(progress)
+    while node := _find_next(ports, left):
+        left[node] = Progress(run.id, Phase.DONE)
+        for words in draining_commands(read, ports.now_ms(), node):
+            show(f"+ {command_line(words)}")
+        forecast = run.steps.read("node", "standby", node, "--dry-run").out.splitlines()
+        for line in (each for each in forecast if each.startswith("Expected outage")):
+            show(f"  {line}")
+        show(f"+ {node}: {shlex.join(run.command)}")
+        if run.reboots:
+            show(f"+ pcs cluster stop {node}\n+ {node}: systemctl reboot")
+            show(f"+ pcs cluster start {node} --wait")
+        show(f"+ pcs node unstandby {node}")
+
+
+def _begin(run: Run, names: Sequence[str]) -> None:
+    request = run.request
+    reboot = " and reboot it" * run.reboots
+    request.progress(
+        f"This will drain each of {', '.join(names)} in turn, run "
+        f"'{shlex.join(run.command)}' there as root{reboot}."
+    )
+    if not request.has("yes") and not says_yes(request, "Continue? [y/N] "):
+        raise refusal("not-confirmed", "canceled")
+
+    def change(root: Element) -> str:
+        if read_progress(root):
+            raise refusal("patch-under-way", "someone else has just begun a patch run")
+        write_progress(root, dict.fromkeys(names, Progress(run.id)))
+        return ""
+
+    edit_cib(request, run.ports, change)
+
+
+def _patch_all(run: Run) -> Outcome:
+    ports = run.ports
+    while node := _find_next(ports, progress := read_progress(read_cib(ports))):
+        if run.reboots and ports.open_peers().is_local(node):
+            return _hand_over(run, node, progress)
+        patch_node(run, node)
+    if not progress:
+        raise refusal("patch-canceled", "the patch run was canceled")
+    _forget(run.request, ports)
+    return Outcome(text=f"Patched {', '.join(progress)}.")
+
+
+def _find_next(ports: Ports, progress: Mapping[str, Progress]) -> str | None:
+    if begun := [name for name, each in progress.items() if each.is_under_way]:
+        return begun[0]
+    waiting = [name for name, each in progress.items() if each.phase is Phase.WAITING]
+    if not waiting:
+        return None
+    read = ports.cib.read()
+    patched = [name for name in progress if name not in waiting]
+    return choose_next(cluster_of(read, ports.now_ms()), parse_cib(read.document), waiting, patched)
+
+
+def _hand_over(run: Run, local: str, progress: Mapping[str, Progress]) -> Outcome:
+    """This node cannot watch its own reboot. Another one goes on, and this one shows its output."""
+    request, ports = run.request, run.ports
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    others = [e.name for e in view.nodes if e.kind == "member" and e.is_online and e.name != local]
+    if not others:
+        raise refusal("patch-stopped", f"no other node is online to reboot {local}")
+    heir = min(others, key=lambda name: name in progress and progress[name].phase is Phase.WAITING)
+    job = Job(request, ports, heir, "patch-run")
+    request.progress(
+        f"{local} is next, and its reboot will end this command. The run continues on {heir}.\n"
+        f"To see how it ends: '{request.program} cluster patch' on any node, or {job.log} on {heir}"
+    )
+    options = ["--reboot", f"--patience={run.wait_ms}ms", *["--force"] * request.is_forced]
+    job.start(("paceline", "cluster", "patch", *options, "--", *run.command))
+    if failure := job.follow(WAIT_MS_MAX):
+        raise refusal("patch-stopped", f"the patch run on {heir} {failure}")
+    return Outcome()
+
+
+def _cancel(request: Request, ports: Ports, progress: Mapping[str, Progress]) -> Outcome:
+    """A node that may be half patched stays in standby: only the user knows if it can serve."""
+    if not progress:
+        return Outcome(text=_progress_text(progress))
+    steps = Steps(request, ports)
+    begun = [name for name, each in progress.items() if each.is_under_way]
+    if preferences := returning_commands(read_cib(ports), "")[:-1]:
+        steps.configure(preferences)
+    if steps.is_dry_run:
+        return Outcome(text=DRY_RUN_NOTICE)
+    _forget(request, ports)
+    left = "".join(f"\nWhen {name} is fit to serve: pcs node unstandby {name}" for name in begun)
+    return Outcome(text=f"The patch run was canceled. A running command is not stopped.{left}")
+
+
+def _forget(request: Request, ports: Ports) -> None:
+    def change(root: Element) -> str:
+        write_progress(root, dict.fromkeys(read_progress(root)))
+        return ""
+
+    edit_cib(request, ports, change)
+
+
+def _progress_text(progress: Mapping[str, Progress]) -> str:
+    lines = [
+        f"  {name}: {each.phase}" + (f"; stopped: {each.failure}" if each.failure else "")
+        for name, each in progress.items()
+    ]
+    return "\n".join(lines) or "No patch run is unfinished."
+
+
+COMMANDS = (
+    Command(
+        words="cluster patch",
+        handler=patch,
+        needs=Needs.CIB_LIVE,
+        right=Right.EVERYTHING,
+        arguments="[-- <command> [<argument>...]]",
+        options=(
+            "reboot", "nodes=<node>[,<node>...]", "patience=<duration>", "yes", "force", "dry-run",
+            "cancel",
+        ),
+        help="Run a command on one drained node after another, and reboot them if asked.",
+        details="For each node: check that the others can take over, put it in standby, run the "
+        "command as root, reboot (--reboot), and wait until the node and the services are healthy. "
+        "The order moves each service as few times as possible. The run stops at the first "
+        "failure; the same command resumes it, on any node. Each wait takes at most an hour (or "
+        "--patience). The command gets no input. A single argument with spaces is run by sh. "
+        "Without a command, show the progress of an unfinished run; --cancel gives it up.",
+    ),
+)  # fmt: skip
