@@ -20,6 +20,8 @@ passwd() {{ echo "$1:{PASSWORD}" | chpasswd; }}
 answer() {{
     case "$2 $3" in
     "host auth") command "$@" -u hacluster -p {PASSWORD} ;;
+    "cluster node") if [ "$4" = replace ]; then echo {PASSWORD} >/root/password
+      command "$@" --password-file /root/password; else command "$@"; fi ;;
     "stonith confirm" | "stonith test" | "quorum unblock" | "cluster destroy" | "release "*)
         command "$@" --yes ;;
     "doctor "*)

@@ -18,8 +18,12 @@ SETUP = (
     "pcs stonith create power fence_lab plug=worker3 pcmk_host_list=worker3",
     "pcs cluster node add-remote worker3 --wait=60",
     "pcs constraint location worker3 prefers worker1=100",
+    "pcs resource create app ocf:heartbeat:Dummy --disabled && cibsecret set app state /run/app",
+    "pcs cluster uidgid add uid=hacluster",
+    "echo paceline >/root/password",
     "pcs cluster stop worker2",
 )
+REPLACE = "paceline cluster node replace worker2 --password-file /root/password"
 WIPE = "systemctl stop paceline-api; rm -rf /var/lib/paceline/* /etc/corosync/{authkey,*.conf}"
 DROP_KEY = "rm -f /var/lib/paceline/cluster/remote-authkey /etc/pacemaker/authkey"
 
@@ -34,8 +38,12 @@ def test_reinstalled_member_gets_its_keys_and_without_them_no_remote_node_is_fen
             run(first, line)
         run(rebuilt, f"{WIPE}; {DROP_KEY}; systemctl start paceline-api")
         lab.wait_for_node_services()
-        run(first, f"pcs host auth worker2 --force {LOGIN}; pcs cluster sync")
-        run(first, "pcs cluster start worker2 --wait=60")
+        assert "Dry run" in run(first, f"{REPLACE} --dry-run")
+        assert not rebuilt.shell("test -e /etc/corosync/authkey").is_ok
+        assert "worker2 has rejoined" in run(first, REPLACE)
+        assert "nothing to replace" in run(first, REPLACE)
+        assert run(rebuilt, "cibsecret get app state") == run(first, "cibsecret get app state")
+        assert "uid=hacluster" in run(rebuilt, "pcs cluster uidgid")
         assert "FAIL" not in rebuilt.shell("paceline doctor").out
 
         run(rebuilt, DROP_KEY)

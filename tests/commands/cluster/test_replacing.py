@@ -88,4 +88,4 @@ def test_key_in_use_may_be_sent_to_a_running_cluster(network: MemoryNetwork) -> 
 
 
 def test_adding_a_member_again_says_how_to_replace_it(network: MemoryNetwork) -> None:
-    assert "pcs cluster sync" in prompt(network).refused("cluster node add n3")
+    assert "pcs cluster node replace n3" in prompt(network).refused("cluster node add n3")

@@ -203,6 +203,7 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
         *(f"stonith level add 2 node{n} pdu" for n in (1, 2, 3)),
     ),
     "service add": (install_servers, "resource delete web"),
+    "cluster patch": (install_servers,),
     **{
         f"service {verb}": (install_servers, "resource delete web", "service add web")
         for verb in ("list", "show", "remove")

@@ -11,7 +11,15 @@ AGENTS = ("IPaddr2", "apache", "nginx", "Filesystem", "nfsserver", "exportfs", "
 
 def install(system: MemorySystem, address: str) -> None:
     system.addresses = (f"{address}/24",)
-    system.programs |= {"apache2", "apache2ctl", "curl", "exportfs", "rpc.nfsd", "mkfs.xfs"}
+    system.programs |= {
+        "apt-get",
+        "apache2",
+        "apache2ctl",
+        "curl",
+        "exportfs",
+        "rpc.nfsd",
+        "mkfs.xfs",
+    }
     system.programs |= {f"/usr/lib/ocf/resource.d/heartbeat/{name}" for name in AGENTS}
     system.write("/etc/apache2/apache2.conf", "Include ports.conf\n")
     system.write("/etc/apache2/ports.conf", "Listen 80\n<IfModule ssl_module>\n\tListen 443\n")

@@ -109,8 +109,7 @@ def look(request: Request, ports: Ports, peers: Peers, words: NodeWords) -> Newc
         raise refusal(
             "node-exists",
             f"Node '{name}' is already in the cluster",
-            advice=f"  if it was reinstalled:  pcs host auth {name} --force; pcs cluster sync; "
-            f"pcs cluster start {name}",
+            advice=f"  if it was reinstalled:  pcs cluster node replace {name}",
         )
     if len(members) >= NODES_MAX:
         raise refusal("too-many-nodes", f"a cluster can have at most {NODES_MAX} nodes")

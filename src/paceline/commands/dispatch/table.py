@@ -26,6 +26,7 @@ MODULES: Mapping[str, str] = {
     "cluster auth": "host",
     "cluster setup": "cluster.setup",
     "cluster node": "cluster.node",
+    "cluster node replace": "init.replace",
     "cluster node add-guest": "cluster.remote_node",
     "cluster node add-remote": "cluster.remote_node",
     "cluster node delete-guest": "cluster.remote_node",

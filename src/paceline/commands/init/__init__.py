@@ -11,4 +11,5 @@ out from the machines what is already done.
     quorum_device  the third vote
     fencing        choose, check, configure and test fencing
     summary        the web UI's address, and the remaining risks
+    replace        `cluster node replace`: the same way in, for a reinstalled member
 """

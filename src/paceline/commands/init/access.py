@@ -85,10 +85,13 @@ class Access:
             )
         self.local = found[0].name
 
-    def connect(self, places: Sequence[Place]) -> None:
-        """Find a way to each machine. Raises InvalidRequestError."""
+    def connect(self, places: Sequence[Place], *, reinstalled: str = "") -> None:
+        """Find a way to each machine; only `reinstalled` may have a new key.
+
+        Raises InvalidRequestError.
+        """
         self._places |= {place.name: place for place in places}
-        missing = self._without_token([place for place in places if place.name != self.local])
+        missing = self._without_token([at for at in places if at.name != self.local], reinstalled)
         if not (self._request.has("user") or self._request.has("password-file")):
             missing = [place for place in missing if not self._try_ssh(place)]
         if missing:
@@ -151,14 +154,14 @@ class Access:
                 self._request.findings.warn("token-not-revoked", message)
         self._borrowed.clear()
 
-    def _without_token(self, places: Sequence[Place]) -> list[Place]:
+    def _without_token(self, places: Sequence[Place], reinstalled: str) -> list[Place]:
         answers = self.ask_each([place.name for place in places], ReadServices(), ServicesRead)
         missing = []
         for place in places:
             answer = answers[place.name]
-            if isinstance(answer, PeerProblem) and answer.trouble is Trouble.OTHER_KEY:
-                raise InvalidRequestError(report_problem(place.name, answer))
             if isinstance(answer, PeerProblem):
+                if answer.trouble is Trouble.OTHER_KEY and place.name != reinstalled:
+                    raise InvalidRequestError(report_problem(place.name, answer))
                 missing.append(place)
         return missing
 
@@ -174,7 +177,7 @@ class Access:
             raise refusal(
                 "not-installed", f"{place.name}: Paceline is not installed", advice=advice
             )
-        why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err)})"
+        why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err.strip())})"
         if self._request.has("ssh-user"):
             advice = f"  this must work without a prompt:  ssh {self._ssh_user}@{host} true"
             raise refusal("ssh-failed", why, advice=advice)
