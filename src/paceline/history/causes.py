@@ -19,6 +19,7 @@ from paceline.model.status import (
     OperationOutcome,
     Reach,
 )
+from paceline.model.symptoms import find_symptoms
 from paceline.replica.log.entries import HistoryCleared
 
 SWITCHES = frozenset({
@@ -117,10 +118,11 @@ def failure_event(node: str, row: HistoryEntry, time_ms: int) -> HistoryEvent:
 
 def problem_of(row: HistoryEntry) -> str:
     """Return what went wrong with an operation, in the agent's words if it has any."""
+    shown = next((each.line for each in find_symptoms(row.evidence)), "")
     if row.outcome is OperationOutcome.TIMED_OUT:
-        return f"timed out after {length_text(row.exec_ms)}"
+        return f"timed out after {length_text(row.exec_ms)}" + f": {shown}" * bool(shown)
     is_done = row.outcome is OperationOutcome.DONE
-    return row.exit_reason or (rc_text(row.rc) if is_done else row.outcome.value)
+    return shown or row.exit_reason or (rc_text(row.rc) if is_done else row.outcome.value)
 
 
 def cleanup_event(entry: HistoryCleared, time_ms: int) -> HistoryEvent:
