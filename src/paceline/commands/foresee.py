@@ -94,7 +94,9 @@ def read_steady(
 
 def _subject(steady: Steady, racks: Mapping[str, tuple[str, ...]], name: str) -> str:
     """Return the node or resource that `--only` names. Raises InvalidRequestError."""
-    known = dict.fromkeys(base_name(f.subject) for f in all_faults(steady, racks) if f.subject)
+    known = dict.fromkeys(
+        base_name(f.subject) for f in all_faults(steady, racks) if f.nodes or f.devices
+    )
     if found := name if name in known else find_name(name, steady.online):
         return found
     raise refusal(

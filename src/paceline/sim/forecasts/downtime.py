@@ -1,7 +1,9 @@
 """Record which services really are down, from the processes that run on the machines."""
 
+from collections.abc import Collection
+
 from paceline.sim.clock import Clock
-from paceline.sim.forecasts.reading import Promise, service_name
+from paceline.sim.forecasts.reading import Promise, resource_of, service_name
 from paceline.sim.services import Services
 
 
@@ -18,9 +20,10 @@ class Downtime:
         """When anything last started, stopped or changed its role."""
         services.on_change = self._look
 
-    def begin(self) -> None:
-        """Watch what is up now."""
-        self._watched, self._interrupted, self.down_since_us = self._up(), set(), {}
+    def begin(self, configured: Collection[str]) -> None:
+        """Watch what is up now. A deleted resource that was left running is nobody's service."""
+        self._watched = frozenset(name for name in self._up() if resource_of(name) in configured)
+        self._interrupted, self.down_since_us = set(), {}
 
     @property
     def interrupted(self) -> frozenset[str]:

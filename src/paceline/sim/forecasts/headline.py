@@ -6,12 +6,11 @@ from lxml import etree
 from msgspec.structs import replace
 
 from paceline.display.problems import headline
-from paceline.model.identifiers import base_name
 from paceline.model.problem import Severity
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.problems.finder import find_problems, known_from
-from paceline.sim.forecasts.reading import PROMOTED
+from paceline.sim.forecasts.reading import resource_of
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
 
@@ -42,7 +41,7 @@ class Headlines:
         self, statuses: Sequence[tuple[Machine, bytes, ClusterStatus]], down: Sequence[str]
     ) -> Iterator[tuple[Machine, str]]:
         """Yield the nodes that report only warnings about other things, with their headline."""
-        names = {base_name(each.removesuffix(PROMOTED)) for each in down}
+        names = set(map(resource_of, down))
         for machine, configuration, status in statuses:
             key = (configuration, replace(status, now_ms=0, local_node=""))
             if key in self._seen:

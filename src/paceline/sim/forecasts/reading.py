@@ -25,6 +25,11 @@ def service_name(resource: str, *, is_promoted: bool) -> str:
     return f"{base_name(resource)}{PROMOTED}" if is_promoted else resource
 
 
+def resource_of(service: str) -> str:
+    """Return the configured primitive that provides a service."""
+    return base_name(service.removesuffix(PROMOTED))
+
+
 def read_dry_run(text: str, *, do_failures_recur: bool) -> Promise | None:
     """Return what `--dry-run` promises; None if it forecasts nothing, or cuts its list short.
 

@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from msgspec import structs
 
+from paceline.cib.tree import parse_cib
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.status import ClusterStatus
 from paceline.sim.admins.drawing import Line, draw
@@ -189,7 +190,8 @@ class ForecastWorld(CommandWorld):
     def _try_service(self, home: Machine, chance: Chance) -> None:
         """Break a service on its node. Often, clean up before the cause is fixed."""
         is_quiet = self._wait_for_quiet()
-        copies = [each for each in self.services.running() if ":" not in each.resource]
+        configured = self._configured()
+        copies = [each for each in self.services.running() if each.resource in configured]
         if not copies:
             return
         copy = chance.pick(copies)
@@ -305,7 +307,7 @@ class ForecastWorld(CommandWorld):
         self.counts["too pessimistic"] += bool(promise.lost & downtime.not_down)
 
     def _begin_watching(self, *, is_fault: bool, detection_ms: int | None) -> None:
-        self._downtime.begin()
+        self._downtime.begin(self._configured())
         self._is_fault, self._before = is_fault, self._states()
         self._detected_us = None if detection_ms is None else self.clock.now_us + detection_ms * MS
 
@@ -340,6 +342,11 @@ class ForecastWorld(CommandWorld):
         return [
             m for m in self.machines if m.daemon and has_markers(m.daemon.replica.configuration)
         ]
+
+    def _configured(self) -> set[str]:
+        """Return the ids of the primitives."""
+        roots = (parse_cib(configuration) for _, configuration, _ in self._states()[:1])
+        return {each.get("id", "") for root in roots for each in root.iter("primitive")}
 
     def _states(self) -> list[tuple[Machine, bytes, ClusterStatus]]:
         daemons = ((machine, machine.daemon) for machine in self._able())
