@@ -59,6 +59,8 @@ def _describe(programs: Programs, path: str) -> Disk:
     try:
         # O_EXCL fails for a device that is mounted, or held by LVM, multipath or DRBD.
         with open(os.open(path, os.O_RDONLY | os.O_EXCL | os.O_CLOEXEC), "rb") as device:
+            # Another node may have written since this one cached the first block.
+            os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             magic, size = device.read(len(_SBD_MAGIC)), device.seek(0, os.SEEK_END)
     except OSError as error:
         return Disk(path=path, content=f"cannot be opened: {error.strerror}")

@@ -228,6 +228,7 @@ def _without_race_delay(site: Site) -> list[Words]:
 def _finish(
     site: Site, plan: FencingPlan, more: Sequence[Words], nodes: Sequence[str], *, is_enabled: bool
 ) -> str:
+    plan.after_start()
     configure(site, plan, more)
     if ("property", "set", f"stonith-enabled={str(not is_enabled).lower()}") in more:
         is_enabled = not is_enabled
@@ -236,7 +237,6 @@ def _finish(
         if is_enabled:
             offer_test(site, never_fenced(site, nodes) if is_running else nodes, plan.unconfirmed)
         return DRY_RUN_NOTICE
-    plan.verify()
     if is_enabled:
         offer_test(site, never_fenced(site, nodes), plan.unconfirmed)
     elif site.request.value("test-fencing") not in (None, "no"):

@@ -10,7 +10,7 @@ from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
 from paceline.commands.init.fencing.power import plan_power
 from paceline.commands.init.fencing.sbd import find_shared_disks, plan_sbd
-from paceline.commands.init.fencing.watchdog import plan_watchdog
+from paceline.commands.init.fencing.watchdog import plan_watchdog, watched_nodes
 from paceline.commands.init.nodes import Machine
 from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value
@@ -46,10 +46,10 @@ def with_cluster(site: Site, document: bytes) -> Site:
     """Return the site with the running cluster's devices, and only the targets that have none."""
     configuration = read_configuration(document)
     watchdog_ms = read_settings(document, site.ports.now_ms()).watchdog_timeout_ms
+    watched = watched_nodes(site.ports) if watchdog_ms else ()
 
     def is_covered(node: str) -> bool:
-        is_watched = watchdog_ms and site.machines[node].facts.watchdog_ms
-        return bool(is_watched or levels_for(configuration, NodeName(node), ()))
+        return node in watched or bool(levels_for(configuration, NodeName(node), ()))
 
     return replace(
         site,

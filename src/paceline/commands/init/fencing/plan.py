@@ -62,11 +62,11 @@ class FencingPlan:
     """The host of a quorum device that the method needs."""
     before_start: Callable[[], None] | None = None
     """Changes that take effect when a node starts."""
+    after_start: Callable[[], None] = lambda: None
     passwords: Mapping[str, str] = field(default_factory=dict, repr=False)
     """By device. They go into `cibsecret` files."""
-    commands: Callable[[], Sequence[Words]] = tuple
-    """Returns the commands that change the CIB."""
-    verify: Callable[[], None] = lambda: None
+    commands: Sequence[Words] = ()
+    """They change the CIB, all at once."""
     unconfirmed: tuple[str, ...] = ()
     """The nodes whose plugs no UUID has confirmed."""
 
@@ -87,10 +87,10 @@ def check_installed(site: Site, packages: Mapping[str, str]) -> None:
 def race_delay(site: Site, default_s: int) -> Words:
     """Return the parameter that lets the first of two nodes win a fence race, or nothing."""
     request, first = site.request, site.nodes[0]
-    if not site.has_fence_race:
+    if not site.has_fence_race or first not in site.targets:
         if request.has("fence-delay"):
             raise refusal(
-                "invalid-answer", "--fence-delay is for two nodes without a quorum device"
+                "invalid-answer", "--fence-delay is only for two new nodes without a quorum device"
             )
         return ()
 
@@ -111,7 +111,7 @@ def race_delay(site: Site, default_s: int) -> Words:
 
 def configure(site: Site, plan: FencingPlan, more: Sequence[Words]) -> None:
     """Store the passwords, and change the CIB in one step. A failure removes the passwords."""
-    steps, commands = site.steps, (*plan.commands(), *more)
+    steps, commands = site.steps, (*plan.commands, *more)
     try:
         for device, password in plan.passwords.items():
             store = partial(_store_password, site, device, password)

@@ -69,7 +69,7 @@ def plan_power(site: Site, name: str, kind: PowerKind) -> FencingPlan:
         if switch.existing is None and PASSWORD in switch.parameters:
             passwords[device] = switch.parameters[PASSWORD]
     unconfirmed = tuple(node for node, match in matches.items() if not match.is_confirmed)
-    return FencingPlan(passwords=passwords, commands=lambda: commands, unconfirmed=unconfirmed)
+    return FencingPlan(passwords=passwords, commands=commands, unconfirmed=unconfirmed)
 
 
 def _read_plugs(

@@ -7,6 +7,7 @@ from paceline.commands.init.fencing.watchdog import find_watchdogs
 from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.model.errors import refusal
 from paceline.model.node_name import find_name
+from paceline.model.platforms import BARE_METAL
 from paceline.ports.setup_calls import Disk, DisksRead, ReadDisks
 
 DISKS_MAX = 3
@@ -43,11 +44,14 @@ def plan_sbd(site: Site) -> FencingPlan:
 
     def enable() -> None:
         own = (f"watchdog={device}@{node}" for node, device in watchdogs.items())
-        site.steps.run("stonith", "sbd", "enable", *own, *_devices(paths))
+        # A virtual machine can be back before its fencing is confirmed, and would then stop again.
+        is_quick = any(machine.facts.platform != BARE_METAL for machine in site.machines.values())
+        options = ["SBD_DELAY_START=yes"] * is_quick
+        site.steps.run("stonith", "sbd", "enable", *own, *_devices(paths), *options)
 
     create = ("stonith", "create", site.device_id("sbd"), "fence_sbd", f"devices={','.join(paths)}")
     return FencingPlan(
-        before_setup=prepare_disks, before_start=enable, commands=lambda: [(*create, *delay)]
+        before_setup=prepare_disks, before_start=enable, commands=[(*create, *delay)]
     )
 
 

@@ -3,9 +3,10 @@
 import re
 from functools import partial
 
-from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
+from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import host_problem
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.request.contract import Ports
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.snapshots import status_of
 from paceline.model.corosync_conf import (
@@ -64,16 +65,13 @@ def plan_watchdog(site: Site) -> FencingPlan:
             description = f"{node}: set {' and '.join(lines)} in /etc/paceline/paceline.conf"
             site.steps.do(description, partial(_write, site, node, lines))
 
-    def commands() -> list[Words]:
-        words = ("property", "set", f"stonith-watchdog-timeout={2 * timeout_s()}s")
-        return [] if site.watchdog_fencing_ms else [words]
+    def switch_on() -> None:
+        if not site.watchdog_fencing_ms:  # A copy of the CIB would refuse it.
+            site.steps.run("property", "set", f"stonith-watchdog-timeout={2 * timeout_s()}s")
+        if not site.steps.is_dry_run:
+            _verify(site)
 
-    return FencingPlan(
-        quorum_host=host,
-        before_start=write_settings,
-        commands=commands,
-        verify=lambda: _verify(site),
-    )
+    return FencingPlan(quorum_host=host, before_start=write_settings, after_start=switch_on)
 
 
 def _timeout_s(site: Site, *, has_device: bool) -> int:
@@ -99,13 +97,18 @@ def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
     site.access.get(node, PutFiles(files=(file,)), Done)
 
 
+def watched_nodes(ports: Ports) -> list[str]:
+    """Return the nodes whose watchdogs the running cluster counts as fencing."""
+    return ports.daemon.internals().values.get("watchdogs-that-count", "").split(", ")
+
+
 def _verify(site: Site) -> None:
     """Only the daemon that has opened a watchdog knows whether it can be relied on."""
     ports = site.ports
     deadline_ms = ports.monotonic_ms() + COUNTS_MS_MAX
     while True:
-        counted = ports.daemon.internals().values.get("watchdogs-that-count", "")
-        missing = [node for node in site.targets if node not in re.split(r"[,\s]+", counted)]
+        watched = watched_nodes(ports)
+        missing = [node for node in site.targets if node not in watched]
         if not missing and status_of(ports.cib.read(), ports.now_ms()).has_watchdog_fencing:
             return
         if ports.monotonic_ms() >= deadline_ms:
