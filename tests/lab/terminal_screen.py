@@ -39,9 +39,9 @@ class Terminal:
     def press(self, keys: str) -> None:
         os.write(self._line, keys.encode())
 
-    def sees(self, pattern: str, *, but_not: str = "\0") -> str:
+    def sees(self, pattern: str, *, but_not: str = "\0", seconds: float = PATIENCE_S) -> str:
         """Wait until the screen stands still with this on it; return all of it."""
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + seconds
         while True:
             while select.select([self._line], [], [], 0.05)[0]:
                 chunk = os.read(self._line, 65536)

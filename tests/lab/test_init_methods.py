@@ -1,0 +1,149 @@
+"""`paceline init` with each other fencing method, up to the real reboot of a node.
+
+The fence agents, ssh and the quorum device are real. worker3 runs them, or the stand-ins for a
+Redfish BMC, vCenter, Proxmox VE and `virsh`, which switch the lab's power.
+"""
+
+import os
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from lab_needs import need_lab
+from lab_watchdogs import DEVICE, LabWatchdogs
+from real_things import WAIT_SECONDS_MAX, need_programs, run, status, wait_until
+from tests import fence_stand_ins
+from tests.fence_stand_ins import PASSWORD, USER, certificate_command
+
+from paceline.lab.lab import Lab, Member
+from paceline.lab.ssh import allow_ssh
+
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+
+UUIDS = {f"worker{n}": f"564d000{n}-1122-3344-5566-778899aabbcc" for n in (1, 2)}
+SWAPPED = {f"worker{n}": f"0{n}004d56-2211-4433-5566-778899aabbcc" for n in (1, 2)}
+VIRSH = f"""#!/bin/sh
+case $2 in
+    vm-a | {UUIDS["worker1"]}) node=worker1 ;;
+    vm-b | {UUIDS["worker2"]}) node=worker2 ;;
+    --all) printf '%s\\n' 'Id Name State' '1 vm-a running' '2 vm-b running'; exit ;;
+    *) echo "error: failed to get domain '$2'"; exit 1 ;;
+esac
+power() {{ printf 'action=%s\\nplug=%s\\n' $1 $node | /usr/sbin/fence_lab >/dev/null; }}
+case $1 in
+    domstate) if power status; then echo running; else echo shut off; fi ;;
+    destroy) power off ;;
+    start) power on ;;
+esac
+"""
+HISTORY = "pcs stonith history"
+WEB_LOGIN = f"--fence-address worker3:8443 --fence-user {USER} --fence-password-file /root/fence"
+
+
+@pytest.fixture
+def hosts() -> Iterator[Lab]:
+    need_lab()
+    need_programs("/usr/sbin/fence_pve", "/usr/sbin/sshd", "/usr/bin/corosync-qnetd")
+    with Lab(f"ways-{os.getpid()}", nodes=3) as lab:
+        allow_ssh(lab.nodes[0], lab.nodes[1:])
+        lab.nodes[0].write_text("/root/fence", PASSWORD)
+        lab.nodes[0].write_text("/root/bad", "wrong")
+        yield lab
+
+
+def init(lab: Lab, options: str, *, status: int = 0) -> str:
+    line = f"paceline init worker1 worker2 {options}"
+    done = lab.nodes[0].shell(line, timeout_s=2 * WAIT_SECONDS_MAX)
+    assert done.code == status, done.out + done.err
+    return done.out + done.err
+
+
+def give_smbios(node: Member, vendor: str, uuid: str) -> None:
+    run(
+        node,
+        f"""set -e; mkdir /run/class; cp -a /sys/class/net /run/class; mkdir -p /run/class/dmi/id
+        echo '{vendor}' >/run/class/dmi/id/sys_vendor; echo {uuid} >/run/class/dmi/id/product_uuid
+        mount --bind /run/class /sys/class""",
+    )
+
+
+def check_fencing_works(lab: Lab, options: str) -> None:
+    said = init(lab, f"{options} --test-fencing")
+    assert said.count("(confirmed by UUID)") == 2, said
+    assert [entry.plug for entry in lab.ledger() if entry.verb == "off"] == ["worker2"]
+    assert "w0rd" not in said + run(lab.nodes[0], "pcs cluster cib")
+
+
+@pytest.mark.parametrize(
+    ("vendor", "seen", "method", "swapped"),
+    [
+        ("VMware, Inc.", SWAPPED, "", "worker1=vm b,worker2=vm a"),
+        ("QEMU", UUIDS, "--fencing proxmox", "worker1=102,worker2=101"),
+        ("HPE", UUIDS, "--fencing redfish", "worker1=2,worker2=1"),
+    ],
+    ids=["vmware", "proxmox", "redfish"],
+)
+def test_machines_are_found_by_uuid(hosts: Lab, vendor, seen, method, swapped) -> None:
+    *nodes, host = hosts.nodes
+    for node in nodes:
+        give_smbios(node, vendor, seen[node.name])
+    host.write_text("/root/devices.py", Path(fence_stand_ins.__file__).read_text())
+    run(host, shlex.join(certificate_command("/root/device.pem")))
+    machines = ["worker1=564dffff-1122-3344-5566-778899aabbcc"]
+    machines += [
+        f"vm {letter}={UUIDS[node]}={node}" for letter, node in zip("ab", UUIDS, strict=True)
+    ]
+    with host.start(
+        ["/usr/bin/python3", "/root/devices.py", "8443", "/root/device.pem", *machines]
+    ):
+        wait_until(lambda: ":8443" in run(host, "ss -ltn"), lambda: "the stand-in does not listen")
+        options = f"{method} {WEB_LOGIN}"
+        assert "--fence-insecure" in init(hosts, options, status=1)
+        options += " --fence-insecure"
+        wrong = init(hosts, f"{options} --fence-plug '{swapped}'", status=1)
+        assert "controls worker2, not worker1" in wrong
+        check_fencing_works(hosts, options)
+
+
+def test_libvirt_domains_are_found_by_uuid(hosts: Lab) -> None:
+    *nodes, host = hosts.nodes
+    for node in nodes:
+        give_smbios(node, "QEMU", UUIDS[node.name])
+    run(host, "mount -t tmpfs tmpfs /usr/local/bin")
+    host.write_text("/usr/local/bin/virsh", VIRSH, mode="0755")
+    host.run(["chpasswd"], text=f"root:{PASSWORD}\n").check()
+    options = "--fence-address worker3 --fence-password-file /root/"
+    assert "the ssh login failed" in init(hosts, f"{options}bad", status=1)
+    check_fencing_works(hosts, f"{options}fence")
+
+
+def test_setup_that_was_killed_halfway_is_repeated(hosts: Lab) -> None:
+    first, second, _ = hosts.nodes
+    assert "--fencing" in init(hosts, "", status=1)
+    run(first, "pcs cluster setup half worker1 worker2")
+    run(second, "rm /etc/corosync/corosync.conf")
+    assert "what an interrupted setup has left" in init(hosts, "--fencing none")
+    assert "Online: [ worker1 worker2 ]" in run(second, "pcs status")
+
+
+def test_watchdogs_with_a_quorum_device_pass_the_fencing_test(hosts: Lab) -> None:
+    first, second, arbiter = hosts.nodes
+    with LabWatchdogs(hosts, 21) as watchdogs:
+        for node in (first, second):
+            run(node, f"echo PACELINE_WATCHDOG={DEVICE} >>/etc/paceline/paceline.conf")
+        options = "--fencing watchdog --qdevice worker3"
+        run(arbiter, "pcs qdevice setup model net --enable")
+        assert "cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
+        run(arbiter, "pcs qdevice start net")
+        assert "stonith-watchdog-timeout=42s" in init(hosts, options)
+        assert "+ " not in init(hosts, options)
+        words = shlex.split(f"paceline init worker1 worker2 {options} --test-fencing")
+        with first.start(words) as testing:
+            wait_until(lambda: hosts.state.power("worker2") == "off", lambda: status(hosts))
+            wait_until(lambda: "reboot node worker2" in run(first, HISTORY), lambda: status(hosts))
+            hosts.boot("worker2")
+            assert (
+                "fencing works" in testing.communicate("", timeout_s=WAIT_SECONDS_MAX).check().out
+            )
+        assert watchdogs.resets == ["worker2"]
