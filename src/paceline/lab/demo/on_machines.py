@@ -1,4 +1,4 @@
-"""`paceline lab rehearse PACKAGE`: the installation guide on two machines, then five faults.
+"""`paceline lab rehearse PACKAGE`: the README's three commands on two machines, then five faults.
 
 The machines begin with nothing of Paceline, and with what a fresh Debian has: Corosync's example.
 """
@@ -7,21 +7,29 @@ import argparse
 import shutil
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from paceline.lab import layout
-from paceline.lab.demo.scene import ACTIVE, CLIENT, NODES, PASSIVE, PASSWORD, VIRTUAL_ADDRESS
-from paceline.lab.demo.services import WRITE_STATUS_CONF
-from paceline.lab.demo.stage import Stage, StepFailedError, Typed
+from paceline.lab.demo.scene import ACTIVE, CLIENT, NODES, PASSIVE, VIRTUAL_ADDRESS
+from paceline.lab.demo.stage import Stage, StepFailedError
 from paceline.lab.lab import Completed, Lab, LabError
-from paceline.lab.layout import TOKEN_MS_OF_MACHINES
-from paceline.lab.machines.controller import fence_options
+from paceline.lab.machines import controller
+from paceline.lab.ssh import allow_ssh
 from paceline.model.corosync_conf import is_package_example
 
 _PAGE = f"http://{VIRTUAL_ADDRESS}/"
 _FETCH = f"curl -s -m 2 {_PAGE}"
-_STEP_SECONDS = 300
+FAULTS = {
+    "crash": "Power loss",
+    "panic": "Kernel panic",
+    "hang": "Kernel hang",
+    "cut": "Network cables unplugged",
+    "reboot": "Reboot",
+}
+_PASSWORD_FILE = "/root/bmc-password"
+_INIT_LINES_MAX = 120
+_STEP_SECONDS = 600
 _POLL_SECONDS = 1.5
 _PROBE_INTERVAL_MS = 100
 """Asking more often would take much of a machine's one processor."""
@@ -31,13 +39,16 @@ _COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the command's words."""
     parser.add_argument("package", type=Path, help="the .deb package to install on the machines")
+    parser.add_argument(
+        "--fault", action="append", choices=FAULTS, help="inject only this fault; may be repeated"
+    )
 
 
 def run(words: argparse.Namespace) -> int:
     """Carry out the command; return 0 only if every step held."""
     began = time.monotonic()
     try:
-        stage = rehearse(words.name, words.package)
+        stage = rehearse(words.name, words.package, faults=words.fault or tuple(FAULTS))
     except StepFailedError as failure:
         print(failure.report, file=sys.stderr)
         return 1
@@ -47,7 +58,9 @@ def run(words: argparse.Namespace) -> int:
     return 0
 
 
-def rehearse(name: str, package: Path, *, rounds: int = 1) -> Stage:
+def rehearse(
+    name: str, package: Path, *, rounds: int = 1, faults: Sequence[str] = tuple(FAULTS)
+) -> Stage:
     """Play it in a lab of this name, the faults `rounds` times; return the stage with its figures.
 
     Raises StepFailedError, and LabError.
@@ -62,14 +75,13 @@ def rehearse(name: str, package: Path, *, rounds: int = 1) -> Stage:
 
         stage = Stage(run_in_node=run_in_node, poll_seconds=_POLL_SECONDS)
         _install(stage, lab, package)
-        _make_cluster(stage)
-        _configure(stage)
-        for _ in range(rounds):
-            _lose(stage, lab, "Power loss", lab.crash)
-            _lose(stage, lab, "Kernel panic", lab.panic)
-            _lose(stage, lab, "Kernel hang", lab.hang)
-            _lose(stage, lab, "Network cables unplugged", lab.cut)
-            _reboot(stage, lab)
+        _make_cluster(stage, lab)
+        _add_service(stage, lab)
+        for fault in [*faults] * rounds:
+            if fault == "reboot":
+                _reboot(stage, lab)
+            else:
+                _lose(stage, lab, FAULTS[fault], getattr(lab, fault))
     return stage
 
 
@@ -86,49 +98,40 @@ def _install(stage: Stage, lab: Lab, package: Path) -> None:
         )
     for name in NODES:
         shutil.copyfile(package, lab.paths.run(name) / "paceline.deb")
-    lines = (
-        f"apt-get install -qy {layout.NODE_RUN}/paceline.deb",
-        "systemctl enable --now paceline-api",
-        f"echo hacluster:{PASSWORD} | chpasswd",
-    )
-    with lab.node(PASSIVE).start(["bash", "-c", " && ".join(lines)]) as meanwhile:
-        for line in lines:
-            stage.shell(ACTIVE, line, shown_lines_max=9)
+    install = f"apt-get install -qy {layout.NODE_RUN}/paceline.deb"
+    with lab.node(PASSIVE).start(["bash", "-c", install]) as meanwhile:
+        stage.shell(ACTIVE, install, shown_lines_max=9)
         meanwhile.communicate("", timeout_s=_STEP_SECONDS).check()
     stage.means(f"The same was done on {PASSIVE}.")
 
 
-def _make_cluster(stage: Stage) -> None:
-    stage.chapter("Create the cluster")
-    both = " ".join(NODES)
-    login = (
-        Typed(prompt="Username: ", text="hacluster"),
-        Typed(prompt="Password: ", text=PASSWORD, is_secret=True),
+def _make_cluster(stage: Stage, lab: Lab) -> None:
+    stage.chapter("Create the cluster, and test its fencing")
+    allow_ssh(lab.node(ACTIVE), [lab.node(PASSIVE)])
+    lab.node(ACTIVE).write_text(_PASSWORD_FILE, f"{controller.PASSWORD}\n", mode="0600")
+    stage.say(
+        f"""
+        Root on {ACTIVE} has ssh access to {PASSIVE}, and the BMCs' password is in {_PASSWORD_FILE}.
+        On a terminal, init would ask for what the options say here.
+        """
     )
-    stage.shell(ACTIVE, f"paceline host auth {both}", typed=login, expect=("worker2: Authorized",))
-    stage.shell(ACTIVE, f"paceline doctor {both}", unexpected=("FAIL",))
-    # These kernels are programs of a host that may be busy later, which no measuring foretells.
-    token = f"totem token={TOKEN_MS_OF_MACHINES}"
-    stage.shell(ACTIVE, f"paceline cluster setup mycluster {both} {token} --start --enable --wait")
+    bmcs = ",".join(f"{node}={layout.controller_of(node)}" for node in NODES)
+    stage.shell(
+        ACTIVE,
+        f"paceline init {' '.join(NODES)} --fencing ipmi --fence-address {bmcs}"
+        f" --fence-user {controller.USER} --fence-password-file {_PASSWORD_FILE} --test-fencing",
+        expect=(f"{PASSIVE}: fencing works", f"https://{ACTIVE}:2224/"),
+        shown_lines_max=_INIT_LINES_MAX,
+    )
 
 
-def _configure(stage: Stage) -> None:
-    stage.chapter("Fencing, a virtual IP and Apache")
-    for number, node in enumerate(NODES, start=1):
-        options = " ".join(fence_options(node))
-        stage.shell(ACTIVE, f"paceline stonith create ipmi{number} fence_ipmilan {options}")
-        stage.shell(node, WRITE_STATUS_CONF)
-        stage.shell(node, "hostname >/var/www/html/index.html; sync")
-    for words in (
-        "defaults update resource-stickiness=100",
-        f"create VirtualIP ocf:heartbeat:IPaddr2 ip={VIRTUAL_ADDRESS} cidr_netmask=24"
-        " op monitor interval=30s",
-        "create WebService ocf:heartbeat:apache configfile=/etc/httpd/conf/httpd.conf"
-        " op monitor interval=1min --disabled",
-        "group add web VirtualIP WebService",
-        "enable WebService",
-    ):
-        stage.shell(ACTIVE, f"paceline resource {words}")
+def _add_service(stage: Stage, lab: Lab) -> None:
+    stage.chapter("A virtual IP and Apache")
+    lab.shell_everywhere("hostname >/var/www/html/index.html")
+    stage.say("Each machine's web page shows its host name.")
+    stage.shell(ACTIVE, f"paceline service add web --address {VIRTUAL_ADDRESS}/24")
+    # A lab's power cut may follow sooner than the kernel writes the page.
+    lab.shell_everywhere("sync")
     _wait_until_whole(stage, ACTIVE)
 
 
@@ -175,6 +178,6 @@ def _wait_until_whole(stage: Stage, node: str) -> None:
     stage.shell(
         node,
         "paceline status wait >/dev/null; paceline status",
-        expect=(r"WebService.*Started",),
+        expect=(r"web-server.*Started",),
         unexpected=("Stopped", "FAILED", "UNCLEAN", "Failed Resource"),
     )
