@@ -60,6 +60,7 @@ nav:
           - guide/concepts.md
           - guide/tutorial.md
           - guide/install.md
+          - guide/init.md
           - guide/migration-from-pacemaker.md
       - Fencing and quorum:
           - guide/fencing.md

@@ -51,9 +51,9 @@ def test_commands_that_are_not_run_exist_and_have_their_options() -> None:
             assert parsed.options.keys() <= own_options(route.command).keys(), line
 
 
-def test_cluster_example_of_the_readme_has_only_commands_of_the_tutorial() -> None:
+def test_readme_and_install_guide_show_the_same_three_commands() -> None:
     readme = parse((GUIDE.parents[1] / "README.md").read_text(encoding="utf-8"))
-    example = "".join(block.text for block in readme if block.heading == "Make a cluster")
-    tutorial = "".join(block.text for block in parse(read("tutorial")))
-    assert "pcs cluster setup" in example
-    assert set(example.splitlines()) <= set(tutorial.splitlines())
+    (example,) = (block.text for block in readme if block.heading == "Make a cluster")
+    typed = [line.split()[:2] for line in example.splitlines()]
+    assert typed == [["apt", "install"], ["paceline", "init"], ["paceline", "service"]]
+    assert example in [block.text for block in parse(read("install"))]
