@@ -276,4 +276,4 @@ def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
     bare.hosts["arbiter"].set_up_arbiter()
     done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
     assert "pcs quorum device add model net host=arbiter algorithm=ffsplit" in done
-    assert done[-1] == "pcs property set stonith-watchdog-timeout=42s"
+    assert done[-1] == "pcs property set stonith-watchdog-timeout=62s"

@@ -1,6 +1,7 @@
 """Plan fencing by watchdogs alone: a node that loses quorum is reset by its own watchdog."""
 
 import re
+from collections.abc import Callable
 from functools import partial
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
@@ -8,7 +9,7 @@ from paceline.commands.init.quorum_device import host_problem
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Ports
 from paceline.commands.request.questions import ask_value
-from paceline.commands.request.snapshots import status_of
+from paceline.commands.request.watchdog import own_watchdog_ms
 from paceline.model.corosync_conf import (
     ClusterConf,
     ConfNode,
@@ -30,6 +31,8 @@ from paceline.ports.node_calls import (
 
 SPARE_S = 2
 """Each further node lengthens Corosync's stall. This leaves room to add two."""
+NOTICED_S_MAX = 20
+"""A quorum device that works votes long before Corosync stops waiting for it."""
 COUNTS_MS_MAX = 60_000
 POLL_MS = 500
 
@@ -57,7 +60,13 @@ def plan_watchdog(site: Site) -> FencingPlan:
         question = "Host of the quorum device, which two nodes need for this"
         find_problem = partial(host_problem, nodes=site.nodes)
         host = ask_value(site.request, "qdevice", question, find_problem=find_problem)
-    timeout_s = partial(_timeout_s, site, has_device=bool(host) or site.has_quorum_device)
+    stall_s = partial(_stall_s, site, has_device=bool(host) or site.has_quorum_device)
+
+    def timeout_s() -> int:
+        if not site.watchdog_fencing_ms:
+            return -(-stall_s() // 2) + SPARE_S
+        own_ms = site.machines[site.access.local].facts.watchdog_ms
+        return min(own_ms or site.watchdog_fencing_ms, site.watchdog_fencing_ms // 2) // 1000
 
     def write_settings() -> None:
         for node, device in devices.items():
@@ -66,17 +75,19 @@ def plan_watchdog(site: Site) -> FencingPlan:
             site.steps.do(description, partial(_write, site, node, lines))
 
     def switch_on() -> None:
+        ports = site.ports
         if not site.watchdog_fencing_ms:  # A copy of the CIB would refuse it.
-            site.steps.run("property", "set", f"stonith-watchdog-timeout={2 * timeout_s()}s")
-        if not site.steps.is_dry_run:
-            _verify(site)
+            _wait_for(site, lambda: [] if own_watchdog_ms(ports) else [site.access.local])
+            # A healthy node that is fenced resets after twice its timeout, and must then be missed.
+            wait_s = 2 * timeout_s() + min(stall_s(), NOTICED_S_MAX)
+            site.steps.run("property", "set", f"stonith-watchdog-timeout={wait_s}s")
+        _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports))))
 
     return FencingPlan(quorum_host=host, before_start=write_settings, after_start=switch_on)
 
 
-def _timeout_s(site: Site, *, has_device: bool) -> int:
-    if site.watchdog_fencing_ms:
-        return site.watchdog_fencing_ms // 2000
+def _stall_s(site: Site, *, has_device: bool) -> int:
+    """Return how long Corosync may deliver nothing after the loss of a node."""
     if site.steps.is_dry_run:  # corosync.conf may not exist yet, so its defaults are assumed.
         nodes = tuple(
             ConfNode(name=n, nodeid=i, addresses=(n,)) for i, n in enumerate(site.nodes, 1)
@@ -85,7 +96,7 @@ def _timeout_s(site: Site, *, has_device: bool) -> int:
         stall_ms = configured_ring_ms(conf) + SYNC_TIMEOUT_MS_DEFAULT * has_device
     else:
         stall_ms = configured_ring_ms(read_cluster_conf(site.ports))
-    return -(-stall_ms // 2000) + SPARE_S
+    return -(-stall_ms // 1000)
 
 
 def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
@@ -102,20 +113,15 @@ def watched_nodes(ports: Ports) -> list[str]:
     return ports.daemon.internals().values.get("watchdogs-that-count", "").split(", ")
 
 
-def _verify(site: Site) -> None:
-    """Only the daemon that has opened a watchdog knows whether it can be relied on."""
-    ports = site.ports
-    deadline_ms = ports.monotonic_ms() + COUNTS_MS_MAX
-    while True:
-        watched = watched_nodes(ports)
-        missing = [node for node in site.targets if node not in watched]
-        if not missing and status_of(ports.cib.read(), ports.now_ms()).has_watchdog_fencing:
-            return
-        if ports.monotonic_ms() >= deadline_ms:
+def _wait_for(site: Site, find_missing: Callable[[], list[str]]) -> None:
+    """Wait until no node is missing. Only a daemon that has opened its watchdog can judge it."""
+    deadline_ms = site.ports.monotonic_ms() + COUNTS_MS_MAX
+    while not site.steps.is_dry_run and (missing := find_missing()):
+        if site.ports.monotonic_ms() >= deadline_ms:
             raise refusal(
                 "watchdog-unfit",
-                f"the watchdog of {', '.join(missing or site.targets)} does not count as fencing: "
-                "it must report its timeout, and keep counting when the daemon dies",
-                advice="  for the reason:  pcs status; pcs doctor",
+                f"the watchdog of {', '.join(missing)} does not count as fencing: it must report "
+                "its timeout, and keep counting when the daemon dies",
+                advice="  run this command again with another --watchdog, or another --fencing",
             )
-        ports.pause(POLL_MS)
+        site.ports.pause(POLL_MS)
