@@ -73,7 +73,12 @@ class MemorySystem:
                     change.path, PathState(kind=PathKind.DIRECTORY, is_empty=True)
                 )
             case RunProgram():
-                return self.run(change)
+                done = self.run(change)
+                if change.argv[:2] == ("systemctl", "disable") and not done.status:
+                    for name in self.units.keys() & change.argv:
+                        runs = self.units[name].is_active and "--now" not in change.argv
+                        self.units[name] = UnitState(is_installed=True, is_active=runs)
+                return done
         return HostChanged()
 
     def write(self, path: str, text: str) -> None:

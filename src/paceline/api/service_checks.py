@@ -8,7 +8,7 @@ check that runs here has a thread. A result is published only when it changes.
 import logging
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
@@ -21,22 +21,19 @@ from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
+from paceline.model.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
 from paceline.model.service_checks import (
-    RESULT_PREFIX,
-    CheckResult,
     Observer,
     ServiceCheck,
-    checking_nodes,
     choose_checkers,
     parse_target,
-    results_in,
     results_of,
     verdict_of,
 )
 from paceline.model.serving import serving_in
-from paceline.model.status import ClusterStatus
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.ports.daemon import Daemon
 
 LOG = logging.getLogger("paceline.api")
@@ -46,6 +43,8 @@ PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
 WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
 
+Holders = Sequence[set[str]]
+"""For each primitive of a resource, the nodes on which it serves."""
 Publish = Callable[[str, CheckResult | None], bool]
 
 
@@ -62,13 +61,16 @@ class _Runner:
         self.check, self._observer, self._publish = check, observer, publish
         self._wake, self._is_stopped = threading.Event(), False
         self._published: CheckResult | None = None
-        self._holders: object = None
+        self._holders: Holders = ()
+        self._is_local = False
         self.thread = threading.Thread(target=self._run, name="check", daemon=True)
-        self.thread.start()
 
-    def follow(self, published: CheckResult | None, holders: object) -> None:
+    def follow(self, published: CheckResult | None, holders: Holders, local: str) -> None:
         """Take what the cluster has from this node; ask at once if the resource has moved."""
         self._published = published
+        self._is_local = any(local in nodes for nodes in holders)
+        if self.thread.ident is None:
+            self.thread.start()
         if holders != self._holders:
             self._holders = holders
             self._wake.set()
@@ -82,7 +84,7 @@ class _Runner:
         while not self._is_stopped:
             self._wake.clear()
             began_ms = _now_ms()
-            problem, is_local = probe(target, check.timeout_ms)
+            problem, is_local = probe(target, check.timeout_ms), self._is_local
             result = observer.see(problem, is_local=is_local, began_ms=began_ms, now_ms=_now_ms())
             if result is not None and result != self._published and not self._is_stopped:
                 self._published = result if self._publish(check.resource, result) else None
@@ -155,10 +157,11 @@ class CheckWatch:
             )
         status = msgspec.convert(answer.status, ClusterStatus)
         local = status.local_node
-        own = results_in(
+        published = results_in(
             pair for node in status.nodes if node.name == local for pair in node.attributes
         )
-        self._assign(status, {resource: found[0] for resource, found in own.items()})
+        own = {each.resource: each for each in published}
+        self._assign(status, own)
         self._stopping = [each for each in self._stopping if each.thread.is_alive()]
         for resource in own.keys() - self._runners.keys():
             self._publish(resource, None)
@@ -170,20 +173,28 @@ class CheckWatch:
             serving.setdefault((base_name(service.resource), service.is_promotion), set()).update(
                 where
             )
-        nodes, results, local = checking_nodes(status), results_of(status), status.local_node
+        local = status.local_node
+        nodes = [
+            node.name
+            for node in status.nodes
+            if node.kind is NodeKind.MEMBER
+            and node.is_online
+            and not node.is_silent
+            and (node.name == local or runs_checks(node.attributes))
+        ]
         mine = {}
         for each in self._checked:
             check = each.check
             holders = [serving.get((part, each.is_promotable), set()) for part in each.parts]
-            seen = [one for one in results.get(check.resource, ()) if one.url == check.url]
+            seen = results_of(status, check)
             if local in choose_checkers(nodes, set().union(*holders), seen, is_up=all(holders)):
                 mine[check.resource] = check, holders, verdict_of(seen)
         self._keep_only({resource: found[0] for resource, found in mine.items()})
         for resource, (check, holders, verdict) in mine.items():
             if resource not in self._runners:
-                observer = Observer(node=local, url=check.url, before=verdict)
+                observer = Observer(node=local, check=check, before=verdict)
                 self._runners[resource] = _Runner(check, observer, self._publish)
-            self._runners[resource].follow(own.get(resource), holders)
+            self._runners[resource].follow(own.get(resource), holders, local)
 
     def _keep_only(self, wanted: Mapping[str, ServiceCheck]) -> None:
         for resource, runner in tuple(self._runners.items()):

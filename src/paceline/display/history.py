@@ -45,7 +45,12 @@ def episode_words(episode: Episode) -> tuple[str, str]:
         if cause.kind != "attribute" or episode.kind == "attribute":
             changes.setdefault(cause.text, []).extend(cause.changes)
     causes = first_few([_with_changes(*each) for each in changes.items()], "; ")
-    results = [first_few(episode.deeds, "; "), *_outage_words(episode), _doubt(episode)]
+    results = [
+        first_few(episode.deeds, "; "),
+        *_outage_words(episode),
+        _client_words(episode),
+        _doubt(episode),
+    ]
     return one_line(causes), one_line("; ".join(filter(None, results)))
 
 
@@ -74,6 +79,14 @@ def _outage_words(episode: Episode) -> Iterator[str]:
             told[NAMED_MAX:] = [f"{len(rest)} more for up to {length_text(_total_ms(rest[0]))}"]
         yield ", ".join(told)
     yield from (f"{first_few(names, ', ')} {text}" for text, names in lasting.items())
+
+
+def _client_words(episode: Episode) -> str:
+    by_resource: dict[str, list[Outage]] = {}
+    for each in episode.client_outages:
+        by_resource.setdefault(each.resource, []).append(each)
+    told = [f"{name} for {length_text(_total_ms(own))}" for name, own in by_resource.items()]
+    return f"clients could not reach {first_few(told, ', ')}" if told else ""
 
 
 def _total_ms(outages: Sequence[Outage]) -> int:
@@ -128,6 +141,15 @@ def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     rows.sort(key=lambda row: row.began_ms)
     outages = episode.outages if is_full else episode.outages[-OUTAGES_MAX:]
     rows += [_Row(each.began_ms, each.ended_ms, "=", outage_text(each)) for each in outages]
+    rows += [
+        _Row(
+            each.began_ms,
+            each.ended_ms,
+            "=",
+            f"{each.resource} down for clients, as seen from {each.node}",
+        )
+        for each in episode.client_outages
+    ]
     whole_ms = max(1, max(row.ended_ms or row.began_ms for row in rows) - episode.began_ms)
     scale = "0" + length_text(whole_ms).rjust(BAR_COLUMNS - 1)
     lines = [f"{'at':>8} {'took':>8}  {scale}"]

@@ -14,15 +14,18 @@ from msgspec.structs import replace
 from paceline.cib.diff.compare import Facts, Thing, differences, things_of
 from paceline.cib.tree import parse_cib
 from paceline.display.dates import length_text
+from paceline.display.services import check_text
 from paceline.foresight.duration import agent_of, task_of, times_of
 from paceline.foresight.outage import outages_by
 from paceline.history import causes
+from paceline.history.client_outages import SAME_INCIDENT_MS_MAX, ClientOutages
 from paceline.history.episode import DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
-from paceline.model.history import HistoryEvent, Outage
+from paceline.model.check_result import CheckResult
+from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
@@ -70,6 +73,10 @@ class HistoryBuilder:
         self._fencings: list[FencingRecord] = []
         """Those that ended in this moment."""
         self._episode: OpenEpisode | None = None
+        self._clients = ClientOutages()
+        self._check_events: dict[str, HistoryEvent] = {}
+        self._last_failover: Episode | None = None
+        """The last episode that ended and had an outage."""
 
     # What is to be stored
 
@@ -156,6 +163,10 @@ class HistoryBuilder:
             self._wanted = (self._now_ms, replan_text(glance.wanted))
         for outage in self._services.follow(change, self._get_gone_ms):
             self._tell_outage(outage)
+        for failure, success in (
+            self._clients.follow(status.checks, self._now_ms) if glance.view else ()
+        ):
+            self._tell_check(failure, success)
         episode = self._episode
         if episode is not None and glance.view:
             episode.had_quorum = status.is_quorate
@@ -167,6 +178,7 @@ class HistoryBuilder:
                 is_cut = has_left and any(each.is_online for each in status.nodes)
                 told = replace(episode.as_value(self._now_ms), is_cut=is_cut)
                 self._pages.episodes[episode.number] = told
+                self._last_failover = told if told.outages else self._last_failover
                 self._episode = None
 
     def _get_gone_ms(self, node: str) -> int:
@@ -335,6 +347,33 @@ class HistoryBuilder:
             self._tell("service-back", text, node=outage.node, resource=outage.resource)
         else:
             self._tell("service-away", f"{name} is down", resource=outage.resource)
+
+    def _tell_check(self, failure: CheckResult, success: CheckResult | None) -> None:
+        """An outage belongs to the failover that ended it; without one it is its own episode."""
+        name, node = failure.resource, failure.node
+        if success is None:
+            text = f"{name} stopped answering clients: {check_text(failure)}"
+            self._tell("check-failed", text, node=node, resource=name)
+            self._check_events[name] = self._pages.events[-1]
+            return
+        # The checking nodes' clocks may differ.
+        ended_ms = max(success.since_ms, failure.since_ms + 1)
+        outage = Outage(resource=name, began_ms=failure.since_ms, ended_ms=ended_ms, node=node)
+        cause, last = self._check_events.pop(name), self._last_failover
+        is_open = self._episode is not None and bool(self._episode.as_value().outages)
+        if (
+            not is_open
+            and last
+            and last.ended_ms >= max(outage.began_ms, self._now_ms - SAME_INCIDENT_MS_MAX)
+        ):
+            last = replace(last, client_outages=(*last.client_outages, outage))
+            self._last_failover = self._pages.episodes[last.number] = last
+        else:
+            episode = self._open()
+            episode.causes += [] if is_open else [cause]
+            episode.client_outages.append(outage)
+        text = f"{name} answers clients again after {length_text(ended_ms - outage.began_ms)}"
+        self._tell("check-recovered", text, node=success.node, resource=name)
 
     # Events
 

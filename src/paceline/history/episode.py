@@ -40,6 +40,7 @@ class OpenEpisode:
         self.number, self._key = number, key
         self.causes: list[HistoryEvent] = []
         self.had_quorum = True
+        self.client_outages: list[Outage] = []
         self._steps: list[Step] = []
         self._flying: dict[str, int] = {}
         self._fencings: dict[str, int] = {}
@@ -172,6 +173,7 @@ class OpenEpisode:
             causes=tuple(self.causes),
             deeds=tuple(_deeds(self._steps)),
             outages=tuple(self._outages.values()),
+            client_outages=tuple(self.client_outages),
             phases=_phases(self._steps),
             steps=tuple(self._steps),
             had_quorum=self.had_quorum,

@@ -11,7 +11,14 @@ from paceline.model.status import ClusterStatus
 
 NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", "probe"
 """Tasks of steps, beside the operations of agents."""
-FAULT_KINDS = ("node-lost", "resource-failed", "fencing-failed", "quorum-lost", "interlock-refused")
+FAULT_KINDS = (
+    "node-lost",
+    "resource-failed",
+    "fencing-failed",
+    "quorum-lost",
+    "interlock-refused",
+    "check-failed",
+)
 """The kinds of events that say that something broke."""
 SIGN_MS = 60_000
 """After so long without a change a daemon writes down that nothing has changed."""
@@ -99,6 +106,8 @@ class Episode(Struct, frozen=True, kw_only=True):
     causes: tuple[HistoryEvent, ...] = ()
     deeds: tuple[str, ...] = ()
     outages: tuple[Outage, ...] = ()
+    client_outages: tuple[Outage, ...] = ()
+    """As end-to-end checks saw them. They have ended, and their `node` is the one that checked."""
     phases: tuple[tuple[str, int], ...] = ()
     steps: tuple[Step, ...] = ()
     had_quorum: bool = True

@@ -1,21 +1,17 @@
 """End-to-end checks: what they ask, which nodes run them, and what their results add up to.
 
 One node that does not run the resource checks it. While anyone reports a failure, all such nodes
-do, so that one node's broken network is not taken for an outage. Each keeps its result in a private
-node attribute: every member sees it, and it causes no new plan. Times are milliseconds since 1970
-by the checking node's clock.
+do, so that one node's broken network is not taken for an outage.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+import re
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-import msgspec
+from paceline.model.check_result import CheckResult
+from paceline.model.status import ClusterStatus
 
-from paceline.model.status import ClusterStatus, NodeKind
-
-RESULT_PREFIX = "paceline-check-"
-"""Followed by the resource's id, this names the attribute that has a node's result."""
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
 INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
 RETRY_MS, RETRYING_MS_MAX = 250, 120_000
@@ -42,6 +38,8 @@ def parse_target(url: str) -> Target:
         raise ValueError(
             "use http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or postgresql://ADDRESS[:PORT]"
         )
+    if not re.fullmatch(r"[\w.:-]+", parts.hostname):
+        raise ValueError("the URL has no valid address or host name")
     if "@" in parts.netloc:
         raise ValueError("a check does not log in: remove the user and password from the URL")
     port = DEFAULT_PORTS[parts.scheme] if parts.port is None else parts.port
@@ -64,47 +62,11 @@ class ServiceCheck:
     fault: str = ""
 
 
-class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What one node has seen since `since_ms`. `problem` is empty while the service answers.
-
-    `is_local` means that the address was on that node, so the request crossed no network.
-    """
-
-    node: str
-    url: str
-    since_ms: int
-    problem: str = ""
-    is_local: bool = False
-
-
-def results_in(attributes: Iterable[tuple[str, str]]) -> dict[str, list[CheckResult]]:
-    """Return the results among node attributes, by resource. Unreadable ones are left out."""
-    found: dict[str, list[CheckResult]] = {}
-    for name, value in attributes:
-        if name.startswith(RESULT_PREFIX):
-            try:
-                result = msgspec.json.decode(value, type=CheckResult)
-            except msgspec.DecodeError:
-                continue
-            found.setdefault(name.removeprefix(RESULT_PREFIX), []).append(result)
-    return found
-
-
-def checking_nodes(status: ClusterStatus) -> tuple[str, ...]:
-    """Return the members that can run checks, by name."""
-    return tuple(
-        node.name
-        for node in status.nodes
-        if node.kind is NodeKind.MEMBER and node.is_online and not node.is_silent
-    )
-
-
-def results_of(status: ClusterStatus) -> dict[str, list[CheckResult]]:
-    """Return the current results in a status that includes private attributes."""
-    nodes = checking_nodes(status)
-    return results_in(
-        pair for node in status.nodes if node.name in nodes for pair in node.attributes
-    )
+def results_of(status: ClusterStatus, check: ServiceCheck) -> list[CheckResult]:
+    """Return the nodes' results of a check. Those for an earlier URL do not count."""
+    return [
+        each for each in status.checks if (each.resource, each.url) == (check.resource, check.url)
+    ]
 
 
 def verdict_of(results: Sequence[CheckResult]) -> CheckResult | None:
@@ -135,9 +97,11 @@ def choose_checkers(
 class Observer:
     """Turns one node's requests into its result. Only two failures in a row are a failure."""
 
-    def __init__(self, *, node: str, url: str, before: CheckResult | None = None) -> None:
+    def __init__(
+        self, *, node: str, check: ServiceCheck, before: CheckResult | None = None
+    ) -> None:
         """`before` is what another node has seen so far: the same result keeps its time."""
-        self._node, self._url, self._before = node, url, before
+        self._node, self._check, self._before = node, check, before
         self._result: CheckResult | None = None
         self._failing_since_ms = 0
 
@@ -154,7 +118,8 @@ class Observer:
                 since_ms = last.since_ms
             self._result = CheckResult(
                 node=self._node,
-                url=self._url,
+                resource=self._check.resource,
+                url=self._check.url,
                 since_ms=since_ms,
                 problem=problem,
                 is_local=is_local,

@@ -13,6 +13,7 @@ from enum import StrEnum
 from msgspec import Struct
 
 from paceline.model.activation import Activation, Refusal
+from paceline.model.check_result import CheckResult
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.node_report import NodeReport
 
@@ -269,5 +270,7 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """What the interlock has refused, until a cleanup of the resource."""
     repetitions: tuple[Repetition, ...] = ()
     """Operations that the plans repeat without progress."""
+    checks: tuple[CheckResult, ...] = ()
+    """The members' results of end-to-end checks. No plan depends on them."""
     reports: tuple[NodeReport, ...] = ()
     """What the members found on their own hosts. Only for commands: no plan depends on it."""

@@ -4,7 +4,17 @@ from paceline.cib.features.acknowledgements import read_acknowledgements
 from paceline.display.overview.situation import situation_of
 from paceline.model.problem import Problem
 from paceline.model.snapshot import Snapshot
-from paceline.problems import cluster, design, failures, fencing, hosts, network, nodes, resources
+from paceline.problems import (
+    checks,
+    cluster,
+    design,
+    failures,
+    fencing,
+    hosts,
+    network,
+    nodes,
+    resources,
+)
 from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
@@ -15,6 +25,7 @@ CHECKS: tuple[Check, ...] = (
     nodes.node_problems,
     failures.failure_problems,
     resources.service_problems,
+    checks.check_problems,
     network.network_problems,
     fencing.fencing_problems,
     hosts.host_problems,

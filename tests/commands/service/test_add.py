@@ -4,10 +4,12 @@ import json
 from pathlib import Path
 
 import pytest
-from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
 from tests.commands.service.hosts_with_servers import DISK, RUNNING, install
 from tests.commands.system_in_memory import MemorySystem
 
+from paceline.commands.request.design import design_of
+from paceline.commands.request.snapshots import cluster_of
 from paceline.ports.host_calls import (
     DiskState,
     HostChanged,
@@ -54,6 +56,11 @@ class Cluster(ExampleCluster):
         return said
 
 
+def mistakes(cluster: Cluster) -> list[str]:
+    snapshot = cluster_of(cluster.replicas.pcs.read(), 0)
+    return [each.title for each in design_of(snapshot, AGENTS).mistakes]
+
+
 @pytest.fixture
 def cluster(tmp_path: Path) -> Cluster:
     return Cluster(tmp_path)
@@ -81,6 +88,34 @@ def test_repeated_add_changes_nothing_and_other_options_are_refused(cluster: Clu
     assert "already configured" in cluster.run(WEB)
     assert (cluster.versions, cluster.changes()) == before
     assert "already exists, with --port 80" in cluster.refused(f"{WEB} --port 81")
+
+
+def test_repeated_add_prepares_a_reinstalled_node(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    del cluster.system("node2").paths[STATUS_PAGE]
+    cluster.system("node2").units["apache2"] = RUNNING
+    cluster.run(WEB)
+    assert cluster.changes("node2")[-2:] == [STATUS_PAGE, "systemctl disable apache2"]
+
+
+@pytest.mark.parametrize("setting", ["maintenance-mode=true", "stonith-enabled=true"])
+def test_nothing_is_taken_over_if_the_cluster_cannot_start_it(
+    cluster: Cluster, setting: str
+) -> None:
+    cluster.run(f"paceline property set {setting} --force")
+    assert "cannot start a service now" in cluster.refused(WEB)
+
+
+def test_service_is_kept_off_remote_nodes(cluster: Cluster) -> None:
+    cluster.run("paceline cluster node add-remote remote1 meta target-role=Stopped")
+    assert "web remote1 score=-INFINITY" in cluster.run(f"{WEB} --dry-run")
+
+
+def test_recipes_pass_the_design_check(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run(f"{NFS} --format xfs")
+    cluster.run("paceline service add unit --unit redis-server --address 192.168.222.40")
+    assert mistakes(cluster) == []
 
 
 def test_add_continues_after_a_step_failed(cluster: Cluster) -> None:
@@ -218,7 +253,10 @@ def test_mount_point_with_files_an_fstab_line_and_other_exports_are_refused(
     cluster.system("node1").paths["/srv/nfs"] = PathState(kind=PathKind.DIRECTORY)
     cluster.system("node2").write("/etc/fstab", f"{DISK} /data xfs defaults 0 0\n")
     cluster.system("node2").write("/etc/exports", "# comment\n/home *(ro)\n")
+    mounted = PathState(kind=PathKind.DIRECTORY, is_mount_point=True)
+    cluster.system("node2").paths["/var/lib/nfs/rpc_pipefs"] = mounted
     said = cluster.refused(f"{NFS} --format xfs")
+    assert "rpc_pipefs is mounted on node2" in said
     assert "/srv/nfs is not empty on node1" in said
     assert "/etc/fstab on node2 mounts" in said
     assert "/etc/exports on node2 has exports" in said
@@ -241,6 +279,13 @@ def test_drbd_is_promoted_before_the_group_and_probed_below_its_device(cluster: 
     said = cluster.run(line)
     assert "device=/dev/drbd0 directory=/srv/nfs fstype=ext4" in said
     assert "+ pcs constraint order promote nfs-drbd-clone then start nfs" in said
+    said = cluster.run(line.removesuffix(" --dry-run"), 1)  # These agents set no promotion score.
+    assert "is configured, but is not running" in said
+    assert "nfs-drbd-clone has no promoted instance" in said
+    assert "Deprecation" not in said
+    assert mistakes(cluster) == []
+    cluster.run("paceline service remove nfs")
+    assert "<primitive" not in cluster.run("paceline cluster cib scope=resources")
     answers["dstate"] = "Inconsistent/UpToDate"
     assert "is Inconsistent/UpToDate on node1" in cluster.run(line, 1)
 

@@ -25,32 +25,29 @@ _UNAVAILABLE = {"57P03": "starting up or shutting down", "53300": "out of connec
 """PostgreSQL's error codes that turn every client away. Any other, as for a login, is an answer."""
 
 
-def probe(target: Target, timeout_ms: int) -> tuple[str, bool]:
-    """Return what is wrong ("" if nothing), and whether the address is on this host."""
-    timeout_s, is_local = timeout_ms / 1000, False
+def probe(target: Target, timeout_ms: int) -> str:
+    """Return what is wrong, or "" if the service answers."""
+    timeout_s = timeout_ms / 1000
     deadline = time.monotonic() + timeout_s
     try:
         link = socket.create_connection((target.host, target.port), min(timeout_s, CONNECT_S_MAX))
     except TimeoutError:
-        return "the connection timed out", False
+        return "the connection timed out"
     except (OSError, UnicodeError) as error:
-        return _reason(error), False
+        return _reason(error)
     try:
         with link:
-            is_local = link.getsockname()[0] == link.getpeername()[0]
             link.settimeout(timeout_s)
             if target.scheme == "https":
                 with _tls().wrap_socket(link, server_hostname=target.host) as secured:
-                    return _ask_http(secured, target, deadline), is_local
+                    return _ask_http(secured, target, deadline)
             if target.scheme == "http":
-                return _ask_http(link, target, deadline), is_local
-            return _ask_postgresql(
-                link, deadline
-            ) if target.scheme == "postgresql" else "", is_local
+                return _ask_http(link, target, deadline)
+            return _ask_postgresql(link, deadline) if target.scheme == "postgresql" else ""
     except TimeoutError:
-        return f"no answer within {timeout_s:g} s", is_local
+        return f"no answer within {timeout_s:g} s"
     except OSError as error:
-        return _reason(error), is_local
+        return _reason(error)
 
 
 def _reason(error: OSError | UnicodeError) -> str:

@@ -222,7 +222,7 @@ def readable_status(
 ) -> ClusterStatus | None:
     """Return what each of the sets of permissions allows to be read; None if that is nothing."""
     if not all(map(is_uniform, permission_sets)):
-        return StatusView(root, status, *permission_sets).readable()
+        return StatusView(root, replace(status, checks=()), *permission_sets).readable()
     is_open = all(may_in_status(root, each, Access.READ) for each in permission_sets)
     return status if is_open else None
 

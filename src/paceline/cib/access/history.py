@@ -89,6 +89,9 @@ class Hidden:
             causes=causes,
             deeds=tuple(each for each in episode.deeds if not self.is_in(each)),
             outages=tuple(one for one in episode.outages if not self.is_in(one.resource, one.node)),
+            client_outages=tuple(
+                one for one in episode.client_outages if not self.is_in(one.resource, one.node)
+            ),
             steps=tuple(map(self._step, episode.steps)),
         )
 

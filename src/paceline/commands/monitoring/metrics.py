@@ -17,6 +17,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.metrics.checks import check_families
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
 from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
@@ -100,6 +101,7 @@ def _collectors(
 def _of_cluster(ports: Ports, read: CibSnapshot, internals: dict[str, str]) -> Iterator[Family]:
     known = gather(ports, read)
     yield from pacemaker_families(known.view, known.snapshot.configuration)
+    yield from check_families(known.snapshot, known.episodes)
     yield from problem_families(find_problems(known))
     yield from daemon_families(internals)
 

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from functools import partial
 
+from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
 from paceline.cib.features.services import read_services, record_of
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
@@ -21,7 +22,7 @@ from paceline.commands.service.state import wait_for_check, wait_until_running
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.services import Service
-from paceline.ports.host_calls import HostInspected, RunProgram
+from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
@@ -31,6 +32,7 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     if job.is_configured:
         request.findings.stop_if_errors()
         request.progress(f"Service '{job.name}' is already configured.")
+        _prepare_new_nodes(job, plan)
     else:
         _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
@@ -100,13 +102,24 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
     job.steps.configure(commands)
 
 
+def _prepare_new_nodes(job: Job, plan: Plan) -> None:
+    """Prepare nodes that joined later. Units are not stopped: the cluster may be running them."""
+    for node, change in plan.changes:
+        job.hosts.change(node, change)
+    for node, host in job.inspect(InspectHost(units=plan.units)).items() if plan.units else ():
+        if enabled := [name for name, unit in host.units.items() if unit.is_enabled]:
+            job.hosts.change(node, RunProgram(argv=("systemctl", "disable", *enabled)))
+
+
 def _bans(job: Job, plan: Plan) -> list[Words]:
     """Keep the service off the other nodes. They need not have its software: no probes there."""
+    root = read_cib(job.ports)
+    remote = (each.name for each in (*remote_nodes(root), *guest_nodes(root)))
+    others = [node for node in (*cluster_names(job.ports), *remote) if node not in job.nodes]
     return [
         ("constraint", "location", "add", f"location-{resource}-{node}", resource, node,
          "score=-INFINITY", "resource-discovery=never")
-        for node in cluster_names(job.ports)
-        if node not in job.nodes
+        for node in others
         for resource in plan.resources
     ]  # fmt: skip
 

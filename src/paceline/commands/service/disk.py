@@ -302,7 +302,7 @@ def disk_commands(job: Job, disk: Disk) -> tuple[Words, ...]:
         "resource", "create", f"{name}-drbd", "ocf:linbit:drbd", f"drbd_resource={disk.drbd}",
         "op", "monitor", "interval=29s", "timeout=20s", "role=Promoted",
         "monitor", "interval=31s", "timeout=20s", "role=Unpromoted",
-        "promotable", "meta", "notify=true", f"clone-max={len(job.nodes)}",
+        "promotable", "meta", "notify=true", f"clone-max={len(job.nodes)}", "--future",
     )  # fmt: skip
     return (
         drbd,

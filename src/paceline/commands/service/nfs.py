@@ -45,6 +45,9 @@ _DROP_IN_TEXT = """\
 [Unit]
 PartOf=nfs-server.service
 """
+_PIPEFS = "/var/lib/nfs/rpc_pipefs"
+_TIMEOUTS = ("op", "start", "timeout=120s", "stop", "timeout=120s")
+"""The agent advises 20 s for a stop of many daemons. A stop that times out gets the node fenced."""
 _RELOAD = RunProgram(argv=("systemctl", "daemon-reload"))
 _TIE_TRACKER = (
     MakeDirectory(path=_DROP_IN.rpartition("/")[0]),
@@ -61,7 +64,11 @@ def plan(job: Job) -> Plan:
     refuse_if_managed(job, ("nfsserver", "nfs-kernel-server"))
     hosts = job.inspect(
         InspectHost(
-            programs=("exportfs", "rpc.nfsd"), files=_EXPORTS, units=("nfsdcld",), with_network=True
+            programs=("exportfs", "rpc.nfsd"),
+            files=_EXPORTS,
+            paths=(_DROP_IN, _PIPEFS),
+            units=("nfsdcld",),
+            with_network=True,
         )
     )
     for node, each in hosts.items():
@@ -99,7 +106,7 @@ def plan(job: Job) -> Plan:
         resources=disks.disk_resources(job, disk),
         commands=(
             *disks.disk_commands(job, disk),
-            create("server", "nfsserver", *server),
+            create("server", "nfsserver", *server, *_TIMEOUTS),
             create("export", "exportfs", *export, f"options={job.answers['export-options']}"),
             create_address(job, "group", name),
             create("notify", "nfsnotify", f"source_host={address}"),
@@ -108,7 +115,12 @@ def plan(job: Job) -> Plan:
         detected={"clients": clients, "directory": disk.directory},
         ports=(PORT,),
         units=("nfs-server",),
-        changes=tuple((node, step) for node in tracking for step in _TIE_TRACKER),
+        changes=tuple(
+            (node, step)
+            for node in tracking
+            if not (job.is_configured and _DROP_IN in hosts[node].paths)
+            for step in _TIE_TRACKER
+        ),
         prepare=prepare,
         notes=(f"To mount it on a client in {clients}: mount -t nfs4 {host}:/ /mnt",),
     )
@@ -122,6 +134,14 @@ def _check_node(job: Job, node: str, host: HostInspected) -> None:
             "suse": "nfs-kernel-server",
         }
         report_missing(job, node, host, "the NFS server", **packages)
+    is_covered = _PIPEFS in host.paths and host.paths[_PIPEFS].is_mount_point
+    if is_covered and host.family == "debian" and not job.is_configured:
+        # With Debian's init script the agent mounts over it, and then fails every stop.
+        job.error(
+            "pipefs-in-the-way",
+            f"{_PIPEFS} is mounted on {node}, so the agent could not stop the NFS server",
+            "Set pipefs-directory=/run/rpc_pipefs under [general] in /etc/nfs.conf, and reboot.",
+        )
     for path, state in host.paths.items():
         if re.search(r"^\s*[^#\s]", state.text, re.MULTILINE):
             job.error(

@@ -5,18 +5,24 @@ from ipaddress import ip_address, ip_interface
 
 from paceline.cib.features.services import primitives_in
 from paceline.cib.parse.document import read_configuration
+from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.edit import read_cib
 from paceline.commands.service.recipe import Job, Plan, address_of, report_missing
+from paceline.display.problems import advice_text
 from paceline.model.configuration import Primitive
+from paceline.model.problem import flattened
 from paceline.ports.host_calls import HostInspected, InspectHost
+from paceline.problems.finder import find_problems
 
 AGENT_FOLDER = "/usr/lib/ocf/resource.d"
+_STARTS_NOTHING = ("no-quorum", "no-fence-device", "maintenance-mode", "stop-all-resources")
 _AGENT_PACKAGES = {"heartbeat": "resource-agents", "linbit": "drbd-utils"}
 
 
 def check_nodes(job: Job, plan: Plan) -> dict[str, HostInspected]:
     """Record all that would keep the plan from working, and return what was seen of the nodes."""
     refuse_if_managed(job, plan.units)
+    _check_cluster(job)
     agents = _agent_paths(plan)
     hosts = job.inspect(InspectHost(programs=tuple(agents), units=plan.units, with_network=True))
     for node, host in hosts.items():
@@ -57,6 +63,15 @@ def parameter_of(primitive: Primitive, name: str) -> str:
     """Return a parameter's first value, or ""."""
     pairs = (pair for each in primitive.parameters for pair in each.pairs)
     return next((value for key, value in pairs if key == name), "")
+
+
+def _check_cluster(job: Job) -> None:
+    """A unit that is taken over would stay down in a cluster that starts nothing."""
+    known = gather(job.ports, job.ports.cib.read(), Depth.STATUS)
+    for problem in flattened(find_problems(known)):
+        if problem.code in _STARTS_NOTHING:
+            message = f"the cluster cannot start a service now: {problem.title}"
+            job.error(problem.code, message, advice_text(problem))
 
 
 def _agent_paths(plan: Plan) -> dict[str, tuple[str, str]]:

@@ -92,7 +92,9 @@ class Plan:
     3. `changes` are made, each on its node, and then `prepare` runs. Both are repeated after an
        interruption, so they must skip what is done.
     4. `commands` are applied as one change, with the record of the service and its check.
-    5. Once all `resources` run, `finish` runs. Only this step is repeated for a configured service.
+    5. Once all `resources` run, `finish` runs.
+
+    For a configured service, `changes` are made again, for new nodes, and `finish` runs.
 
     `resources` are the top-level ids that `commands` create, main one first. `check` is the
     end-to-end check, such as `http://192.168.222.30:80/`, `tcp://...` or `postgresql://...`.

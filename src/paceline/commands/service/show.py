@@ -18,14 +18,14 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import NODES
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job, unknown_service
-from paceline.commands.service.state import read_results
 from paceline.display.dates import length_text
 from paceline.display.services import check_text, is_disabled, serving_nodes
 from paceline.display.status.view import view_of
+from paceline.model.check_result import CheckResult
 from paceline.model.json import Json
 from paceline.model.plan import Agent
 from paceline.model.rights import Right
-from paceline.model.service_checks import CheckResult, ServiceCheck, verdict_of
+from paceline.model.service_checks import ServiceCheck, results_of, verdict_of
 from paceline.model.services import Service
 
 
@@ -54,7 +54,6 @@ def _read(ports: Ports) -> dict[str, _Shown]:
     cluster = cluster_of(ports.cib.read(), ports.now_ms())
     view, configuration = view_of(cluster, updated_ms=ports.now_ms()), cluster.configuration
     services, checks = read_services(configuration), read_checks(configuration)
-    results = read_results(ports) if checks else {}
     taken = {*services, *(each.resources[0] for each in services.values())}
     for name in checks.keys() - taken:
         services[name] = Service(name=name, kind="", resources=(name,), answers={})
@@ -69,7 +68,7 @@ def _read(ports: Ports) -> dict[str, _Shown]:
             nodes=nodes,
             primitives=tuple((each.id, _agent_name(each.agent)) for each in primitives_in(own)),
             check=check,
-            results=[each for each in results.get(main, ()) if check and each.url == check.url],
+            results=results_of(cluster.status, check) if check else (),
         )
     return found
 

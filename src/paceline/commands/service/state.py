@@ -2,26 +2,20 @@
 
 from collections.abc import Sequence
 
-from paceline.commands.request.contract import Ports
-from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.problems.gather import gather
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
 from paceline.commands.service.recipe import Job
+from paceline.display.problems import problem_line
 from paceline.display.services import check_text, serving_nodes
 from paceline.model.errors import refusal
-from paceline.model.service_checks import CheckResult, results_of, verdict_of
-from paceline.model.status import ClusterStatus
+from paceline.model.problem import ServiceState
+from paceline.model.service_checks import verdict_of
+from paceline.problems.finder import find_problems
 
 CHECK_WAIT_MS_MAX = 15_000
 """The API services notice a new check within two seconds; the rest is for a loaded machine."""
 CHECK_POLL_MS = 300
-
-
-def read_results(ports: Ports) -> dict[str, list[CheckResult]]:
-    """Return the results of all checks by resource. Raises UnreachableError."""
-    from msgspec import convert
-
-    answer = ports.daemon.state("status", with_private=True)
-    return results_of(convert(answer.status, ClusterStatus)) if answer.status else {}
 
 
 def wait_until_running(job: Job, resources: Sequence[str]) -> str:
@@ -34,11 +28,20 @@ def wait_until_running(job: Job, resources: Sequence[str]) -> str:
     answer = wait_until_idle(request, ports, wait_limit_ms(request), lambda: bool(nodes()))
     if found := nodes():
         return f"Service '{job.name}' is running on {', '.join(found)}."
+    causes = "".join(
+        f"\n  {problem_line(problem)}"
+        for problem in find_problems(gather(ports, ports.cib.read()))
+        if any(
+            each.service in resources and each.state is not ServiceState.AT_RISK
+            for each in problem.affected
+        )
+    )
     raise refusal(
         "service-not-running",
         f"service '{job.name}' is configured, but is not running"
-        + ("" if answer.is_ok else f": {answer.message}"),
-        advice=f"  To see the cause and the fix: {request.program} overview\n"
+        + ("" if answer.is_ok else f": {answer.message}")
+        + causes,
+        advice=f"  To see the details and the fix: {request.program} overview\n"
         f"  To undo it: {request.program} service remove {job.name}",
     )
 
@@ -49,7 +52,8 @@ def wait_for_check(job: Job, resource: str) -> str:
     deadline_ms = ports.monotonic_ms() + CHECK_WAIT_MS_MAX
     with job.request.waits.saying("The end-to-end check has not passed yet."):
         while True:
-            verdict = verdict_of(read_results(ports).get(resource, ()))
+            results = status_of(ports.cib.read(), ports.now_ms()).checks
+            verdict = verdict_of([each for each in results if each.resource == resource])
             if verdict is not None and not verdict.problem:
                 return f"End-to-end check: {check_text(verdict)}."
             if ports.monotonic_ms() >= deadline_ms:

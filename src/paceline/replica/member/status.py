@@ -7,6 +7,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation
+from paceline.model.check_result import CheckResult, results_in, runs_checks
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plan import ActionKind
@@ -112,7 +113,16 @@ def read_status(
         behind=behind,
         refusals=state.refusals.value,
         repetitions=repetitions,
+        checks=tuple(result for node in members for result in _check_results(state, node)),
     )
+
+
+def _check_results(state: State, node: NodeStatus) -> list[CheckResult]:
+    """Return a member's results, unless nothing there keeps them up to date."""
+    # They are public attributes while a member of an earlier release is present.
+    attributes = (*(state.private_attributes.get(node.name) or ()), *node.attributes)
+    results = results_in(attributes) if node.is_online and not node.is_silent else []
+    return results if results and runs_checks(attributes) else []
 
 
 def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatus:

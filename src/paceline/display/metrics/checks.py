@@ -1,0 +1,34 @@
+"""Metrics of the end-to-end checks."""
+
+from collections.abc import Iterator, Sequence
+
+from paceline.cib.features.services import read_checked
+from paceline.display.metrics.families import Family, gauge
+from paceline.model.history import Episode
+from paceline.model.service_checks import results_of, verdict_of
+from paceline.model.snapshot import Snapshot
+
+
+def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[Family]:
+    """Yield each check's state and last outage. `episodes` come newest last."""
+    verdicts = [
+        verdict
+        for each in read_checked(cluster.configuration)
+        if (verdict := verdict_of(results_of(cluster.status, each.check)))
+    ]
+    yield gauge(
+        "paceline_check_up",
+        "1 if the end-to-end check of the resource passes.",
+        (({"resource": each.resource}, not each.problem) for each in verdicts),
+    )
+    yield gauge(
+        "paceline_check_change_timestamp_seconds",
+        "Time since when the end-to-end check has passed, or failed.",
+        (({"resource": each.resource}, each.since_ms / 1000) for each in verdicts),
+    )
+    last = {one.resource: one for each in episodes for one in each.client_outages}
+    yield gauge(
+        "paceline_check_last_outage_seconds",
+        "Duration of the last outage that the end-to-end check saw.",
+        (({"resource": name}, (one.ended_ms - one.began_ms) / 1000) for name, one in last.items()),
+    )

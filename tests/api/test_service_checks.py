@@ -1,0 +1,170 @@
+"""End-to-end checks: the probes, who runs them, and what their results become."""
+
+import json
+import socket
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import msgspec
+import pytest
+from tests.commands.examples.example_cluster import ExampleCluster
+
+from paceline.adapters.clients.service_probe import probe
+from paceline.model.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service_checks import Observer, ServiceCheck, choose_checkers, parse_target
+
+URL = "http://192.0.2.10/"
+NODES = ("a", "b", "c")
+
+
+@contextmanager
+def server(answer: bytes | None) -> Iterator[int]:
+    """Answer one request on loopback; with None, stay silent."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+
+        def serve() -> None:
+            with listener.accept()[0] as link:
+                link.recv(4096)
+                link.sendall(answer)
+
+        if answer is not None:
+            threading.Thread(target=serve, daemon=True).start()
+        yield listener.getsockname()[1]
+
+
+def postgresql_error(code: str) -> bytes:
+    fields = f"SFATAL\0C{code}\0Mtext\0\0".encode()
+    return b"E" + (len(fields) + 4).to_bytes(4) + fields
+
+
+@pytest.mark.parametrize(
+    ("scheme", "answer", "problem"),
+    [
+        ("http", b"HTTP/1.1 200 OK\r\n\r\n", ""),
+        ("http", b"HTTP/1.0 403 Forbidden\r\n\r\n", ""),
+        ("http", b"HTTP/1.1 503 Service Unavailable\r\n\r\n", "HTTP status 503"),
+        ("http", b"SSH-2.0-OpenSSH\r\n", "the answer is not HTTP"),
+        ("http", b"", "the connection was closed without an answer"),
+        ("https", b"HTTP/1.1 400 Bad Request\r\n\r\n", "the TLS handshake failed"),
+        ("tcp", None, ""),
+        ("postgresql", b"R\0\0\0\x08\0\0\0\x03", ""),
+        ("postgresql", postgresql_error("28000"), ""),
+        ("postgresql", postgresql_error("57P03"), "PostgreSQL is starting up or shutting down"),
+        ("postgresql", b"HTTP/1.1 400 Bad Request\r\n", "the answer is not PostgreSQL's"),
+    ],
+)
+def test_probe_judges_the_answer(scheme: str, answer: bytes | None, problem: str) -> None:
+    with server(answer) as port:
+        assert probe(parse_target(f"{scheme}://127.0.0.1:{port}"), 60_000) == problem
+
+
+def test_silent_server_and_closed_port_fail() -> None:
+    with server(None) as port:
+        assert probe(parse_target(f"http://127.0.0.1:{port}"), 200) == "no answer within 0.2 s"
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        target = parse_target(f"tcp://127.0.0.1:{unused.getsockname()[1]}")
+        assert probe(target, 1000) == "connection refused"
+
+
+def result(node: str, problem: str = "", since_ms: int = 1) -> CheckResult:
+    return CheckResult(resource="website", node=node, url=URL, since_ms=since_ms, problem=problem)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "holders", "results", "checkers"),
+    [
+        (NODES, "a", [], "b"),
+        (("a",), "a", [], "a"),
+        (NODES, "", [], ""),
+        (NODES, "", [result("a")], "a"),
+        (NODES, "a", [result("b", "refused")], "bc"),
+        (NODES, "b", [result("b", "refused")], "abc"),
+        (NODES, "b", [result("b")], "ab"),
+        (NODES, "b", [result("a"), result("b")], "a"),
+    ],
+)
+def test_one_other_node_checks_and_all_do_after_a_failure(
+    nodes, holders, results, checkers
+) -> None:
+    assert choose_checkers(nodes, set(holders), results, is_up=bool(holders)) == set(checkers)
+
+
+def test_one_failed_request_is_ignored_and_two_count_from_the_first() -> None:
+    observer = Observer(node="a", check=ServiceCheck(resource="website", url=URL))
+    seen = [
+        observer.see(problem, is_local=False, began_ms=at, now_ms=at + 1)
+        for at, problem in ((10, ""), (20, "x"), (30, ""), (40, "x"), (50, "x"), (60, ""))
+    ]
+    assert seen == [*[result("a", "", 11)] * 4, result("a", "x", 40), result("a", "", 61)]
+
+
+def test_new_checker_keeps_the_beginning_of_an_outage() -> None:
+    check = ServiceCheck(resource="website", url=URL)
+    observer = Observer(node="b", check=check, before=result("a", "x", 5))
+    assert observer.see("x", is_local=False, began_ms=70, now_ms=71) is None
+    assert observer.see("x", is_local=False, began_ms=80, now_ms=81) == result("b", "x", 5)
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> ExampleCluster:
+    cluster = ExampleCluster(tmp_path)
+    cluster.run(f"paceline service check add website {URL}")
+    return cluster
+
+
+def publish(cluster: ExampleCluster, node: str, problem: str = "") -> None:
+    text = msgspec.json.encode(result(node, problem, cluster.replicas.wall_ms)).decode()
+    assert cluster.set_attributes({f"{RESULT_PREFIX}website": text}, node=node, private=True).is_ok
+
+
+def concerns(cluster: ExampleCluster) -> dict[str, str]:
+    found = cluster.replicas.pcs("overview --json")[1]
+    return {x["code"]: x["what"] for x in json.loads(found)["concerns"] if "check" in x["code"]}
+
+
+def test_failure_is_an_outage_that_moves_nothing_and_enters_the_history(
+    cluster: ExampleCluster,
+) -> None:
+    before = cluster.run("paceline status resources")
+    began_ms = cluster.replicas.wall_ms
+    publish(cluster, "node2", "HTTP status 503")
+    assert concerns(cluster)["check-failed"].startswith("website is DOWN")
+    assert 'paceline_check_up{resource="website"} 0' in cluster.run("paceline monitoring metrics")
+    cluster.replicas.tick(30_000)
+    length_ms = cluster.replicas.wall_ms - began_ms
+    publish(cluster, "node2")
+    assert concerns(cluster) == {}
+    assert cluster.run("paceline status resources") == before
+    assert "clients could not reach website for" in cluster.run("paceline history")
+    metric = f'paceline_check_last_outage_seconds{{resource="website"}} {length_ms / 1000:g}'
+    assert metric in cluster.run("paceline monitoring metrics")
+
+
+def test_downtime_of_a_failover_is_added_to_that_incident(cluster: ExampleCluster) -> None:
+    publish(cluster, "node2", "connection refused")
+    cluster.run("paceline resource move website")
+    publish(cluster, "node2")
+    episodes = cluster.replicas.past("node1").episodes(limit=10)
+    (episode,) = (each for each in episodes if each.client_outages)
+    assert {each.resource for each in episode.outages} == {"vip", "web"}
+
+
+def test_failure_from_one_node_only_is_a_warning(cluster: ExampleCluster) -> None:
+    publish(cluster, "node2", "no route to host")
+    publish(cluster, "node3")
+    cluster.replicas.tick(11_000)
+    assert list(concerns(cluster)) == ["check-partly-failed"]
+
+
+def test_result_of_a_lost_node_does_not_count(cluster: ExampleCluster) -> None:
+    publish(cluster, "node3", "no route to host")
+    cluster.lose("node3")
+    assert cluster.state("status").status["checks"] == []
+
+
+def test_check_that_was_broken_by_hand_is_reported(cluster: ExampleCluster) -> None:
+    cluster.run("paceline resource meta website paceline-check=ftp://192.0.2.10")
+    assert list(concerns(cluster)) == ["check-invalid"]

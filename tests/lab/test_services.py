@@ -1,0 +1,117 @@
+"""`paceline service` on nodes with a real systemd, the real servers and the unchanged agents."""
+
+import json
+from collections.abc import Iterator
+
+import pytest
+from real_things import need_programs
+from two_systemd_nodes import ADDRESS, INSTALL, run, two_nodes, wait_for
+
+from paceline.lab.systemd_node import SystemdNode
+from paceline.lab.webserver import httpd_conf
+
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
+
+Nodes = tuple[SystemdNode, SystemdNode]
+PREPARE = f"""set -e
+mkdir -p /var/www/html /etc/httpd/conf /run/httpd /var/log/httpd /var/log/nginx /var/lib/nginx
+echo "<html>served by $(hostname)</html>" >/var/www/html/index.html
+ln -sfn /usr/lib/apache2/modules /etc/httpd/modules
+cat >/etc/httpd/conf/httpd.conf <<'END'
+{httpd_conf(server_name="localhost", user="www-data", group="www-data")}
+END
+cat >/etc/systemd/system/pages.service <<END
+[Service]
+ExecStart=/usr/bin/python3 -m http.server -d /var/www/html 80
+[Install]
+WantedBy=multi-user.target
+END
+{INSTALL}
+echo hacluster:secret | chpasswd
+systemctl start paceline-api
+"""
+HAPROXY = """cat >/etc/haproxy/haproxy.cfg <<END
+frontend web
+    mode http
+    timeout client 10s
+    bind :80
+    http-request return status 200 content-type text/plain string "served by $(hostname)"
+END"""
+FETCH = f"curl -s --noproxy '*' -m 5 http://{ADDRESS}/"
+SHOW = "paceline service show shop"
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nodes]:
+    need_programs("/usr/sbin/apache2", "/usr/sbin/nginx")
+    with two_nodes(tmp_path_factory) as (one, two):
+        for node in (one, two):
+            run(node, PREPARE)
+        run(one, "paceline host auth worker1 worker2 -u hacluster -p secret")
+        run(one, "paceline cluster setup web worker1 worker2 --start --wait")
+        run(one, "paceline property set stonith-enabled=false")
+        yield one, two
+
+
+def add(nodes: Nodes, words: str) -> Nodes:
+    """Add the service `shop`; return the node that runs it and the other one."""
+    print(run(nodes[0], f"paceline service add {words} shop --address {ADDRESS}/24 --take-over"))
+    (name,) = json.loads(run(nodes[0], f"{SHOW} --json"))["nodes"]
+    holder, other = nodes if name == nodes[0].name else nodes[::-1]
+    wait_for(holder, SHOW, f"answers from {other.name}")
+    assert f"served by {name}" in run(other, FETCH)
+    return holder, other
+
+
+def fail_over_and_remove(holder: SystemdNode, other: SystemdNode) -> None:
+    run(holder, f"paceline node standby {holder.name} --wait")
+    wait_for(holder, FETCH, f"served by {other.name}")
+    wait_for(holder, SHOW, f"answers from {holder.name}")
+    assert "Failed" not in run(holder, "crm_mon -1")
+    run(holder, f"paceline service remove shop; paceline node unstandby {holder.name}")
+    assert other.run(FETCH.replace(ADDRESS, "localhost")).returncode == 7
+
+
+def test_nginx_is_taken_over_and_its_check_sees_what_the_monitor_cannot(nodes: Nodes) -> None:
+    for node in nodes:
+        run(node, "systemctl enable --now nginx")
+    taken = nodes[0].run(f"paceline service add web shop --address {ADDRESS}")
+    assert "nginx is running or enabled outside the cluster on worker1, worker2" in taken.stderr
+    holder, other = add(nodes, "web")
+    assert other.run("systemctl is-enabled nginx").stdout == "disabled\n"
+
+    rule = f"add rule inet f in ip daddr {ADDRESS} tcp dport 80 drop"
+    chain = "add chain inet f in { type filter hook input priority 0; }"
+    run(holder, f"nft 'add table inet f; {chain}; {rule}'")
+    wait_for(holder, SHOW, f"fails from {other.name} (the connection timed out)")
+    assert f"running on {holder.name}" in run(holder, SHOW)
+    assert "shop is DOWN" in holder.run("paceline overview").stdout
+    assert "end-to-end check fails" in " ".join(run(holder, "paceline status").split())
+    assert 'paceline_check_up{resource="shop"} 0' in run(holder, "paceline monitoring metrics")
+    run(holder, "nft delete table inet f")
+    wait_for(holder, "paceline history | xargs", "clients could not reach shop for")
+
+    run(other, "systemctl stop paceline-api")
+    wait_for(holder, SHOW, f"answers from {holder.name}, which runs it")
+    run(other, "systemctl start paceline-api")
+    wait_for(holder, SHOW, f"answers from {other.name}")
+    fail_over_and_remove(holder, other)
+
+
+def test_apache_gets_its_status_page_and_fails_over(nodes: Nodes) -> None:
+    holder, other = add(nodes, "web --server apache")
+    assert "Apache Server Status" not in run(other, f"{FETCH}server-status")
+    fail_over_and_remove(holder, other)
+
+
+@pytest.mark.extra
+def test_haproxy_fails_over(nodes: Nodes) -> None:
+    need_programs("/usr/sbin/haproxy")
+    for node in nodes:
+        run(node, HAPROXY)
+    fail_over_and_remove(*add(nodes, "web --server haproxy"))
+
+
+def test_unit_fails_over(nodes: Nodes) -> None:
+    run(nodes[1], "systemctl enable --now pages")
+    fail_over_and_remove(*add(nodes, "unit --unit pages --port 80"))
