@@ -82,6 +82,7 @@ nav:
           - guide/monitoring.md
           - guide/web-ui.md
       - Larger setups:
+          - guide/services.md
           - guide/shared-storage.md
           - guide/postgresql.md
           - guide/multi-site.md
@@ -134,6 +135,7 @@ nav:
           - internals/adr/0017-page-and-terminal-run-commands.md
           - internals/adr/0018-the-past-as-changes-of-state.md
           - internals/adr/0019-activation-records-and-the-interlock.md
+      - internals/recipes.md
       - internals/simulator.md
       - internals/campaign.md
       - internals/mutations.md

@@ -78,6 +78,8 @@ class MemorySystem:
                     for name in self.units.keys() & change.argv:
                         runs = self.units[name].is_active and "--now" not in change.argv
                         self.units[name] = UnitState(is_installed=True, is_active=runs)
+                        held = (each for each in self.listeners if runs or each.program != name)
+                        self.listeners = tuple(held)
                 return done
         return HostChanged()
 
