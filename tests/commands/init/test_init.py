@@ -1,5 +1,6 @@
 """`paceline init` on hosts in memory, with real commands, replicas and agent metadata."""
 
+import dataclasses
 import shlex
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from tests.commands.quorum_reports import report
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.run import Session, run_words
+from paceline.commands.init.fencing.kinds import POWER_KINDS
 from paceline.ports.node_calls import FileName, Service
 from paceline.ports.setup_calls import Disk, Plug
 
@@ -217,6 +219,20 @@ def test_vmware_guests_get_one_device_and_an_added_guest_needs_no_answer(bare):
         r"'pcmk_host_map=node1:vm\ node1;node2:vm\ node2;node4:vm\ node4'",
         "pcs stonith update fence-vmware pcmk_delay_base=",
     ]
+
+
+@pytest.mark.parametrize("method", ["redfish", "vmware", "libvirt", "proxmox"])
+def test_installed_agent_accepts_the_parameters(bare, method):
+    bare.make_guests()
+    bare(f"{VMWARE} --fencing {method}")
+    assert f"type={POWER_KINDS[method].agent}" in bare("stonith config")
+
+
+def test_parameter_that_the_agent_lacks_is_found_before_the_setup(bare, monkeypatch):
+    kind = dataclasses.replace(POWER_KINDS["ipmi"], parameters=(("too_new", "1"),))
+    monkeypatch.setitem(POWER_KINDS, "ipmi", kind)
+    assert "too_new" in bare(IPMI, 1)
+    assert not bare.has_cluster
 
 
 def test_swapped_plugs_are_refused(bare):

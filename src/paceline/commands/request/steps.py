@@ -149,6 +149,10 @@ class Steps:
         """Raise InvalidRequestError if `configure` would refuse these commands. It is silent."""
         self._play(commands, self._dry_document or self._ports.cib.read().document, warns=False)
 
+    def check(self, words: Sequence[str], document: bytes) -> None:
+        """Try a command silently on a copy of this CIB. Raises InvalidRequestError if it fails."""
+        self._play([words], document, warns=False)
+
     def do(self, description: str, action: Callable[[], object]) -> None:
         """Print and do a step that is no pcs command: `worker2: systemctl disable apache2`."""
         self._request.progress(f"+ {description}")

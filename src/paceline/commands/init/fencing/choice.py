@@ -6,6 +6,7 @@ from dataclasses import replace
 from paceline.cib.fencing.devices import levels_for, read_devices
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
+from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
 from paceline.commands.init.fencing.power import plan_power
@@ -82,6 +83,9 @@ def plan_fencing(site: Site, *, is_enabled: bool) -> tuple[FencingPlan, list[Wor
         plan = plan_power(site, method, POWER_KINDS[method])
     else:
         plan = plan_sbd(site) if method == "sbd" else plan_watchdog(site)
+    for words in plan.commands:
+        if words[:2] == ("stonith", "create"):  # The agent's releases differ in their parameters.
+            site.steps.check(words, EMPTY_CIB)
     return plan, [("property", "set", "stonith-enabled=true")] * (not is_enabled)
 
 

@@ -51,7 +51,8 @@ POWER_KINDS: Mapping[str, PowerKind] = {
     ),
     "proxmox": PowerKind(
         agent=PowerAgent.PROXMOX, device="Proxmox VE host", user="root@pam", is_central=True,
-        parameters=(("pve_node_auto", "1"),), options=("fence-plug", "fence-insecure"),
+        parameters=(("pve_node_auto", "1"), ("vmtype", "qemu")),
+        options=("fence-plug", "fence-insecure"),
     ),
 }  # fmt: skip
 
