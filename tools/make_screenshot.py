@@ -52,6 +52,7 @@ def main() -> None:
             lab.crash("worker2")
             page.sees("#nodes [aria-label=worker1]", "WebServer.*started")
             page.sees("#nodes [aria-label=worker2]", "online.*fence-worker1.*started")
+            lab.nodes[0].shell("pcs stonith history cleanup worker2").check()
             page.sees("#verdict", "No problems found")
             page.sees(".happening", "worker2 was lost.*down for")
             page.sees(".happening", "worker2 joined.*started fence-worker1")

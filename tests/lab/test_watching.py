@@ -93,6 +93,12 @@ def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
     return command
 
 
+def forget_fencing(lab: Lab, page: Browser) -> None:
+    page.sees("#verdict", "worker2 was fenced on .*has rejoined.*2 of 2 nodes online")
+    run(lab, "pcs stonith history cleanup worker2")
+    page.sees("#verdict", WELL)
+
+
 def test_page_shows_what_runs_where_and_moves_it(shop: Lab, page: Browser) -> None:
     page.sees(column("worker2"), "Shop.*Address.*started.*Web.*started")
     page.sees("#inactive", "Backup.*disabled")
@@ -156,7 +162,7 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     page.look_like(1200, 800, "dark")
     shop.mend_power("worker2")
     page.sees(column("worker1"), "Address.*started.*Web.*started.*Database.*\npromoted")
-    page.sees("#verdict", f"{WELL}.*2 of 2 nodes online")
+    forget_fencing(shop, page)
     page.sees(".happening", "worker2 was lost.*fenced.*Web.*down for")
     page.picture("afterwards")
     page.click(".happening", "worker2 was lost")
@@ -186,14 +192,14 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     page.sees("#verdict", WELL)
     boots = dict(shop.state.boots)["worker2"]
     assert do(page, "worker2", "Fence", "Fence") == "pcs stonith fence worker2"
-    page.sees("#verdict", WELL)
+    forget_fencing(shop, page)
     assert dict(shop.state.boots)["worker2"] == boots + 1
 
 
 @pytest.mark.long
 def test_agents_words_are_shown_and_stay_text(shop: Lab, page: Browser) -> None:
     run(shop, f"pcs resource create Odd ocf:heartbeat:IPaddr2 'ip={HOSTILE}' passwd=hush --force")
-    page.sees("#picture", "Odd is DOWN.*since.*pcs resource cleanup Odd")
+    page.sees("#picture", f"Odd is DOWN.*{re.escape(HOSTILE)}.*pcs resource update Odd")
     page.picture("failed")
     page.click(".concern button", "^Odd")
     shown = page.sees("#detail", f"OPERATIONS.*Odd on worker.*SETTINGS.*{re.escape(HOSTILE)}")

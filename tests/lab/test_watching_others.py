@@ -41,7 +41,7 @@ def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
         page.sees(f"#nodes [aria-label={lost}]", "WebService.*started")
         fail_over(scene)
         page.sees(f"#nodes [aria-label={left}]", "WebService.*started")
-        page.sees("#verdict", "No problems found.*fencing enabled")
+        page.sees("#picture", f"{lost} was fenced on .*has rejoined")
         page.sees(".happening", f"{lost} was lost.*fenced")
         page.picture("demo")
         page.look_like(1200, 800, "dark")
