@@ -23,7 +23,7 @@ _DISK_PARAMETERS = ("device", "vgname", "volgrpname", "raiddev")
 
 def correct(case: Case, name: str, *, lead: str = "Correct") -> Remedy:
     """Return the advice to give a parameter another value."""
-    return Remedy(text=f"{lead} the parameter: {case.command('update', f'{name}=...')}")
+    return Remedy(text=f"{lead} the parameter: {case.command('update', f'{name}=VALUE')}")
 
 
 def _fix(case: Case, text: str, parameter: str = "") -> tuple[Remedy, ...]:
@@ -75,6 +75,9 @@ def _missing_program(case: Case) -> Advice:
 def _missing_file(case: Case) -> Advice:
     path = case.path
     what, name = _named(case, path)
+    if path.count("/") > 1 and re.search("creat|touch|writ", case.line.replace(path, "")):
+        cause = f"the directory for {what} does not exist on {case.where}"
+        return cause, _fix(case, f"create or mount {path.rpartition('/')[0]}", name)
     cause = f"{what or 'a file'} does not exist on {case.where}"
     if name and len(case.nodes) > 1:  # What no node has is more likely a typing error.
         create = Remedy(text=f"Or create {path} on {case.where}")
@@ -180,7 +183,7 @@ def _bad_file_system(case: Case) -> Advice:
     how = f" with {' '.join(settings)}" if settings else ""
     text = (
         f"See what is on the device (blkid on {case.nodes[0]}), and correct the parameters:"
-        f" {case.command('update')} fstype=... options=..."
+        f" {case.command('update')} fstype=TYPE options=OPTIONS"
     )
     cause = f"{device} cannot be mounted{how}: wrong file system type or option, or no file system"
     return cause, (Remedy(text=text),)
@@ -261,7 +264,8 @@ def _timeout_ms(configured: str, exec_ms: int) -> int:
 
 
 def _process_died(case: Case) -> Advice:
-    return f"it died or was stopped outside the cluster on {case.where}", ()
+    other = "stopped working" if case.failure.rc == 1 else "was stopped outside the cluster"
+    return f"it died or {other} on {case.where}", ()
 
 
 def _unknown(case: Case) -> Advice:

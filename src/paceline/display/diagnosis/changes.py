@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from paceline.display.changes import change_sentence, undo_remedies
+from paceline.display.changes import change_sentence, change_summary, undo_remedies
 from paceline.display.diagnosis.case import Case
 from paceline.model.config_change import ConfigChange
 from paceline.model.diagnosis import Diagnosis
@@ -15,6 +15,9 @@ def with_change(
     if change is None:
         return found
     undo = list(undo_remedies(change))
+    if undo and not all(each.undo for each in change.things):
+        text = f"Undo the change ({change_summary(change)}) from this node's checkpoint"
+        undo = [replace(undo[0], text=text)]
     values = (value for thing in change.things for value in thing.values)
     if undo and all(each.path.startswith("op ") for each in values):
         # The cluster tries again by itself only after a parameter has changed.

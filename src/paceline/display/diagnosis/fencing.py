@@ -94,17 +94,17 @@ def device_advice(
     address = parameters.get("ip") or parameters.get("ipaddr") or "the device"
     update = case.command("update")
     if kind is FailureKind.LOGIN_FAILED:
-        text = f"Correct the login: {update} username=... password=..."
+        text = f"Correct the login: {update} username=USER password=PASSWORD"
         other = f"If the login is right, check the address ({address}) and the account's rights"
         return kind, line, (f"cannot log in to {address}", (Remedy(text=text), Remedy(text=other)))
     if kind is FailureKind.UNREACHABLE:
         text = f"Check the power and network of {address}, and the firewall on the way to it"
-        other = f"Or correct its address: {update} ip=..."
+        other = f"Or correct its address: {update} ip=ADDRESS"
         return kind, line, (f"{address} does not answer", (Remedy(text=text), Remedy(text=other)))
     if kind is FailureKind.WRONG_PLUG:
         name = next((each for each in _PLUG_PARAMETERS if each in parameters), "")
         what = case.setting(name) if name else f"a plug named {target}"
-        setting = f"{name}=..." if name else f"pcmk_host_map={target}:PLUG"
+        setting = f"{name}=VALUE" if name else f"pcmk_host_map={target}:PLUG"
         text = f"Correct the plug: {update} {setting} (the agent's list action shows them)"
         return kind, line, (f"{address} does not know {what}", (Remedy(text=text),))
     if kind is FailureKind.TIMEOUT:

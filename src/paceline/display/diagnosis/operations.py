@@ -1,5 +1,6 @@
 """Diagnose a failed operation from its exit status and the lines that its agent printed."""
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from shlex import join
@@ -20,6 +21,7 @@ from paceline.model.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, 
 
 EVIDENCE_LINES_MAX = 3
 _NOT_RUNNING = 7
+_GONE = r"(?i)not running|no longer|\b(?:dead|died|stale|crashed)\b|process exited"
 _BY_EXIT_STATUS = {
     2: FailureKind.BAD_PARAMETER,
     4: FailureKind.PERMISSION_DENIED,
@@ -57,7 +59,7 @@ def diagnose_operation(
     if not cause:
         cause = f"the agent gave no reason, only exit status {failure.rc} ({rc_text(failure.rc)})"
     inspected = (each for each in failure.evidence if each.startswith(INSPECTED))
-    evidence = dict.fromkeys(filter(None, (case.line, *inspected, *_lines(failure))))
+    evidence = dict.fromkeys(filter(None, (case.line, *inspected, *failure.evidence)))
     found = Diagnosis(
         kind=kind,
         cause=cause,
@@ -91,7 +93,9 @@ def _best_line(failure: FailedOperation) -> str:
         is_added = line not in failure.evidence or "process exited, code=" in line
         return is_added, not line.startswith("ERROR"), not is_error(line), line != reason
 
-    return min(_lines(failure), key=rank, default="")
+    # Of a run that was cut short, the last line says how far it got.
+    is_cut_short = failure.outcome == OperationOutcome.TIMED_OUT
+    return min(_lines(failure)[:: -1 if is_cut_short else 1], key=rank, default="")
 
 
 def _symptom(failure: FailedOperation) -> Symptom:
@@ -108,7 +112,9 @@ def _symptom(failure: FailedOperation) -> Symptom:
             return found
         if failure.outcome == OperationOutcome.TIMED_OUT:
             return Symptom(FailureKind.TIMEOUT, best)
-    if failure.interval_ms and failure.rc == _NOT_RUNNING:
+    # Many agents report a dead process, whose pid file is still there, as a generic error.
+    is_gone = not symptoms and (not lines or re.search(_GONE, best))
+    if failure.interval_ms and (failure.rc == _NOT_RUNNING or (failure.rc == 1 and is_gone)):
         return next(clear, Symptom(FailureKind.PROCESS_DIED, best))
     if symptoms:
         return symptoms[0]

@@ -127,6 +127,15 @@ def test_a_monitor_that_finds_nothing_running_is_a_dead_process():
     assert diagnose_operation(failure, configured()).kind == "process-died"
 
 
+@pytest.mark.parametrize(
+    ("output", "kind"),
+    [("", "process-died"), ("ERROR: app is not running", "process-died"), ("no pong", "unknown")],
+)
+def test_a_monitor_may_report_a_dead_process_as_a_generic_error(output, kind):
+    failure = failed(output, 1, task="monitor", interval_ms=1000)
+    assert diagnose_operation(failure, configured()).kind == kind
+
+
 def test_only_nodes_that_failed_alike_are_named():
     full, denied = "x: No space left on device", "x: Permission denied"
     others = [failed(full, node="n2"), failed(denied, node="n3")]
