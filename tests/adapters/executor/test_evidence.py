@@ -4,12 +4,20 @@ import asyncio
 import os
 import socket
 
+import pytest
 from executor_site import OperationMaker, Site
 
+from paceline.adapters.executor import inspection
 from paceline.model.operation import Operation
 from paceline.model.status import HistoryEntry
 
 FLOOD = "seq -f 'INFO: line %g of a long story' 9000"
+
+
+@pytest.fixture(autouse=True)
+def patient_inspection(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A late inspection is dropped, and this machine may be loaded and have many processes."""
+    monkeypatch.setattr(inspection, "SECONDS_MAX", 60.0)
 
 
 def run(site: Site, operation: Operation) -> HistoryEntry:

@@ -16,8 +16,8 @@ from pathlib import Path
 from paceline.model.diagnosis import FailureKind
 from paceline.model.symptoms import INSPECTED, explaining_lines, find_port, find_symptoms
 
-SECONDS_MAX = 1.0
-"""How long the recovery from a failure may wait for this."""
+SECONDS_MAX = 3.0
+"""How long the recovery may wait for this. Listing all open files of a busy node takes seconds."""
 HOLDERS_MAX = 3
 _PROGRAM = r"bin(?:file|ary|path)?$|exe(?:cutable)?$|program$|script$"
 _INPUT = r"conf(?:ig)?(?:_?file)?$"
