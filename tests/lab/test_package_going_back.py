@@ -17,7 +17,8 @@ from paceline.lab.upgrade.packages import get_old_package, make_package
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.large]
 
-FIRST, SECOND = RELEASES
+FIRST, SECOND = RELEASES[:2]
+"""The releases whose one package had the files of both of today's."""
 APT = "apt-get -qy --no-install-recommends"
 UNITS = "/usr/local/lib/systemd/system"
 FOOTPRINT = f"""
@@ -91,7 +92,7 @@ def dpkg(*arguments: object) -> str:
     return f"dpkg --force-unsafe-io {' '.join(map(str, arguments))}"
 
 
-@pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.parametrize("commit", [FIRST, SECOND])
 def test_going_back_gives_the_node_that_the_old_package_made(
     node: SystemdNode, package: Path, commit: str
 ) -> None:
