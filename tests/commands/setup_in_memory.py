@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -21,9 +21,6 @@ from paceline.ports.setup_calls import (
     ReadPower,
 )
 
-if TYPE_CHECKING:
-    from tests.commands.nodes_in_memory import MemoryNode
-
 FENCE_PASSWORD = "bmc secret"
 PROGRAMS = ("ipmitool", "sbd", "fence_sbd", "corosync-qdevice", *PowerAgent)
 
@@ -39,10 +36,18 @@ class MemoryHardware:
     powered_off: set[str] = field(default_factory=set)
 
 
+class Node(Protocol):
+    """What the port needs of a node in memory."""
+
+    hardware: MemoryHardware
+    files: dict[FileName, bytes]
+    active: set[Service]
+
+
 class MemorySetup:
     """The port `MachineSetup` of a node."""
 
-    def __init__(self, node: "MemoryNode") -> None:
+    def __init__(self, node: Node) -> None:
         self._node, self._hardware = node, node.hardware
 
     def read_machine(self, ports: Sequence[str]) -> MachineRead:

@@ -1,6 +1,7 @@
 """What each request asks of the replica, and who may ask it."""
 
 import asyncio
+import getpass
 import json
 import struct
 from pathlib import Path
@@ -8,6 +9,7 @@ from types import SimpleNamespace
 from typing import get_args
 
 import pytest
+from msgspec.structs import replace
 from tests.daemon.test_server import Echo, ask, talk
 
 from paceline.daemon import server
@@ -86,10 +88,17 @@ def asked(folder: Path, *requests: dict[str, object]) -> tuple[list[Request], li
     return [event.request for event in heard if isinstance(event, Submitted)], codes
 
 
+def signed(request: Request, user: str) -> Request:
+    """Add what the daemon knows by itself: who asked for a cleanup, and on which node."""
+    if isinstance(request, ClearHistory):
+        return replace(request, user=user, origin="n1")
+    return request
+
+
 def test_every_change_reaches_the_replica_as_it_was_meant(tmp_path: Path) -> None:
     meant = (*CHANGES, *POWERS)
     found, codes = asked(tmp_path, *(request for request, _ in meant))
-    assert found == [wanted for _, wanted in meant]
+    assert found == [signed(wanted, getpass.getuser()) for _, wanted in meant]
     assert set(codes) == {""}
     kinds = {type(parse_request(json.dumps(request).encode())) for request, _ in meant}
     assert kinds | {AskConfigure, AskTryConfigure} == set(get_args(AskChange))
@@ -110,7 +119,7 @@ def member(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("member")
 def test_member_of_the_group_may_change_but_not_say_who_is_off(tmp_path: Path) -> None:
     found, codes = asked(tmp_path, *(request for request, _ in (*CHANGES, *POWERS)))
-    assert found == [wanted for _, wanted in CHANGES]
+    assert found == [signed(wanted, "64999") for _, wanted in CHANGES]
     assert codes == [""] * len(CHANGES) + ["not-permitted"] * len(POWERS)
 
 

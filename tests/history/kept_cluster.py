@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
+from typing import NoReturn
 
 import msgspec
 from tests.commands.command_line import CommandLine
@@ -142,6 +143,10 @@ class KeptCluster(Bus):
         return None
 
 
+def _no_peers() -> NoReturn:
+    raise UnreachableError("the bus has no API services")
+
+
 class Prompt(CommandLine, Daemon):
     """A user on one node; it is also that node's daemon and configuration, as commands ask them."""
 
@@ -150,6 +155,7 @@ class Prompt(CommandLine, Daemon):
     def __init__(self, cluster: KeptCluster, node: str) -> None:
         super().__init__()
         self.cluster, self._node = cluster, node
+        self.open_peers = _no_peers
 
     def _ports(self, places: Places) -> Ports:
         return replace(

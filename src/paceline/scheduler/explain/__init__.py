@@ -1,5 +1,6 @@
 """Explain the scheduler's decisions, as data.
 
 Begin with `explanation`, which decides once more and keeps the reasons. `causes` reads a resource's
-reasons from that run and `node_causes` a node's, with `failure_facts` and `order_names`.
+reasons from that run and `node_causes` a node's, with `failure_facts`, `inherited_bans` and
+`order_names`.
 """

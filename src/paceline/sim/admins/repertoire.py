@@ -292,6 +292,7 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "only reports, or changes what is reported": (
         "alert", "cib element description", "config backup", "dr", "overview others", "agent-log",
+        "problem", "service check",
     ),
     "drives software that is not simulated (booth, qnetd, sbd, SCSI, DLM, containers)": (
         "booth create", "booth delete", "booth restart", "booth enable", "booth disable",
@@ -308,6 +309,10 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     "is another way to a command of the repertoire (cib-push, stonith fence, resource defaults)": (
         "cluster edit", "cluster cib-upgrade", "stonith test", "stonith schedule",
         "stonith defaults", "stonith op defaults",
+    ),
+    "runs commands of the repertoire, and prepares machines, which are not simulated": (
+        "init", "cluster patch", "cluster node replace", "service add", "service remove",
+        "service rejoin", "service switchover",
     ),
     "is played by the fault `release`, with a made-up next release": ("upgrade",),
 }  # fmt: skip
