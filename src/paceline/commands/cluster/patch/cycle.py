@@ -205,21 +205,31 @@ def _run_command(run: Run, node: str) -> None:
 
 
 def _reboot(run: Run, node: str) -> None:
+    """The node may not answer at first: the command may have restarted its API service."""
     job = Job(run.request, run.ports, node, "patch")
-    if job.state() is State.ENDED:
+    state = _wait_for_job(run, job, f"Waiting for {node} to answer.", State.ENDED)
+    if state is State.ENDED:
         run.steps.run("cluster", "stop", node)
         run.request.progress(f"+ {node}: systemctl reboot")
         try:
             Hosts(run.request, run.ports, run.steps).query(node, RunProgram(argv=_REBOOT))
         except InvalidRequestError:
             run.request.progress(f"  {node} did not answer; it is probably going down already")
+        state = _wait_for_job(run, job, f"Waiting for {node} to reboot.", State.NONE)
+    if state is not State.NONE:
+        what = "did not reboot" if state is State.ENDED else "did not come back"
+        raise PhaseFailedError(f"{node} {what} within {length_text(run.wait_ms)}")
+
+
+def _wait_for_job(run: Run, job: Job, why: str, wanted: State) -> State:
+    """Return the job's state once it is as wanted, the node has rebooted, or the time is up."""
     deadline_ms = run.ports.monotonic_ms() + run.wait_ms
-    with run.request.waits.saying(f"Waiting for {node} to reboot."):
-        while (state := job.state()) is not State.NONE:
+    with run.request.waits.saying(why):
+        while (state := job.state()) not in (wanted, State.NONE):
             if run.ports.monotonic_ms() >= deadline_ms:
-                what = "did not reboot" if state is State.ENDED else "did not come back"
-                raise PhaseFailedError(f"{node} {what} within {length_text(run.wait_ms)}")
+                break
             run.ports.pause(POLL_MS)
+    return state
 
 
 def _return(run: Run, node: str) -> None:

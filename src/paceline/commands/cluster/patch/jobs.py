@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from enum import Enum, auto
 
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.host_calls import (
     ChangeHost,
     HostChange,
@@ -23,6 +23,9 @@ from paceline.ports.peers import PeerProblem
 
 POLL_MS = 1000
 ASK_MS_MAX = 10_000
+START_MS_MAX = 60_000
+_AS_UNIT = ("systemd-run", "--quiet", "--collect", "--uid=root", "--description=Paceline patch run")
+"""Without a user, systemd sets no HOME, which git and many scripts need."""
 _SCRIPT = """\
 exec </dev/null >/dev/null 2>&1 9>{base}.lock
 flock --wait 5 9 || exit
@@ -65,10 +68,12 @@ class Job:
         self.forget()
         self._must(RemoveFile(path=self.log))
         self._must(WriteFile(path=script, text=text, mode=0o600))
-        as_unit = self._run("systemd-run", "--quiet", "--collect", "sh", script)
-        if as_unit is None or as_unit.status:  # There is no systemd, as in a container.
-            self._must(RunProgram(argv=("setsid", "--fork", "sh", script)))
-        deadline_ms = self._ports.monotonic_ms() + ASK_MS_MAX
+        as_unit = self._send(RunProgram(argv=(*_AS_UNIT, "sh", script), timeout_ms=START_MS_MAX))
+        if isinstance(as_unit, PeerProblem) or as_unit.has_timed_out:  # It may yet be started.
+            raise self._not_started(_reason(as_unit) or "systemd-run timed out")
+        if as_unit.status:  # There is no systemd, as in a container.
+            self._must(RunProgram(argv=("setsid", "--fork", "sh", script), timeout_ms=START_MS_MAX))
+        deadline_ms = self._ports.monotonic_ms() + START_MS_MAX
         while self.state() is State.NONE and self._ports.monotonic_ms() < deadline_ms:
             self._ports.pause(POLL_MS // 10)
 
@@ -83,7 +88,7 @@ class Job:
             (("test", "-e", f"{self._base}.status"), 0, State.ENDED),
         ):
             answer = self._run(*argv)
-            if answer is None:
+            if answer is None or answer.status not in (0, 1):  # A shutdown kills programs.
                 return State.UNREACHABLE
             if answer.status == status:
                 return state
@@ -119,10 +124,19 @@ class Job:
     def _must(self, change: HostChange) -> None:
         answer = self._send(change)
         if isinstance(answer, PeerProblem) or answer.status:
-            reason = answer.detail if isinstance(answer, PeerProblem) else answer.err.strip()
-            raise refusal("job-not-started", f"cannot run a command on {self._node}: {reason}")
+            raise self._not_started(_reason(answer))
+
+    def _not_started(self, reason: str) -> InvalidRequestError:
+        return refusal("job-not-started", f"cannot run a command on {self._node}: {reason}")
 
     def _send(self, change: HostChange) -> HostChanged | PeerProblem:
         asked = [(self._node, ChangeHost(change=change))]
-        ((_, answer),) = self._peers.ask(asked, HostChanged, wait_ms_max=2 * ASK_MS_MAX)
+        wait_ms = ASK_MS_MAX + (change.timeout_ms if isinstance(change, RunProgram) else ASK_MS_MAX)
+        ((_, answer),) = self._peers.ask(asked, HostChanged, wait_ms_max=wait_ms)
         return answer
+
+
+def _reason(answer: HostChanged | PeerProblem) -> str:
+    if isinstance(answer, PeerProblem):
+        return answer.detail or answer.trouble.value
+    return answer.err.strip()
