@@ -47,7 +47,7 @@ def sync_files(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     conf = read_cluster_conf(ports)
     names = [node.name for node in read_nodes(conf)]
-    refit_members(request, ports, conf)
+    refit_members(request, ports, conf, names)
     _warn_of_watchdogs(request, ports, conf)
     spread(request, ports, ports.open_peers(), conf, names, is_edited=True)
     return Outcome()

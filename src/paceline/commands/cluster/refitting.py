@@ -3,6 +3,8 @@
 No key or certificate that a member has is replaced, so this is safe in a running cluster.
 """
 
+from collections.abc import Sequence
+
 from paceline.cib.edit.option_messages import quoted
 from paceline.commands.cluster.joining import sign_certificate
 from paceline.commands.peers.asking import ask_all
@@ -10,7 +12,7 @@ from paceline.commands.peers.files import send_secrets
 from paceline.commands.quorum.device_on_nodes import add_to_node
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd
-from paceline.model.corosync_conf import Section, read_cluster_name, read_nodes
+from paceline.model.corosync_conf import Section, read_cluster_name
 from paceline.ports.node_calls import (
     File,
     FileName,
@@ -27,10 +29,10 @@ from paceline.ports.node_calls import (
 ANSWER_MS_MAX = 10_000
 
 
-def refit_members(request: Request, ports: Ports, conf: Section) -> None:
-    """Send each member that answers what it lacks and this node has. Raises InvalidRequestError."""
+def refit_members(request: Request, ports: Ports, conf: Section, names: Sequence[str]) -> None:
+    """Send each node that answers what it lacks and this one has. Raises InvalidRequestError."""
     peers = ports.open_peers()
-    others = [node.name for node in read_nodes(conf) if not peers.is_local(node.name)]
+    others = [name for name in names if not peers.is_local(name)]
     asked: list[tuple[str, NodeRequest]] = [(name, ReadFacts()) for name in others]
     for name, facts in tuple(peers.ask(asked, NodeFacts, wait_ms_max=ANSWER_MS_MAX)):
         if not isinstance(facts, NodeFacts):

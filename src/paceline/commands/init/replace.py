@@ -8,6 +8,7 @@ Each step skips what is there already, so the command can be repeated after an i
 
 from functools import partial
 
+from paceline.commands.cluster.refitting import refit_members
 from paceline.commands.config.backup_nodes import read_cluster_files
 from paceline.commands.init import network
 from paceline.commands.init.access import Access
@@ -20,7 +21,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.refit import refit_services
-from paceline.model.corosync_conf import ConfNode, read_nodes
+from paceline.model.corosync_conf import ConfNode, read_nodes, render_corosync_conf
 from paceline.model.errors import refusal
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
@@ -57,7 +58,8 @@ def replace_node(request: Request, ports: Ports) -> Outcome:
     finally:
         with ports.interrupts.deferred():
             access.release()
-    steps.run("cluster", "sync")
+    syncing = partial(_sync, request, ports, node.name)
+    steps.do(f"pcs cluster sync    # only to {node.name}", syncing)
     what = "secrets, and the settings of the daemon, booth and Corosync's users"
     steps.do(f"{node.name}: copy {what}", partial(_send_files, request, ports, node.name))
     what = "write the files of the services, and disable their units"
@@ -129,6 +131,14 @@ def _reach(
     check_own_addresses(request.findings, (node,), {node.name: machine.facts})
     request.findings.stop_if_errors()
     return machine
+
+
+def _sync(request: Request, ports: Ports, name: str) -> None:
+    """`cluster sync` itself fails while any other node is down."""
+    conf = read_cluster_conf(ports)
+    refit_members(request, ports, conf, (name,))
+    content = render_corosync_conf(conf).encode()
+    send_files(request, ports, (name,), [File(name=FileName.COROSYNC_CONF, content=content)])
 
 
 def _send_files(request: Request, ports: Ports, name: str) -> None:

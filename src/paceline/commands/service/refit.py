@@ -1,5 +1,7 @@
 """Prepare a reinstalled node for the services that `service add` has made."""
 
+from dataclasses import replace
+
 from paceline.cib.features.services import read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import Ports, Request
@@ -18,11 +20,10 @@ def refit_services(request: Request, ports: Ports, node: str) -> None:
         job = make_job(request, ports, service.name, service.answers, is_configured=True)
         if node not in job.nodes or service.kind not in RECIPES:
             continue
-        plan = RECIPES[service.kind].plan(job)
+        plan = RECIPES[service.kind].plan(replace(job, nodes=(node,)))  # Others may be down.
         request.findings.stop_if_errors()
-        for where, change in plan.changes:
-            if where == node:
-                job.hosts.change(node, change)
+        for _, change in plan.changes:
+            job.hosts.change(node, change)
         found = job.hosts.inspect((node,), InspectHost(units=plan.units))[node].units
         if units := [name for name, each in found.items() if each.is_enabled or each.is_active]:
             job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
