@@ -6,26 +6,36 @@ from msgspec.structs import replace
 from plan_lines import render_plan
 
 from paceline.cib.parse.document import snapshot_of_file
-from paceline.model.plan import Plan
+from paceline.model.activation import Activation
+from paceline.model.plan import Agent, Plan
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import Scene
 
 
-def plan_of(scene: Scene, *, is_live: bool = False) -> Plan:
-    """Return the plan. With `is_live` the rows have log positions, as in a running cluster."""
+def plan_of(scene: Scene, *, is_live: bool = False, records: dict[str, str] | None = None) -> Plan:
+    """Return the plan. With `is_live` the rows have log positions, as in a running cluster.
+
+    `records` are activation records: the node of each resource.
+    """
     snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
-    if is_live:
+    if is_live or records:
+        agent = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
+        made = [Activation(resource=r, agent=agent, node=n) for r, n in (records or {}).items()]
         nodes = tuple(
-            replace(node, history=tuple(replace(row, position=row.call_id) for row in node.history))
+            replace(
+                node,
+                history=tuple(replace(row, position=row.call_id) for row in node.history),
+                activations=tuple(each for each in made if each.node == node.name),
+            )
             for node in snapshot.status.nodes
         )
         snapshot = replace(snapshot, status=replace(snapshot.status, nodes=nodes))
     return schedule(snapshot)
 
 
-def waits_of(scene: Scene, *, is_live: bool = False) -> dict[str, set[str]]:
+def waits_of(scene: Scene, **live) -> dict[str, set[str]]:
     """Return each action of the plan, with the actions that it directly waits for."""
-    lines = ("\n" + render_plan(plan_of(scene, is_live=is_live))).partition("\n\n")[0].splitlines()
+    lines = ("\n" + render_plan(plan_of(scene, **live))).partition("\n\n")[0].splitlines()
     parts = (line.partition("  <- ") for line in lines if line)
     return {
         action: set(firsts.split(", ")) if firsts else set()

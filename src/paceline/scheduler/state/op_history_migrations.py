@@ -11,6 +11,7 @@ from paceline.scheduler.state.op_history_effects import Found, add_running
 from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
 OK, NOT_RUNNING = 0, 7
+DONE = OperationOutcome.DONE
 HistoryIndex = dict[str, dict[str, list[HistoryEntry]]]
 """The histories by node and by the resource's name there."""
 
@@ -46,7 +47,8 @@ class Migrations:
         if any(e.task in ("stop", "start", "migrate_from") for e in later):
             is_over = any(e.task != "stop" for e in later) or not there or not _is_there(target)
             has_arrived = any(e.task == "migrate_from" and not _is_before(e, entry) for e in there)
-            if not is_over and not has_arrived and not _state_after(there, entry, None):
+            is_probed = any(_is_before(entry, e) and e.outcome is DONE for e in there)
+            if not (is_over or has_arrived or is_probed or _state_after(there, entry, None)):
                 # It was sent there and nothing is known of it since: it must begin anew.
                 add_running(rsc, target, Role.STARTED)
                 rsc.wants_stop = True
