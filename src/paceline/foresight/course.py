@@ -15,11 +15,13 @@ from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
 from paceline.foresight.world import Step, carry_out, without_fenced_guests
+from paceline.model.activation import ActiveRole
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.votes import Votes
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan
@@ -62,7 +64,7 @@ class Course:
         self.unfenced: dict[str, Unfenceable] = {}
         self._now, self._timings, self._votes = now, timings, votes
         self._failing, self._promotion_score = failing, promotion_score
-        self._at_first = serving_in(now.status)
+        self._at_first = _serving(now.status)
         self._turns: dict[Service, list[Turn]] = {}
         self._handed_over: set[Service] = set()
         self._unknown = 0
@@ -83,7 +85,7 @@ class Course:
 
     def _take(self, changed: Snapshot) -> None:
         """Go on from a state that no action has led to."""
-        before, after = serving_in(self.snapshot.status), serving_in(changed.status)
+        before, after = _serving(self.snapshot.status), _serving(changed.status)
         self.snapshot = changed
         for service in sorted(before.keys() | after.keys()):
             old, new = before.get(service, set()), after.get(service, set())
@@ -123,7 +125,7 @@ class Course:
         """Record when services begin and cease, and advance the clock."""
         done = Plan(actions=tuple(step.action for step in steps))
         times = times_of(done, self._now.status, self._timings)
-        serving, turns = serving_in(self.snapshot.status), dict[Service, list[Turn]]()
+        serving, turns = _serving(self.snapshot.status), dict[Service, list[Turn]]()
         for step in steps:
             action, at = step.action, times[step.action.id]
             found = list(turns_of(action, at))
@@ -161,7 +163,18 @@ class Course:
         gone = [name for name in self._votes.members if NodeName(name) not in online]
         if status.is_quorate and not self._votes.keeps_quorum(gone):
             self.snapshot = replace(self.snapshot, status=replace(status, is_quorate=False))
-        return bool(online) and (bool(fencings) or self.snapshot.status != status)
+        return bool(online)
+
+
+def _serving(status: ClusterStatus) -> dict[Service, set[str]]:
+    """Return where each service is offered, also by what a node left running when it left."""
+    found = serving_in(status)
+    for node in status.nodes:
+        if node.kind is NodeKind.MEMBER and not (node.is_online or node.is_expected):
+            for record in node.activations:
+                for is_promotion in {False, record.role is ActiveRole.PROMOTED}:
+                    found.setdefault(Service(record.resource, is_promotion), set()).add(node.name)
+    return found
 
 
 def _is_fencing(action: PlannedAction) -> bool:

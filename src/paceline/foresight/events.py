@@ -23,7 +23,7 @@ from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.scores import INFINITY, add_scores, format_score
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome, TicketStatus
-from paceline.scheduler.options import read_options
+from paceline.scheduler.options import Options, read_options
 
 _TASKS = "monitor|start|stop|promote|demote|migrate_to|migrate_from|notify|reload-agent|reload"
 _OPERATION = re.compile(rf"(.+)_({_TASKS})_(\d+)@(.+)=(\d+)")
@@ -97,6 +97,7 @@ def apply_events(snapshot: Snapshot, events: Events) -> tuple[Snapshot, tuple[st
         for name in names:
             snapshot = change_node(snapshot, name, change)
             lines.append(text.format(name))
+    snapshot = _given_up(snapshot, events.nodes_failed)
     snapshot = _apply_tickets(snapshot, events, lines)
     for result in events.results:
         lines.append(f"Injecting {result.text} into the configuration")
@@ -139,6 +140,19 @@ def _failed(node: NodeStatus) -> NodeStatus:
     return replace(
         node, is_member=False, is_online=False, is_expected=True, is_seen=True, is_pending=False
     )
+
+
+def _given_up(snapshot: Snapshot, lost: tuple[str, ...]) -> Snapshot:
+    """Without fencing the cluster disregards the activation records of lost nodes."""
+    recorded = [n.name for n in snapshot.status.nodes if n.name in lost and n.activations]
+    if recorded and not _options(snapshot).fencing_enabled:
+        for name in recorded:
+            snapshot = change_node(snapshot, name, lambda node: replace(node, activations=()))
+    return snapshot
+
+
+def _options(snapshot: Snapshot) -> Options:
+    return read_options(snapshot.configuration, Moment(snapshot.status.now_ms))
 
 
 def _apply_tickets(snapshot: Snapshot, events: Events, lines: list[str]) -> Snapshot:
@@ -219,8 +233,7 @@ def is_fatal(snapshot: Snapshot, task: str) -> bool:
     """Say whether a failure counts for good: the node is not tried again until a clean-up."""
     if task == "stop":
         return True
-    options = read_options(snapshot.configuration, Moment(snapshot.status.now_ms))
-    return task == "start" and options.start_failure_is_fatal
+    return task == "start" and _options(snapshot).start_failure_is_fatal
 
 
 def count_failure(

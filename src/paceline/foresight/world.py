@@ -142,6 +142,9 @@ class _Node:
         else:
             _record(self._history, action, now_ms)
             self._follow_records(action)
+            if action.lock_ms:
+                locks = (*self._status.shutdown_locks, (action.resource, action.lock_ms))
+                self._status = replace(self._status, shutdown_locks=locks)
 
     def _follow_records(self, action: PlannedAction) -> None:
         """A stop ends the resource's activation record, and a demotion lowers it."""
@@ -177,8 +180,8 @@ def _record(history: NodeHistory, action: PlannedAction, now_ms: int) -> None:
     elif action.task in _RECORDED and action.agent is not None:
         entry = _entry(history, action, now_ms, rc=action.target_rc)
         if action.task == "stop":
-            # A stopped resource has no recurring monitors and no failure that still counts.
-            history.forget(name)
+            # Its monitors end. Its last failure stays on record: `on-fail` still applies.
+            history.drop(name, lambda each: each.entry_id != f"{name}_last_failure_0")
         history.write(entry)
 
 

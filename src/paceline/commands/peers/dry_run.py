@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -80,7 +81,7 @@ def _what_follows(
         events = Events(nodes_up=tuple(starting), nodes_failed=tuple(fenced), quorum=quorum)
         after, _lines = apply_events(before, events)
         for name in leaving:
-            after = change_node(after, name, _leaving)
+            after = change_node(after, name, partial(_leaving, before.status.now_ms))
         return after
 
     try:
@@ -117,6 +118,6 @@ def ring_of(ports: Ports, now: "Snapshot") -> "Ring":
     return with_daemons(running or present_ring(now, ring), now.status)
 
 
-def _leaving(node: NodeStatus) -> NodeStatus:
-    attributes = dict(node.attributes) | {LEAVING_ATTRIBUTE: "1"}
+def _leaving(now_ms: int, node: NodeStatus) -> NodeStatus:
+    attributes = dict(node.attributes) | {LEAVING_ATTRIBUTE: str(max(1, now_ms // 1000))}
     return replace(node, attributes=tuple(sorted(attributes.items())))

@@ -31,6 +31,11 @@ class Downtime:
         return frozenset(self._interrupted | self.down_since_us.keys())
 
     @property
+    def down_again(self) -> frozenset[str]:
+        """The services that came back, and are down once more."""
+        return frozenset(self._interrupted & self.down_since_us.keys())
+
+    @property
     def not_down(self) -> frozenset[str]:
         """The watched services that are up now."""
         return self._watched - self.down_since_us.keys()

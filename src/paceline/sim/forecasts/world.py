@@ -210,7 +210,7 @@ class ForecastWorld(CommandWorld):
             self._try_command(cleanup, home, is_broken=True)
         agents.troubles.clear()
         if detection_ms is None:  # Nothing will ever notice it, so no forecast can know of it.
-            self._clean_up()
+            self._type(Line(argv=("pcs", "resource", "refresh", "--force")), home)
         elif chance.percent(75):
             self._try_command(cleanup, home)
 
@@ -257,7 +257,7 @@ class ForecastWorld(CommandWorld):
         return read_foresee(said, kind, node) if said else None
 
     def _compare_recovery(self, what: str, promise: Promise | None, *, was_quiet: bool) -> None:
-        """A cluster that keeps trying is never quiet: there, what has been down for long counts."""
+        """A cluster that keeps trying is never quiet: there, what has never come back counts."""
         downtime, began_us = self._downtime, self.clock.now_us
 
         def is_kept() -> bool:
@@ -268,7 +268,7 @@ class ForecastWorld(CommandWorld):
         self._detected_us = None
         long_ago_us = self.clock.now_us - QUIET_BY_MS * MS // 2
         since = self._downtime.down_since_us.values()
-        is_clear = is_quiet or all(since_us < long_ago_us for since_us in since)
+        is_clear = is_quiet or (max(since, default=0) < long_ago_us and not downtime.down_again)
         is_compared = promise is not None and was_quiet and is_clear
         if self._count("failure forecasts", is_compared=is_compared) and promise is not None:
             self._compare("F2", f"foresee ({what})", promise)
