@@ -5,7 +5,9 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     known        the input: everything that is known about the cluster
     finder       `find_problems`, and the list of checks
     incidents    group problems by root cause, the worst first
-    cluster, nodes, fencing, failures, resources    the checks
+    cluster, nodes, fencing, failures, resources    checks of the status
+    hosts, network, past_fencing                    checks for lost redundancy
+    checks, design                                  end-to-end checks, and design mistakes
     services     which services are up
     placement    why no node can run a resource
     beginnings   since when, from the history
