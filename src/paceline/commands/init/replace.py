@@ -98,7 +98,7 @@ def _check_gone(ports: Ports, name: str) -> bool:
             f"the old {name} has not been fenced, and may still be running resources",
             advice="  to see why, and what to do:  paceline overview",
         )
-    return state is not None and state.is_online
+    return state is not None and state.has_joined
 
 
 def _reach(

@@ -195,7 +195,7 @@ def _hand_over(run: Run, local: str, progress: Mapping[str, Progress]) -> Outcom
     """This node cannot watch its own reboot. Another one goes on, and this one shows its output."""
     request, ports = run.request, run.ports
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
-    others = [e.name for e in view.nodes if e.kind == "member" and e.is_online and e.name != local]
+    others = [e.name for e in view.nodes if e.kind == "member" and e.has_joined and e.name != local]
     if not others:
         raise refusal("patch-stopped", f"no other node is online to reboot {local}")
     heir = min(others, key=lambda name: name in progress and progress[name].phase is Phase.WAITING)

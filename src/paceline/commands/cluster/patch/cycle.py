@@ -235,7 +235,7 @@ def _wait_for_job(run: Run, job: Job, why: str, wanted: State) -> State:
 def _return(run: Run, node: str) -> None:
     ports = run.ports
     state = view_of_snapshot(ports.cib.read(), ports.now_ms()).node(node)
-    if state is None or not state.is_online:
+    if state is None or not state.has_joined:
         run.steps.run("cluster", "start", node, f"--wait={max(1, run.wait_ms // 1000)}")
     run.steps.configure(returning_commands(read_cib(ports), node))
 
