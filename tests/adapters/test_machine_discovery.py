@@ -9,7 +9,7 @@ from paceline.adapters.setup.machine import LocalMachineSetup
 from paceline.model.errors import InvalidRequestError
 
 PORTS = ("2224/tcp", "5405-5412/udp")
-UFW_STATUS = "Status: active\n\nTo  Action  From\n--  ------  ----\n2224/tcp  ALLOW  Anywhere\n"
+UFW_STATUS = "Status: active\n\nTo  Action  From\n--  ------  ----\n2224/tcp  ALLOW IN  Anywhere\n"
 
 
 def write(path: Path, text: str) -> None:
@@ -60,6 +60,30 @@ def test_ufw_gets_the_missing_rule_in_its_own_syntax(tmp_path):
     assert (found.firewall, found.closed_ports) == ("ufw", ("5405-5412/udp",))
     setup.open_ports(found.closed_ports)
     assert (tmp_path / "calls").read_text().endswith("ufw allow 5405:5412/udp\n")
+
+
+@pytest.mark.parametrize(
+    ("rule", "is_open"),
+    [
+        ("80,443/tcp (WWW Full)  ALLOW IN  Anywhere", True),
+        ("80  ALLOW IN  Anywhere", True),
+        ("70:90/tcp  ALLOW IN  10.0.0.0/8", True),
+        ("Default: allow (incoming), allow (outgoing)", True),
+        ("80/tcp  ALLOW OUT  Anywhere", False),
+        ("80/udp  ALLOW IN  Anywhere", False),
+        ("8080/tcp  ALLOW IN  Anywhere", False),
+        ("80/tcp (v6)  ALLOW IN  Anywhere (v6)", False),
+    ],
+)
+def test_ufw_rule_counts_only_if_it_lets_clients_in(tmp_path, rule, is_open):
+    setup = machine(tmp_path, ufw=f"echo 'Status: active'; echo '{rule}'")
+    assert setup.read_machine(("80/tcp",)).closed_ports == (() if is_open else ("80/tcp",))
+
+
+def test_firewalld_service_opens_only_its_own_ports(tmp_path):
+    script = 'case "$*" in --state | *=high-availability) exit 0;; esac; exit 1'
+    found = machine(tmp_path, firewall_cmd=script).read_machine((*PORTS, "80/tcp"))
+    assert found.closed_ports == ("80/tcp",)
 
 
 def test_firewalld_port_that_is_not_permanent_counts_as_closed(tmp_path):

@@ -19,6 +19,7 @@ from paceline.ports.host_calls import (
     RunProgram,
     UnitState,
 )
+from paceline.ports.setup_calls import MachineRead
 
 NODES = ("node1", "node2")
 WEB = "paceline service add web --address 192.168.222.30/24"
@@ -80,6 +81,15 @@ def test_web_takes_apache_over_and_is_configured_in_one_change(cluster: Cluster)
     shown = json.loads(cluster.run("paceline service show web --json"))
     assert (shown["state"], shown["check"]["url"]) == ("running", "http://192.168.222.30:80/")
     assert shown["options"] == {"address": "192.168.222.30/24", "server": "apache", "port": "80"}
+
+
+def test_port_is_opened_in_the_firewall_only_with_consent(cluster: Cluster) -> None:
+    hardware = cluster.network.nodes["node2"].hardware
+    hardware.has = MachineRead(firewall="ufw", closed_ports=("80/tcp",))
+    assert "node2: ufw is active, and has no rule for 80" in cluster.run(f"{WEB} --open-ports=no")
+    assert hardware.has.closed_ports
+    assert "+ node2: ufw allow 80/tcp" in cluster.run(f"{WEB} --open-ports")
+    assert not hardware.has.closed_ports
 
 
 def test_repeated_add_changes_nothing_and_other_options_are_refused(cluster: Cluster) -> None:

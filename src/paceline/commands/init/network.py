@@ -8,14 +8,13 @@ from functools import partial
 from paceline.commands.doctor.checks import shared_addresses
 from paceline.commands.init.access import Access
 from paceline.commands.init.nodes import Machine
+from paceline.commands.peers.firewall import offer_to_open
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import firewall_lines
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.model.corosync_conf import UDP_PORT, read_link_ports
 from paceline.model.errors import refusal
-from paceline.model.firewall import opening_commands
 from paceline.ports.node_calls import (
     ControlServices,
     Datagrams,
@@ -26,7 +25,6 @@ from paceline.ports.node_calls import (
     TryDatagrams,
 )
 from paceline.ports.peers import PORT
-from paceline.ports.setup_calls import OpenPorts
 
 NODE_PORTS = (f"{PORT}/tcp", f"{UDP_PORT}-{UDP_PORT + 7}/udp")
 """The API service, and Corosync's eight possible links."""
@@ -38,19 +36,8 @@ def offer_ports(
     request: Request, steps: Steps, access: Access, machines: Sequence[Machine]
 ) -> None:
     """Open the ports that an active firewall has no rule for, if the user agrees."""
-    closed = [machine for machine in machines if machine.has.closed_ports]
-    if not closed:
-        return
-    for each in closed:
-        ports = ", ".join(each.has.closed_ports)
-        request.progress(f"{each.name}: {each.has.firewall} is active, and has no rule for {ports}")
-    if not ask_yes_no(request, "open-ports", "Open these ports?", default=True):
-        request.progress("The firewall is left as it is. --open-ports would open the ports.")
-        return
-    for each in closed:
-        commands = opening_commands(each.has.firewall, each.has.closed_ports)
-        opening = partial(access.get, each.name, OpenPorts(ports=each.has.closed_ports), Done)
-        steps.do(f"{each.name}: {' && '.join(map(shlex.join, commands))}", opening)
+    found = {machine.name: machine.has for machine in machines}
+    offer_to_open(request, steps, found, lambda name, call: access.get(name, call, Done))
 
 
 def stop_example_corosync(steps: Steps, access: Access, machines: Sequence[Machine]) -> None:

@@ -14,10 +14,11 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preflight import check_nodes
-from paceline.commands.service.recipe import Job, Plan, Recipe, Words
+from paceline.commands.service.recipe import Job, Plan, Recipe, Words, ban
 from paceline.commands.service.state import wait_for_check, wait_until_running
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -92,6 +93,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
     commands = (*plan.commands, *_bans(job, plan), _record(recipe, job, plan))
     job.steps.check_configure(commands)
     running = _agree_on_units(job, hosts)
+    offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
     for node, change in plan.changes:
         job.hosts.change(node, change)
@@ -104,6 +106,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
 
 def _prepare_new_nodes(job: Job, plan: Plan) -> None:
     """Prepare nodes that joined later. Units are not stopped: the cluster may be running them."""
+    offer_ports(job, plan)
     for node, change in plan.changes:
         job.hosts.change(node, change)
     for node, host in job.inspect(InspectHost(units=plan.units)).items() if plan.units else ():
@@ -112,16 +115,11 @@ def _prepare_new_nodes(job: Job, plan: Plan) -> None:
 
 
 def _bans(job: Job, plan: Plan) -> list[Words]:
-    """Keep the service off the other nodes. They need not have its software: no probes there."""
+    """Keep the service off the other nodes."""
     root = read_cib(job.ports)
     remote = (each.name for each in (*remote_nodes(root), *guest_nodes(root)))
     others = [node for node in (*cluster_names(job.ports), *remote) if node not in job.nodes]
-    return [
-        ("constraint", "location", "add", f"location-{resource}-{node}", resource, node,
-         "score=-INFINITY", "resource-discovery=never")
-        for node in others
-        for resource in plan.resources
-    ]  # fmt: skip
+    return [ban(resource, node) for node in others for resource in plan.resources]
 
 
 def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:
@@ -169,10 +167,17 @@ def _command(recipe: Recipe) -> Command:
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[<name>]",
-        options=(*map(declaration, options), "take-over[=yes|no]", "wait", "dry-run"),
+        options=(
+            *map(declaration, options),
+            "take-over[=yes|no]",
+            "open-ports[=yes|no]",
+            "wait",
+            "dry-run",
+        ),
         help=recipe.help,
         details=" ".join(described) + " --take-over: Stop and disable units that run outside the "
-        "cluster, without asking. All nodes are checked before anything is changed. The command "
+        "cluster, without asking. --open-ports: Open the service's port in firewalld or ufw, "
+        "without asking. All nodes are checked before anything is changed. The command "
         "waits until the service runs, and can be repeated after an interruption.",
     )
 

@@ -138,6 +138,8 @@ class Recipe:
     plan: Callable[[Job], Plan]
     default_name: Callable[[Mapping[str, str]], str] | None = None
     """The service's name from the answers; without it, the kind."""
+    has_fixed_nodes: bool = False
+    """The service stays on the nodes that it was made on, also if the cluster grows."""
     details: Callable[[Job, Service], Details] | None = None
     after_remove: Callable[[Job], Sequence[str]] | None = None
 
@@ -159,6 +161,17 @@ def create_address(job: Job, *more: str) -> Words:
     netmask = (f"cidr_netmask={prefix}",) if prefix else ()
     agent = "ocf:heartbeat:IPaddr2"
     return ("resource", "create", f"{job.name}-ip", agent, f"ip={address}", *netmask, *more)
+
+
+def ban(resource: str, node: str) -> Words:
+    """Return the command that keeps a resource off a node, which need not have its software."""
+    rule = ("score=-INFINITY", "resource-discovery=never")
+    return ("constraint", "location", "add", ban_id(resource, node), resource, node, *rule)
+
+
+def ban_id(resource: str, node: str) -> str:
+    """Return the id of the constraint that `ban` creates."""
+    return f"location-{resource}-{node}"
 
 
 def report_missing(job: Job, node: str, host: HostInspected, what: str, **packages: str) -> None:
