@@ -10,6 +10,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
+from paceline.cib.features.services import read_services
+from paceline.cib.parse.document import read_configuration
 from paceline.commands.init import network, quorum_device
 from paceline.commands.init.access import Access
 from paceline.commands.init.call import check_root
@@ -25,6 +27,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line, step_failure
+from paceline.commands.service.refit import extend_services
 from paceline.model.errors import refusal
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
@@ -123,15 +126,24 @@ def _add(site: Site, node: NamedNode) -> str:
     plan, more = choice.plan_fencing(site, is_enabled=is_enabled)
     if plan.before_start:
         plan.before_start()
+    if stage is not Stage.MEMBER:
+        with site.ports.interrupts.deferred():
+            steps.run("cluster", "node", "add", *node.words, "--enable")
+    if not new.facts.is_active(Service.PACELINE):
+        _extend_services(site, node.name)
     if stage is Stage.MEMBER:
         _start(site, (new,))
     else:
-        with site.ports.interrupts.deferred():
-            steps.run("cluster", "node", "add", *node.words, "--enable")
         _start_nodes(steps, (node.name,))
     return _finish(
         site, plan, [*more, *_without_race_delay(site)], (node.name,), is_enabled=is_enabled
     )
+
+
+def _extend_services(site: Site, name: str) -> None:
+    if services := read_services(read_configuration(read_cib(site.ports))):
+        extend = partial(extend_services, site.request, site.ports, name)
+        site.steps.do(f"{name}: prepare it for the services {', '.join(services)}", extend)
 
 
 def _examine(site: Site, nodes: Sequence[NamedNode]) -> Site:

@@ -1,13 +1,21 @@
-"""Prepare a reinstalled node for the services that `service add` has made."""
+"""Prepare a new or reinstalled node for the services that `service add` has made."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from paceline.cib.features.services import read_services
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
+from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
+from paceline.commands.service.recipe import Job, ban, ban_id
+from paceline.model.errors import InvalidRequestError
+from paceline.model.findings import Findings
+from paceline.model.reports import Severity
+from paceline.model.services import Service
 from paceline.ports.host_calls import InspectHost, RunProgram
 
 
@@ -16,14 +24,50 @@ def refit_services(request: Request, ports: Ports, node: str) -> None:
 
     Raises InvalidRequestError if the node lacks a service's software.
     """
-    for service in read_services(read_configuration(read_cib(ports))).values():
-        job = make_job(request, ports, service.name, service.answers, is_configured=True)
-        if node not in job.nodes or service.kind not in RECIPES:
+    for service, job in _services(request, ports):
+        if node in job.nodes:
+            _refit(service, job, node)
+
+
+def extend_services(request: Request, ports: Ports, node: str) -> None:
+    """Prepare an added node before it starts, and ban the services that have their own nodes.
+
+    Otherwise a probe would find the server that its package has started, and restart the service.
+    The node need not have a service's software. Raises InvalidRequestError.
+    """
+    for service, job in _services(request, ports):
+        if node not in job.nodes or RECIPES[service.kind].has_fixed_nodes:
+            root = read_cib(ports)
+            if missing := [e for e in service.resources if not has_id(root, ban_id(e, node))]:
+                job.steps.configure([ban(resource, node) for resource in missing])
             continue
-        plan = RECIPES[service.kind].plan(replace(job, nodes=(node,)))  # Others may be down.
-        request.findings.stop_if_errors()
-        for _, change in plan.changes:
-            job.hosts.change(node, change)
-        found = job.hosts.inspect((node,), InspectHost(units=plan.units))[node].units
-        if units := [name for name, each in found.items() if each.is_enabled or each.is_active]:
-            job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
+        findings = Findings(is_forced=False)
+        try:
+            _refit(service, replace(job, request=replace(request, findings=findings)), node)
+        except InvalidRequestError as error:
+            reports = (*findings.reports, *error.reports)
+            why = "; ".join(each.message for each in reports if each.severity is Severity.ERROR)
+            request.findings.warn(
+                "service-not-prepared",
+                f"service '{job.name}' cannot run on {node} yet: {why}\n"
+                f"  Fix that, then run: {request.program} service add {service.kind} {job.name}",
+            )
+
+
+def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
+    for each in read_services(read_configuration(read_cib(ports))).values():
+        if each.kind in RECIPES:
+            yield each, make_job(request, ports, each.name, each.answers, is_configured=True)
+
+
+def _refit(service: Service, job: Job, node: str) -> None:
+    job = replace(job, nodes=(node,))  # The others may be down.
+    plan = RECIPES[service.kind].plan(job)
+    job.request.findings.stop_if_errors()
+    if plan.ports:
+        offer_ports(job, plan)
+    for _, change in plan.changes:
+        job.hosts.change(node, change)
+    found = job.inspect(InspectHost(units=plan.units))[node].units
+    if units := [name for name, each in found.items() if each.is_enabled or each.is_active]:
+        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))

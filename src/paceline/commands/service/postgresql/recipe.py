@@ -214,6 +214,7 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
+    has_fixed_nodes=True,
     details=lambda job, _service: describe(job.name, read_replication(job)),
     after_remove=_remove_attributes,
 )
