@@ -12,6 +12,18 @@ from paceline.lab.lab import Lab, LabError, Member
 PATIENCE_S = 420.0
 POLL_S = 1.0
 """Every look takes the machine's one processor from what is waited for."""
+SOFTDOG = "/dev/watchdog1"
+LOAD_SOFTDOG = """cat >/etc/systemd/system/softdog.service <<END
+[Service]
+Type=oneshot
+ExecStart=modprobe softdog nowayout=0
+[Install]
+RequiredBy=resource-agents-deps.target sbd.service
+[Unit]
+Before=resource-agents-deps.target sbd.service
+END
+systemctl enable --now softdog"""
+"""The lab's machines do not read modules-load.d."""
 
 
 def machines(nodes: int = 2, *, is_installed: bool = True) -> Lab:

@@ -143,18 +143,22 @@ class Lab:
         elif self._is_installed:
             self.wait_for_node_services()
 
-    def _bring_up_machines(self) -> None:
-        """Wait for them; install the Paceline that runs here, as from a wheel."""
+    @property
+    def install_script(self) -> str:
+        """The script that installs the Paceline that runs here on a machine, as from a wheel."""
         programs = shlex.quote(str(Path(sys.executable).parent))
-        install = (
+        return (
             # In the machine only: they may lie in a home, and hacluster has to run them.
             f"chmod o+x {shlex.join(map(str, folders_to()))} && "
             f"{programs}/paceline install && systemctl enable --now --no-reload paceline-api"
             # Also where the host has another pcs.
             f" && ln -sf {programs}/pcs /usr/local/sbin/pcs && sync"
         )
+
+    def _bring_up_machines(self) -> None:
+        """Wait for them, and install Paceline."""
         try:
-            self.shell_everywhere(install if self._is_installed else "true")
+            self.shell_everywhere(self.install_script if self._is_installed else "true")
         except BaseException as error:
             console = self.console(self.spec.node_names[0])[-_CONSOLE_SHOWN:]
             self.down()
