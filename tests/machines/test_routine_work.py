@@ -109,3 +109,11 @@ def test_reinstalled_machine_gets_sbd_and_serves_both_services(lab: Lab) -> None
     wait_for_pages(lab, "worker2")
     done(one, "pcs node unstandby worker1")
     check_healthy(one)
+
+
+def test_patch_run_without_reboots_ends_although_its_own_api_service_restarts(lab: Lab) -> None:
+    one, two = lab.nodes
+    said = one.shell(f"paceline cluster patch --yes --nodes worker1 -- '{UPDATE}'", timeout_s=600)
+    assert "The run continues on worker2" in said.out
+    assert "stopped" not in wait_for(two, "paceline cluster patch", "No patch run|stopped")
+    check_healthy(two)

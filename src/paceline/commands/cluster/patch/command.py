@@ -171,8 +171,12 @@ def _begin(run: Run, names: Sequence[str]) -> None:
 def _patch_all(run: Run) -> Outcome:
     ports = run.ports
     while node := _find_next(ports, progress := read_progress(read_cib(ports))):
-        if run.reboots and ports.open_peers().is_local(node):
-            return _hand_over(run, node, progress)
+        if ports.open_peers().is_local(node):
+            if heir := _find_heir(run, node, progress):
+                return _hand_over(run, node, heir)
+            run.request.progress(
+                f"If the update restarts paceline-api on {node}, run this command again to resume."
+            )
         patch_node(run, node)
     if not progress:
         raise refusal("patch-canceled", "the patch run was canceled")
@@ -191,20 +195,30 @@ def _find_next(ports: Ports, progress: Mapping[str, Progress]) -> str | None:
     return choose_next(cluster_of(read, ports.now_ms()), parse_cib(read.document), waiting, patched)
 
 
-def _hand_over(run: Run, local: str, progress: Mapping[str, Progress]) -> Outcome:
-    """This node cannot watch its own reboot. Another one goes on, and this one shows its output."""
-    request, ports = run.request, run.ports
-    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+def _find_heir(run: Run, local: str, progress: Mapping[str, Progress]) -> str | None:
+    """Return the node that patches this one, whose reboot or update would end this command.
+
+    Without a reboot, a node that still waits for its own update is no safer than this one.
+    """
+    view = view_of_snapshot(run.ports.cib.read(), run.ports.now_ms())
     others = [e.name for e in view.nodes if e.kind == "member" and e.has_joined and e.name != local]
-    if not others:
+    safe = [e for e in others if e not in progress or progress[e].phase is not Phase.WAITING]
+    if run.reboots and not others:
         raise refusal("patch-stopped", f"no other node is online to reboot {local}")
-    heir = min(others, key=lambda name: name in progress and progress[name].phase is Phase.WAITING)
+    return next(iter(safe or (others if run.reboots else ())), None)
+
+
+def _hand_over(run: Run, local: str, heir: str) -> Outcome:
+    """Let another node go on, and show its output for as long as this command lives."""
+    request, ports = run.request, run.ports
     job = Job(request, ports, heir, "patch-run")
+    risk = "reboot will" if run.reboots else "update may"
     request.progress(
-        f"{local} is next, and its reboot will end this command. The run continues on {heir}.\n"
+        f"{local} is next, and its {risk} end this command. The run continues on {heir}.\n"
         f"To see how it ends: '{request.program} cluster patch' on any node, or {job.log} on {heir}"
     )
-    options = ["--reboot", f"--patience={run.wait_ms}ms", *["--force"] * request.is_forced]
+    options = [f"--patience={run.wait_ms}ms"]
+    options += ["--reboot"] * run.reboots + ["--force"] * request.is_forced
     job.start(("paceline", "cluster", "patch", *options, "--", *run.command))
     if failure := job.follow(WAIT_MS_MAX):
         raise refusal("patch-stopped", f"the patch run on {heir} {failure}")
