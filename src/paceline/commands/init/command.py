@@ -19,7 +19,7 @@ from paceline.commands.init.fencing import choice
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words, configure
 from paceline.commands.init.fencing.testing import never_fenced, offer_test
 from paceline.commands.init.membership import Stage, stage_of_added, stage_of_new
-from paceline.commands.init.nodes import Machine, NamedNode, parse_nodes
+from paceline.commands.init.nodes import Machine, NamedNode, check_addresses, parse_nodes
 from paceline.commands.init.summary import summary
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.quorum.device_on_nodes import device_of
@@ -28,6 +28,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line, step_failure
 from paceline.commands.service.refit import extend_services
+from paceline.model.corosync_conf import read_nodes
 from paceline.model.errors import refusal
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
@@ -81,6 +82,7 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
         network.run_doctor(request, steps, site.nodes)
     else:
         request.progress(f"The cluster '{machines[0].facts.cluster_name}' is already set up.")
+        _mention_unused_addresses(site, nodes)
         if _start(site, machines) and steps.is_dry_run:
             return f"Fencing can be examined only while the cluster runs.\n{DRY_RUN_NOTICE}"
         site, is_enabled = _with_cluster(site)
@@ -132,6 +134,7 @@ def _add(site: Site, node: NamedNode) -> str:
     if not new.facts.is_active(Service.PACELINE):
         _extend_services(site, node.name)
     if stage is Stage.MEMBER:
+        _mention_unused_addresses(site, (node,))
         _start(site, (new,))
     else:
         _start_nodes(steps, (node.name,))
@@ -151,7 +154,23 @@ def _examine(site: Site, nodes: Sequence[NamedNode]) -> Site:
     site.access.find_local(places)
     site.access.connect(places)
     names = [node.name for node in nodes]
-    return replace(site, machines=site.access.examine(names, network.NODE_PORTS))
+    machines = site.access.examine(names, network.NODE_PORTS)
+    for node in nodes:
+        check_addresses(site.request, node, machines[node.name])
+    site.request.findings.refuse_if_errors()
+    return replace(site, machines=machines)
+
+
+def _mention_unused_addresses(site: Site, nodes: Sequence[NamedNode]) -> None:
+    """Members keep the addresses that they have."""
+    members = {each.name: each.addresses for each in read_nodes(read_cluster_conf(site.ports))}
+    for node in nodes:
+        used = members.get(find_name(node.name, members) or "", ())
+        if unused := [f"addr={each}" for each in node.addresses if each not in used]:
+            site.request.progress(
+                f"{node.name} is already a node, at {', '.join(used)}. Not used: "
+                f"{', '.join(unused)}. To change a link, see 'pcs cluster link'."
+            )
 
 
 def _prepare(site: Site, machines: Sequence[Machine], stage: Stage) -> None:
@@ -244,6 +263,8 @@ def _finish(
     configure(site, plan, more)
     if ("property", "set", f"stonith-enabled={str(not is_enabled).lower()}") in more:
         is_enabled = not is_enabled
+    if not is_enabled and site.request.value("test-fencing") not in (None, "no"):
+        site.request.findings.warn("not-tested", "fencing is switched off, so it is not tested")
     if site.steps.is_dry_run:
         is_running = site.machines[site.access.local].facts.is_active(Service.PACELINE)
         if is_enabled:
@@ -251,8 +272,6 @@ def _finish(
         return DRY_RUN_NOTICE
     if is_enabled:
         offer_test(site, never_fenced(site, nodes), plan.unconfirmed)
-    elif site.request.value("test-fencing") not in (None, "no"):
-        site.request.findings.warn("not-tested", "fencing is switched off, so it was not tested")
     site.steps.read("status", "wait", f"{START_S_MAX}s")
     return summary(site, never_fenced(site, site.nodes) if is_enabled else ())
 

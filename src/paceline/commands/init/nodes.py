@@ -2,10 +2,11 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from ipaddress import ip_address, ip_interface
 
 from paceline.commands.peers.checks import check_node_names
 from paceline.commands.request.contract import Request, UsageError
-from paceline.model.node_name import find_name
+from paceline.model.node_name import find_name, is_address
 from paceline.ports.node_calls import NodeFacts
 from paceline.ports.peers import Place
 from paceline.ports.setup_calls import MachineRead
@@ -36,6 +37,19 @@ class Machine:
     name: str
     facts: NodeFacts
     has: MachineRead
+
+
+def check_addresses(request: Request, node: NamedNode, machine: Machine) -> None:
+    """Record an error for each `addr=` that is not among the machine's global addresses."""
+    own = [ip_interface(each).ip for one in machine.facts.interfaces for each in one.addresses]
+    for address in filter(is_address, node.addresses):
+        wanted = ip_address(address)
+        if own and wanted not in own and not (wanted.is_link_local or wanted.is_loopback):
+            request.findings.error(
+                "address-unknown",
+                f"{node.name} has no address {address} (it has {', '.join(map(str, own))})",
+                advice=f"  correct addr={address}, or configure that address on {node.name}",
+            )
 
 
 def parse_nodes(request: Request, words: Sequence[str]) -> tuple[NamedNode, ...]:
