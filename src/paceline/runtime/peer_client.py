@@ -289,6 +289,17 @@ def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
     return next((host for host in hosts if host.name == found), None)
 
 
+_SLOW_CALLS = {
+    "facts": "being examined",
+    "inspect-host": "being examined",
+    "probe-peers": "testing its connections to the other nodes",
+    "try-datagrams": "testing Corosync's ports",
+    "fence-plugs": "asking the fence device for its list of machines",
+    "fence-status": "asking the fence device for a power status",
+}
+"""Calls that take a while even on a healthy node."""
+
+
 def _awaited(name: str, request: NodeRequest) -> str:
     """Return what is waited for, as a sentence."""
     if isinstance(request, ControlServices):
@@ -296,7 +307,10 @@ def _awaited(name: str, request: NodeRequest) -> str:
         return f"{name}: `systemctl {request.action.value} {units}` is still running."
     if isinstance(request, DestroyCluster):
         return f"{name} is stopping the cluster and removing its configuration."
-    return f"{name} has not responded yet (request: {CALL_NAMES[type(request)]})."
+    call = CALL_NAMES[type(request)]
+    if call in _SLOW_CALLS:
+        return f"{name} is {_SLOW_CALLS[call]}."
+    return f"{name} has not responded yet (request: {call})."
 
 
 def _greet(place: Place, wait_ms_max: int) -> Greeting | PeerProblem:
