@@ -1,8 +1,10 @@
 """Services that run according to their agents, and do not answer their end-to-end check."""
 
 from collections.abc import Iterator, Sequence
+from shlex import quote
 
-from paceline.cib.features.services import read_checked, read_checks
+from paceline.cib.features.services import find_moved_url, read_checked, read_checks
+from paceline.cib.options.service_meta import CHECK
 from paceline.display.services import check_text, serving_nodes
 from paceline.display.status.view import find_resources
 from paceline.model.check_result import CheckResult
@@ -29,7 +31,9 @@ def check_problems(known: Known) -> Iterator[Problem]:
         service = next(
             str(top.id) for top in known.view.resources if find_resources((top,), check.resource)
         )
-        if verdict.problem:
+        if url := find_moved_url(configuration, check):
+            yield _outdated(check, url)
+        elif verdict.problem:
             yield _failed(check, service, nodes, verdict, results)
         elif known.now_ms - max(each.since_ms for each in results) >= DISAGREEMENT_MS_MIN:
             yield _partly_failed(check, service, failing[0], results)
@@ -86,6 +90,22 @@ def _partly_failed(
         ),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
         since_ms=failed.since_ms,
+    )
+
+
+def _outdated(check: ServiceCheck, url: str) -> Problem:
+    return Problem(
+        code="check-invalid",
+        severity=Severity.WARNING,
+        subject=resource(check.resource),
+        title=f"the end-to-end check of {check.resource} asks its former address",
+        cause=f"The virtual IP was changed, and the check still asks {check.url}.",
+        remedies=(
+            Remedy(
+                text="Give the check the new address",
+                command=f"pcs resource meta {check.resource} {quote(f'{CHECK}={url}')}",
+            ),
+        ),
     )
 
 

@@ -23,6 +23,7 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.durations import parse_duration_ms
+from paceline.model.identifiers import ResourceId
 from paceline.model.service_checks import (
     DURATION_MS_MAX,
     DURATION_MS_MIN,
@@ -100,6 +101,28 @@ def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
             interval, timeout = meta.get(CHECK_INTERVAL, ""), meta.get(CHECK_TIMEOUT, "")
             found[str(resource.id)] = make_check(resource.id, url, interval, timeout)
     return found
+
+
+def find_moved_url(configuration: Configuration, check: ServiceCheck) -> str:
+    """Return the check's URL with the present address, if its service's virtual IP was changed."""
+    host = parse_target(check.url).host
+    addresses = {
+        each.id: value.lower()
+        for each in primitives_in(configuration.resources)
+        if each.agent.agent_type.startswith("IPaddr")
+        for one in each.parameters
+        for name, value in one.pairs
+        if name == "ip"
+    }
+    for service in read_services(configuration).values():
+        first = service.answers.get("address", "").partition("/")[0].lower()
+        present = addresses.get(ResourceId(f"{service.name}-ip"))
+        is_moved = host == first and host not in addresses.values()
+        if service.resources[0] == check.resource and present and is_moved:
+            old, new = (f"[{each}]" if ":" in each else each for each in (host, present))
+            start = check.url.lower().index(old)
+            return check.url[:start] + new + check.url[start + len(old) :]
+    return ""
 
 
 def make_check(resource: str, url: str, interval: str = "", timeout: str = "") -> ServiceCheck:

@@ -28,6 +28,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.notices import note_bare_score
+from paceline.commands.request.steps import NODE_NOT_CHECKED
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.node_name import is_same_name
 from paceline.model.reports import Report
@@ -75,9 +76,7 @@ def _check_node(request: Request, ports: Ports, root: Element, name: str) -> str
     """
     found = find_node(root, name)
     if not ports.cib.is_live:
-        request.findings.warn(
-            "node-not-checked", "Validation for node existence in the cluster will be skipped"
-        )
+        request.findings.warn("node-not-checked", NODE_NOT_CHECKED)
     elif found is None:
         report = Report(
             code="node-unknown",

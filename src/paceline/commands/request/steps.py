@@ -19,6 +19,8 @@ from paceline.model.secret_word import SECRET_WORD
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
+NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
+"""The warning for a file. It is not shown for a step, whose nodes come from the cluster."""
 _CLOSING_LINE = "Error: Errors have occurred"
 
 
@@ -178,7 +180,7 @@ class Steps:
         return StepResult(status=status, out=terminal.out_text, err=terminal.err_text)
 
     def _warn(self, result: StepResult) -> None:
-        if text := result.err.strip():
+        if text := result.err.replace(f"Warning: {NODE_NOT_CHECKED}\n", "").strip():
             self._request.findings.inform("step-output", _indented(text))
 
 

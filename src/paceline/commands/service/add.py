@@ -5,6 +5,8 @@ from functools import partial
 
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
 from paceline.cib.features.services import read_services, record_of
+from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
+from paceline.cib.names import check_id_form
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
@@ -13,27 +15,33 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.answers import NODES, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.recipe import Job, Plan, Recipe, Words, ban
-from paceline.commands.service.state import wait_for_check, wait_until_running
-from paceline.model.errors import refusal
+from paceline.commands.service.state import retry_failed_starts, wait_for_check, wait_until_running
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
+GROUP_STICKINESS = 100
+"""The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""
+
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     """Add a service, or finish adding it."""
+    check_wait(request, ports)
     job = _make_job(recipe, request, ports)
     plan = recipe.plan(job)
     if job.is_configured:
         request.findings.stop_if_errors()
         request.progress(f"Service '{job.name}' is already configured.")
         _prepare_new_nodes(job, plan)
+        retry_failed_starts(job, plan.resources)
     else:
         _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
@@ -57,6 +65,8 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
         answers = read_answers(request, options, nodes, {})
         name = recipe.default_name(answers)
     name = name or recipe.kind
+    if faults := check_id_form(name, "service name"):
+        raise InvalidRequestError(*faults)
     service = services.get(name)
     if service is None and has_id(root, name):
         raise refusal(
@@ -90,7 +100,12 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
     hosts = check_nodes(job, plan)
     job.request.findings.stop_if_errors()
-    commands = (*plan.commands, *_bans(job, plan), _record(recipe, job, plan))
+    commands = (
+        *plan.commands,
+        *_bans(job, plan),
+        *_stickiness(job, plan),
+        _record(recipe, job, plan),
+    )
     job.steps.check_configure(commands)
     running = _agree_on_units(job, hosts)
     offer_ports(job, plan)
@@ -120,6 +135,14 @@ def _bans(job: Job, plan: Plan) -> list[Words]:
     remote = (each.name for each in (*remote_nodes(root), *guest_nodes(root)))
     others = [node for node in (*cluster_names(job.ports), *remote) if node not in job.nodes]
     return [ban(resource, node) for node in others for resource in plan.resources]
+
+
+def _stickiness(job: Job, plan: Plan) -> list[Words]:
+    """Keep the service's group where it runs: each move is an outage. The user's default wins."""
+    is_group = any(words[-2:] == ("group", job.name) for words in plan.commands)
+    if not is_group or has_default_stickiness(read_configuration(read_cib(job.ports))):
+        return []
+    return [("resource", "meta", job.name, f"{STICKINESS}={GROUP_STICKINESS}")]
 
 
 def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:

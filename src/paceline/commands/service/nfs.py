@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from ipaddress import ip_interface
 
 from paceline.commands.service import disk as disks
+from paceline.commands.service.cleanup import inspect_for_cleanup
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
@@ -178,7 +179,7 @@ def _scope(job: Job) -> tuple[str, ...]:
 
 def after_remove(job: Job) -> Sequence[str]:
     """Remove the drop-in."""
-    for node, host in job.inspect(InspectHost(paths=(_DROP_IN,))).items():
+    for node, host in inspect_for_cleanup(job, (_DROP_IN,)).items():
         if host.paths:
             job.hosts.change(node, RemoveFile(path=_DROP_IN))
             job.hosts.change(node, _RELOAD)

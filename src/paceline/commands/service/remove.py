@@ -9,11 +9,15 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job
-from paceline.model.errors import InvalidRequestError
+from paceline.commands.service.recipe import Job
+from paceline.display.status.view import find_resources, places, primitives
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
+from paceline.model.services import Service
 
 
 def remove(request: Request, ports: Ports) -> Outcome:
@@ -21,6 +25,7 @@ def remove(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) != 1:
         raise UsageError()
     job, service = find_job(request, ports, request.arguments[0])
+    _check_can_stop(job, service)
     job.steps.run("resource", "delete", *service.resources)
     recipe = RECIPES.get(service.kind)
     kept: list[str] = []
@@ -31,6 +36,20 @@ def remove(request: Request, ports: Ports) -> Outcome:
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     return Outcome(text="\n".join((f"Service '{service.name}' was removed.", *kept)))
+
+
+def _check_can_stop(job: Job, service: Service) -> None:
+    """`resource delete` would leave an unmanaged or blocked resource running."""
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    for name in service.resources:
+        for each in primitives(find_resources(view.resources, name)):
+            if (each.is_blocked or not each.is_managed) and places(each):
+                raise refusal(
+                    "service-not-stoppable",
+                    f"{each.id} is unmanaged, in maintenance or blocked, so it would keep running "
+                    f"on {places(each)[0].node}; nothing was changed",
+                    advice=f"  To see the reason and the fix: {job.request.program} why {each.id}",
+                )
 
 
 COMMANDS = (

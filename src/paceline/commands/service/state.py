@@ -7,8 +7,10 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
 from paceline.commands.service.recipe import Job
 from paceline.display.problems import problem_line
-from paceline.display.services import check_text, serving_nodes
+from paceline.display.services import check_text, is_disabled, serving_nodes
+from paceline.display.status.view import find_resources, primitives
 from paceline.model.errors import refusal
+from paceline.model.identifiers import base_name
 from paceline.model.problem import ServiceState
 from paceline.model.service_checks import verdict_of
 from paceline.problems.finder import find_problems
@@ -16,6 +18,17 @@ from paceline.problems.finder import find_problems
 CHECK_WAIT_MS_MAX = 15_000
 """The API services notice a new check within two seconds; the rest is for a loaded machine."""
 CHECK_POLL_MS = 300
+
+
+def retry_failed_starts(job: Job, resources: Sequence[str]) -> None:
+    """Clear the failed starts of a service that is down: the user may have fixed their cause."""
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    if serving_nodes(view, resources):
+        return
+    failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
+    states = [state for name in resources for state in find_resources(view.resources, name)]
+    for name in sorted(failed & {base_name(each.id) for each in primitives(states)}):
+        job.steps.run("resource", "cleanup", name)
 
 
 def wait_until_running(job: Job, resources: Sequence[str]) -> str:
@@ -28,6 +41,13 @@ def wait_until_running(job: Job, resources: Sequence[str]) -> str:
     answer = wait_until_idle(request, ports, wait_limit_ms(request), lambda: bool(nodes()))
     if found := nodes():
         return f"Service '{job.name}' is running on {', '.join(found)}."
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    if disabled := [each for each in resources if is_disabled(view, each)]:
+        raise refusal(
+            "service-not-running",
+            f"service '{job.name}' is configured, but is disabled",
+            advice=f"  To start it: pcs resource enable {' '.join(disabled)}",
+        )
     causes = "".join(
         f"\n  {problem_line(problem)}"
         for problem in find_problems(gather(ports, ports.cib.read()))
@@ -42,6 +62,7 @@ def wait_until_running(job: Job, resources: Sequence[str]) -> str:
         + ("" if answer.is_ok else f": {answer.message}")
         + causes,
         advice=f"  To see the details and the fix: {request.program} overview\n"
+        "  To try again after the fix: repeat this command\n"
         f"  To undo it: {request.program} service remove {job.name}",
     )
 

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from paceline.commands.request.questions import ask_value
+from paceline.commands.service.cleanup import inspect_for_cleanup
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
@@ -259,7 +260,7 @@ def after_remove(job: Job) -> Sequence[str]:
     paths = tuple(
         f"{each.folder}/{STATUS_FILE}" for each in LAYOUTS if each.server == server and each.folder
     )
-    for node, host in job.inspect(InspectHost(paths=paths)).items() if paths else ():
+    for node, host in inspect_for_cleanup(job, paths).items():
         for path in host.paths:
             job.hosts.change(node, RemoveFile(path=path))
     return (f"The configuration and content of {server} were kept. It does not start at boot.",)

@@ -1,0 +1,103 @@
+"""What happens to a service after `service add`: moves, repeats, changes with pcs, removal."""
+
+import json
+from pathlib import Path
+
+import msgspec
+import pytest
+from tests.commands.service.test_add import STATUS_PAGE, WEB, Cluster
+
+from paceline.model.check_result import RESULT_PREFIX, CheckResult
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path)
+
+
+def nodes_of(cluster: Cluster) -> list[str]:
+    cluster.replicas.rest()
+    return json.loads(cluster.run("paceline service show web --json"))["nodes"]
+
+
+@pytest.mark.parametrize("line", [WEB, "paceline service add unit web --unit redis-server"])
+def test_service_does_not_move_back_to_a_node_that_returns(cluster: Cluster, line: str) -> None:
+    cluster.run(line)
+    cluster.run("paceline node standby node1 --wait")
+    cluster.run("paceline resource create other ocf:pacemaker:Dummy meta priority=1")
+    cluster.run("paceline constraint location other prefers node2")
+    cluster.run("paceline node unstandby node1 --wait")
+    assert nodes_of(cluster) == ["node2"]
+
+
+def test_default_stickiness_is_not_overridden(cluster: Cluster) -> None:
+    cluster.run("paceline resource defaults update resource-stickiness=0")
+    assert "stickiness" not in cluster.run(WEB)
+
+
+@pytest.mark.parametrize(
+    ("more", "error"),
+    [("--wait=soon", "'soon' is not a valid number"), ("'a b'", "invalid service name 'a b'")],
+)
+def test_mistake_is_found_before_any_change(cluster: Cluster, more: str, error: str) -> None:
+    assert error in cluster.refused(f"{WEB} {more}")
+
+
+def test_own_nodes_cause_no_warning(cluster: Cluster) -> None:
+    assert "Warning" not in cluster.run(f"{WEB} --nodes node2")
+
+
+def test_repeated_add_tries_a_failed_start_again(cluster: Cluster) -> None:
+    cluster.replicas.failing = {("start", "node1"), ("start", "node2")}
+    assert "is configured, but is not running" in cluster.run(WEB, 1)
+    cluster.replicas.failing = set()
+    assert "Service 'web' is running on" in cluster.run(WEB)
+
+
+def test_repeated_add_leaves_a_disabled_service_and_says_so(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run("paceline resource disable web --wait")
+    assert "To start it: paceline resource enable web" in cluster.refused(WEB)
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["property set maintenance-mode=true", "resource unmanage web", "node maintenance node1"],
+)
+def test_service_that_cannot_be_stopped_is_not_removed(cluster: Cluster, line: str) -> None:
+    cluster.run(WEB)
+    cluster.run(f"paceline {line}")
+    assert "would keep running on node1" in cluster.refused("paceline service remove web")
+
+
+def test_silent_node_does_not_keep_the_others_from_being_cleaned(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.network.silent.add("node2")
+    assert "node2 was not cleaned up" in cluster.run("paceline service remove web")
+    assert STATUS_PAGE not in cluster.system("node1").paths
+
+
+def fail_check(cluster: Cluster, url: str) -> str:
+    cluster.replicas.rest()
+    result = CheckResult(
+        node="node2", resource="web", url=url, since_ms=cluster.replicas.wall_ms, problem="no route"
+    )
+    attributes = {f"{RESULT_PREFIX}web": msgspec.json.encode(result).decode()}
+    assert cluster.set_attributes(attributes, node="node2", private=True).is_ok
+    return cluster.replicas.pcs("overview --json")[1]
+
+
+def test_check_of_the_former_address_is_no_outage(cluster: Cluster) -> None:
+    url = "http://192.168.222.30:80/health"
+    cluster.run(WEB)
+    cluster.run(f"paceline service check add web {url}")
+    cluster.run("paceline resource update web-ip ip=192.168.222.29")
+    said = fail_check(cluster, url)
+    assert "is DOWN" not in said
+    assert "resource meta web paceline-check=http://192.168.222.29:80/health" in said
+
+
+def test_check_through_another_address_is_an_outage(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run("paceline service check add web http://192.0.2.1/")
+    assert "web is DOWN" in fail_check(cluster, "http://192.0.2.1/")
