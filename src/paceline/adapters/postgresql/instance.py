@@ -62,14 +62,25 @@ logging_collector = on
 log_filename = 'postgresql-%a.log'
 log_truncate_on_rotation = on
 """
-# The startup process waits for a retry when no source has WAL. It also waits for the stream, and
-# has then replayed everything unless more has arrived meanwhile.
+# A standby has replayed all its WAL when the startup process waits for more. Bytes that it received
+# and did not replay are usually half a record, but may be commits. They are half a record if a new
+# WAL receiver is connecting, which is started only after pg_wal was read to its end, or if the
+# startup process still waits for a retry after a whole retry interval.
+# The position is read last, so that it is not older than that answer.
 _STATE_SQL = r"""
+select count(pg_sleep_for(current_setting('wal_retrieve_retry_interval')::interval)) > 0
+  as has_waited from pg_stat_activity where wait_event = 'RecoveryRetrieveRetryInterval'
+  and pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() \gset
+select exists (select from pg_stat_activity where backend_type = 'startup' and case wait_event
+  when 'RecoveryRetrieveRetryInterval' then :'has_waited'::boolean
+    or coalesce(pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn(), true)
+  when 'RecoveryWalStream' then pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()
+    or exists (select from pg_stat_activity where backend_type = 'walreceiver'
+      and lower(wait_event) = 'libpqwalreceiverconnect')
+  end) as has_replayed_all \gset
 select not pg_is_in_recovery(),
   case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end,
-  exists (select from pg_stat_activity where backend_type = 'startup' and (
-    wait_event = 'RecoveryRetrieveRetryInterval' or wait_event = 'RecoveryWalStream'
-    and pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn())),
+  :'has_replayed_all',
   exists (select from pg_stat_wal_receiver where status = 'streaming'),
   (select min(substr(name, 9)) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'),
   pg_size_bytes(current_setting('wal_segment_size'));

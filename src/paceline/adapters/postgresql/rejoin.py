@@ -35,7 +35,7 @@ class Rejoin:
     def find_primary(self) -> Server | None:
         """Return the winner of the last election, if it runs as the primary on another node."""
         last = self._cluster.last_election()
-        if last is None or last.node == self._settings.node:
+        if last is None or last.node in {self._settings.node, *self._cluster.offline_nodes()}:
             return None
         servers, errors = self._instance.ask({last.node} & set(self._settings.nodes))
         for node, error in errors.items():
