@@ -91,6 +91,14 @@ def test_standby_is_rebuilt_only_if_it_diverged_or_its_wal_is_gone(
     assert (obstacle and obstacle.can_rewind) == can_rewind
 
 
+@pytest.mark.parametrize("standby", [server("a", 1, 500), server("a", 3, 500)])
+def test_no_rewind_if_the_primary_has_removed_wal_from_after_the_fork(standby: Server) -> None:
+    for oldest_lsn, can_rewind in ((100, True), (101, False)):
+        obstacle = find_obstacle(standby, server("b", 2, 900, oldest_lsn=oldest_lsn))
+        assert obstacle is not None
+        assert obstacle.can_rewind == can_rewind
+
+
 def test_history_file_is_read_without_comments_and_blank_lines() -> None:
     text = "1\t0/3000148\tno recovery target specified\n\n# note\n3\t1/A\tx\n"
     assert parse_history(text) == ((1, 0x3000148), (3, 0x10000000A))

@@ -99,8 +99,15 @@ class Position:
 
     def contains(self, other: "Position") -> bool:
         """Say whether all WAL up to `other` is part of the WAL up to here."""
-        ends = dict(self.ancestors) | {self.timeline: self.lsn}
-        return other.lsn <= ends.get(other.timeline, -1)
+        return other.lsn <= self._ends().get(other.timeline, -1)
+
+    def find_fork(self, other: "Position") -> int:
+        """Return the LSN up to which both have the same WAL."""
+        own, others = self._ends(), other._ends()  # noqa: SLF001 - the same class
+        return max((min(own[one], others[one]) for one in own.keys() & others.keys()), default=0)
+
+    def _ends(self) -> dict[int, int]:
+        return dict(self.ancestors) | {self.timeline: self.lsn}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -193,7 +200,9 @@ def find_obstacle(standby: Server, primary: Server) -> Obstacle | None:
     """Return why the standby must be rebuilt, if it must. Ask the primary after the standby."""
     if not primary.position.contains(standby.position):
         text = f"its WAL ({standby.position}) has diverged from that of {primary.node}"
-        return Obstacle(text=text, can_rewind=True)
+        # After pg_rewind the standby needs all of the primary's WAL since the two parted.
+        fork = primary.position.find_fork(standby.position)
+        return Obstacle(text=text, can_rewind=fork >= primary.oldest_lsn)
     is_waiting = standby.has_replayed_all and not standby.is_streaming
     if is_waiting and standby.position.lsn < primary.oldest_lsn:
         return Obstacle(text=f"{primary.node} no longer has the WAL it needs", can_rewind=False)

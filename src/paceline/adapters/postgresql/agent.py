@@ -66,7 +66,7 @@ class Agent:
         if instance.is_running():
             return self._cluster.run_paf("start")
         self._cluster.publish(PROBLEM, "none")
-        self._kill_remains()
+        self._instance.kill()
         instance.prepare_node()
         self._provide_data()
         status = self._start_standby()
@@ -82,7 +82,7 @@ class Agent:
         if self._instance.is_running() and self._cluster.run_paf("stop") != SUCCESS:
             with contextlib.suppress(AgentError):
                 self._instance.control("stop", "--mode=fast")
-        self._kill_remains()
+        self._instance.kill()
         return SUCCESS
 
     def monitor(self) -> int:
@@ -114,12 +114,8 @@ class Agent:
         """Restart the primary as a standby. A crashed one is left for the stop that follows."""
         if self._instance.is_running():
             return self._cluster.run_paf("demote")
-        self._kill_remains()
+        self._instance.kill()
         return SUCCESS
-
-    def _kill_remains(self) -> None:
-        while self._instance.kill():
-            time.sleep(0.2)
 
     def _provide_data(self) -> None:
         """Make sure that the data directory holds a copy of this service's database."""
@@ -155,10 +151,12 @@ class Agent:
 
     def _start_standby(self) -> int:
         instance = self._instance
+        if instance.is_running():  # A rewind ends with the server running.
+            return self._cluster.run_paf("start")
         instance.configure()
         instance.become_standby()
         if not instance.control_data()["Database cluster state"].startswith("shut down"):
-            instance.control("start", "--log", instance.path / "startup.log")
+            instance.start_standby()
         return self._cluster.run_paf("start")
 
     def _find_why_stuck(self, wait_s: float) -> tuple[Server, Obstacle] | None:

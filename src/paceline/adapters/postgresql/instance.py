@@ -5,11 +5,13 @@ read and written with that user's rights.
 """
 
 import contextlib
+import math
 import os
 import re
 import shutil
 import signal
 import subprocess
+import time
 from collections.abc import Iterable
 from contextlib import AbstractContextManager
 from pathlib import Path
@@ -143,6 +145,36 @@ class Instance:
         """Run `pg_ctl` and wait for the result. Raises AgentError."""
         self.run("pg_ctl", action, "--pgdata", self.path, "--wait", "--timeout", _DAY_S, *words)
 
+    def start_standby(self, *, stall_s: float = math.inf) -> None:
+        """Start the server as a standby, and wait until its data is consistent.
+
+        Raises AgentError if it exits, or needs one WAL segment for longer than `stall_s`.
+        """
+        log = self.path / "startup.log"
+        words = ("start", "--pgdata", self.path, "--log", log, "--wait", "--timeout", _DAY_S)
+        process, segment, since = self._spawn("pg_ctl", *words), "", time.monotonic()
+        while True:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.communicate(timeout=1)
+                break
+            if (now := self._find_replayed_segment()) > segment:
+                segment, since = now, time.monotonic()
+            if segment and time.monotonic() - since > stall_s:
+                self.control("stop", "--mode=immediate")
+                process.communicate()
+                raise AgentError(f"PostgreSQL has waited {stall_s} s for WAL")
+        if process.returncode:
+            raise AgentError(f"PostgreSQL did not start: see {log} and {self.path / 'log'}")
+
+    def _find_replayed_segment(self) -> str:
+        """Return the segment in the startup process's title: no query is possible yet."""
+        for pid in self.processes():
+            with contextlib.suppress(OSError):
+                title = Path(f"/proc/{pid}/cmdline").read_text(errors="replace")
+                if found := re.search(r": startup .* [0-9A-F]{8}([0-9A-F]{16})", title):
+                    return found[1]
+        return ""
+
     def control_data(self) -> dict[str, str]:
         """Return what `pg_controldata` prints."""
         rows = (line.partition(":") for line in self.run("pg_controldata", self.path).splitlines())
@@ -174,13 +206,13 @@ class Instance:
             return False
         return pid.isdigit() and int(pid) in self.processes()
 
-    def kill(self) -> bool:
-        """Kill what is left of the server; say whether there was something."""
-        pids = self.processes()
-        for pid in pids:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL)
-        return bool(pids)
+    def kill(self) -> None:
+        """Kill what is left of the server, and wait until it is gone."""
+        while pids := self.processes():
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            time.sleep(0.2)
 
     def conninfo(self, host: str) -> str:
         """Return how to connect to the server at an address."""

@@ -12,6 +12,8 @@ from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql import MAY_REJOIN, REJOINED, REPLACE_DATA, Obstacle, Server
 
 CHECKPOINT_WAIT_S = 600
+STALL_S = 45
+"""How long a rewound server may wait for WAL. While its start lasts, nobody can be promoted."""
 
 
 class Rejoin:
@@ -24,7 +26,7 @@ class Rejoin:
 
     @property
     def was_interrupted(self) -> bool:
-        """Whether pg_rewind began and did not end. The data directory is then unusable."""
+        """Whether a rewind began and did not reach a consistent state. The data is unusable."""
         return self._rewinding.exists()
 
     @property
@@ -55,6 +57,7 @@ class Rejoin:
                 self._rewind(primary)
             except AgentError as error:
                 log(f"{error}; taking a base backup instead")
+                self._instance.kill()
             else:
                 self._record("pg_rewind", primary, kept)
                 return
@@ -86,10 +89,16 @@ class Rejoin:
             replace_file(self._rewinding, b"", mode=0o600)
         source = f"{self._source(primary)} dbname=postgres"
         instance.run("pg_rewind", "--target-pgdata", instance.path, "--source-server", source)
+        is_rewound = (instance.path / "backup_label").exists()
+        if is_rewound:
+            # The data is consistent only after more WAL from the primary, which may never come.
+            instance.configure()
+            instance.become_standby()
+            instance.start_standby(stall_s=STALL_S)
         with instance.as_owner():
             self._rewinding.unlink()
             sync_folder(instance.path.parent)
-        if not (instance.path / "backup_label").exists():
+        if not is_rewound:
             raise AgentError("pg_rewind found nothing to rewind")
 
     def _wait_for_checkpoint(self, primary: Server) -> None:
