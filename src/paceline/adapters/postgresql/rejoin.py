@@ -112,13 +112,14 @@ class Rejoin:
     def _keep_copy(self) -> Path:
         """Copy the whole directory if half of the disk stays free, and otherwise only its WAL."""
         instance, copy = self._instance, self._aside("diverged")
-        size = int(instance.run("/usr/bin/du", "-sB1", instance.path).split()[0])
+        size = int(instance.run("/usr/bin/du", "-sLB1", instance.path).split()[0])
         disk = shutil.disk_usage(instance.path)
         source = instance.path
         if disk.free - size < disk.total // 2:
             source, copy = instance.path / "pg_wal", self._aside("diverged-wal")
         try:
-            instance.run("/bin/cp", "-a", "--reflink=auto", "--sparse=always", f"{source}/.", copy)
+            # Follow links, or the copy would share pg_wal and the tablespaces with the server.
+            instance.run("/bin/cp", "-aL", "--reflink=auto", "--sparse=always", f"{source}/.", copy)
             instance.run("/bin/sync", "--file-system", copy)
         except AgentError:
             with instance.as_owner():
