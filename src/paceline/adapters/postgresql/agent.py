@@ -54,13 +54,14 @@ class Agent:
 
     def validate(self) -> int:
         """Check what can be checked before there is a database."""
+        self._instance.check_installed()
         self._cluster.check_paf()
         return SUCCESS
 
     def start(self) -> int:
         """Start the server as a standby, after creating or rebuilding its data if need be."""
         settings, instance = self._settings, self._instance
-        self._cluster.check_paf()
+        self.validate()
         if settings.node not in settings.nodes:
             raise AgentError(f"{settings.node} is not in the parameter 'nodes'", ERR_ARGS)
         if instance.is_running():
@@ -79,8 +80,11 @@ class Agent:
 
     def stop(self) -> int:
         """Stop the server. One that PAF cannot stop, such as one in recovery, is stopped too."""
-        if self._instance.is_running() and self._cluster.run_paf("stop") != SUCCESS:
-            with contextlib.suppress(AgentError):
+        with contextlib.suppress(OSError):  # PAF may have been uninstalled.
+            if self._instance.is_running():
+                self._cluster.run_paf("stop")
+        with contextlib.suppress(AgentError, OSError):
+            if self._instance.is_running():
                 self._instance.control("stop", "--mode=fast")
         self._instance.kill()
         return SUCCESS

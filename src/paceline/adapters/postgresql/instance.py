@@ -103,13 +103,19 @@ class Instance:
     """PostgreSQL on this node."""
 
     def __init__(self, settings: Settings) -> None:
-        """Raises AgentError if PostgreSQL is not installed."""
+        """Raises AgentError if PostgreSQL was never installed."""
         ids = ids_of("postgres")
-        if ids is None or not (settings.bindir / "pg_ctl").exists():
-            raise AgentError(f"PostgreSQL is not installed in {settings.bindir}", ERR_INSTALLED)
+        if ids is None:
+            raise AgentError("PostgreSQL is not installed: there is no user postgres", ERR_INSTALLED)
         self._settings, self._ids = settings, ids
         self.path = settings.pgdata
         self._passfile = SOCKETS / f".paceline-{settings.resource}.pgpass"
+
+    def check_installed(self) -> None:
+        """Raise AgentError unless the programs are there. A server can outlive them."""
+        bindir = self._settings.bindir
+        if not (bindir / "pg_ctl").exists():
+            raise AgentError(f"PostgreSQL is not installed in {bindir}", ERR_INSTALLED)
 
     def as_owner(self) -> AbstractContextManager[None]:
         """Act with the rights of the user `postgres`."""
