@@ -31,6 +31,9 @@ The rest shows that the voter with the highest (timeline, LSN) has them all.
 6. A node gives up WAL (pg_rewind, base backup) only for that of the primary of the latest
    timeline, which has every acknowledged commit. It does not vote until the copy is consistent.
 
+A node is promoted alone only at the first start, and when the first primary restarts before enough
+standbys were copied from it: no commit can have been acknowledged then.
+
 If too few nodes vote, the latest commit may be on those that are missing, and nobody is promoted.
 An administrator can override that, and accept the loss.
 """
@@ -58,6 +61,9 @@ STANDBYS = "standbys"
 """The primary's view of its standbys, as `format_standbys` writes it."""
 PROBLEM = "problem"
 """Why this node is not promoted, or does not follow the primary."""
+ELECTION_FILE = "paceline.election"
+"""In the data directory: the last `Election` that this copy, or its source, won. It outlives the
+node attributes, which a restored configuration may lack."""
 PERMANENT = (ELECTION, REJOINED, MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
 
 _ELECTION = re.compile(r"timeline=(\d{1,10}) system=(\d+) time=(\d{1,11}) (.*)", re.DOTALL)
@@ -103,7 +109,7 @@ class Position:
 
     def find_fork(self, other: "Position") -> int:
         """Return the LSN up to which both have the same WAL."""
-        own, others = self._ends(), other._ends()  # noqa: SLF001 - the same class
+        own, others = self._ends(), other._ends()
         return max((min(own[one], others[one]) for one in own.keys() & others.keys()), default=0)
 
     def _ends(self) -> dict[int, int]:

@@ -81,6 +81,17 @@ def test_existing_data_is_used_or_replaced_only_by_option(cluster: Cluster) -> N
     assert cluster.shown()["primary"] == "node2"
 
 
+def test_records_of_an_earlier_service_are_removed_before_its_data_is_used(
+    cluster: Cluster,
+) -> None:
+    cluster.give_database("node2")
+    cluster.systems["node2"].write(f"{MAIN}/paceline.election", "timeline=5 system=1 time=1 Old.")
+    cluster.run("paceline node attribute node3 'pg-election=timeline=5 system=1 time=1 Old.'")
+    said = cluster.run(f"{ADD} --from node2 --take-over")
+    assert f"rm -f {MAIN}/paceline.election" in said
+    assert (cluster.shown()["primary"], cluster.shown()["last_election"]) == ("node2", None)
+
+
 def test_switchover_picks_the_least_lag_and_refuses_a_stopped_node(cluster: Cluster) -> None:
     cluster.run(ADD)
     assert "node3 is now the primary" in cluster.run("paceline service switchover pg")

@@ -31,6 +31,7 @@ from paceline.adapters.postgresql.settings import (
 )
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql import (
+    ELECTION,
     PROBLEM,
     REPLACE_DATA,
     STANDBYS,
@@ -97,8 +98,9 @@ class Agent:
             return NOT_RUNNING
         status = self._cluster.run_paf("monitor")
         if status == RUNNING_PROMOTED:
-            with contextlib.suppress(AgentError):
+            with contextlib.suppress(AgentError, UnreachableError):
                 self._cluster.publish(STANDBYS, format_standbys(self._instance.standbys()))
+                self._restore_election()
         elif status == SUCCESS and (stuck := self._find_why_stuck(0)):
             raise AgentError(f"restarting this standby to rebuild it: {stuck[1].text}")
         return status
@@ -121,13 +123,28 @@ class Agent:
         self._instance.kill()
         return SUCCESS
 
+    def _restore_election(self) -> None:
+        """Record this primary's election again if an older configuration was restored."""
+        won, last = self._instance.find_election(), self._cluster.last_election()
+        if won is None or (last is not None and last.timeline >= won.timeline):
+            return
+        own = self._instance.find_own_state()
+        if own is not None and own.position.timeline == won.timeline:
+            self._cluster.store(ELECTION, str(won))
+
     def _provide_data(self) -> None:
         """Make sure that the data directory holds a copy of this service's database."""
         settings, instance = self._settings, self._instance
         last = self._cluster.last_election()
+        if last is None and instance.find_election() and not self._rejoin.was_interrupted:
+            log("The configuration has lost the record of the last election.")
+            self._cluster.set_score(settings.node, 1)
+            return
         if last is None:
             if settings.node != settings.initial_primary:
                 raise AgentError(f"{settings.initial_primary} has not been the primary yet")
+            if self._rejoin.was_interrupted:
+                raise AgentError("this node needs a base backup, and no election is recorded")
             if others := instance.ask(settings.nodes)[0]:
                 raise AgentError(f"{others[0].node} runs the database, but no election is recorded")
             instance.initialize()

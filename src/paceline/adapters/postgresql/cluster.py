@@ -14,7 +14,7 @@ from paceline.adapters.postgresql.settings import (
     Settings,
 )
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql import ELECTION, Election, find_last_election
+from paceline.model.postgresql import ELECTION, REJOINED, Election, find_last_election
 
 
 def log(text: str) -> None:
@@ -67,6 +67,11 @@ class Cluster:
         name = self._name(ELECTION)
         values = {node: value for (node, key), value in self._read().items() if key == name}
         return find_last_election(values)
+
+    def nodes_with_data(self) -> set[str]:
+        """Return the nodes that have ever won an election or were copied from a primary."""
+        names = {self._name(ELECTION), self._name(REJOINED)}
+        return {node for node, key in self._read() if key in names}
 
     def has(self, attribute: str) -> bool:
         """Say whether the user has set a permission for this node."""

@@ -20,9 +20,12 @@ from paceline.adapters.postgresql.settings import ERR_INSTALLED, AgentError, Set
 from paceline.adapters.process.as_user import ids_of, rights_of
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.model.postgresql import (
+    ELECTION_FILE,
+    Election,
     Position,
     Server,
     Standby,
+    find_last_election,
     parse_history,
     parse_lsn,
     standbys_per_commit,
@@ -106,7 +109,9 @@ class Instance:
         """Raises AgentError if PostgreSQL was never installed."""
         ids = ids_of("postgres")
         if ids is None:
-            raise AgentError("PostgreSQL is not installed: there is no user postgres", ERR_INSTALLED)
+            raise AgentError(
+                "PostgreSQL is not installed: there is no user postgres", ERR_INSTALLED
+            )
         self._settings, self._ids = settings, ids
         self.path = settings.pgdata
         self._passfile = SOCKETS / f".paceline-{settings.resource}.pgpass"
@@ -360,6 +365,17 @@ class Instance:
             for timeline in self._known_timelines():
                 if timeline > reached:
                     (wal / f"{timeline:08X}.history").unlink()
+
+    def find_election(self) -> Election | None:
+        """Return the election in the data directory, as if this node had won it."""
+        with self.as_owner(), contextlib.suppress(FileNotFoundError):
+            text = (self.path / ELECTION_FILE).read_text(errors="replace")
+            return find_last_election({self._settings.node: text.strip()})
+        return None
+
+    def store_election(self, election: Election) -> None:
+        """Write an election into the data directory."""
+        self._write(self.path / ELECTION_FILE, f"{election}\n")
 
     def newest_timeline(self) -> int:
         """Return the highest timeline that has a history file here."""

@@ -30,7 +30,8 @@ PASSED_OVER_SCORE = -1500
 def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
     """Promote the local standby if that is safe. Raises AgentError with the reason if not."""
     last = cluster.last_election()
-    own, best, reason = _hold_election(settings, instance, cluster, last)
+    is_first = last is None and instance.find_election() is None
+    own, best, reason = _hold_election(settings, instance, cluster, last, is_first=is_first)
     if best.node != settings.node:
         if not (best.position.contains(own.position) and _catch_up(settings, instance, best)):
             cluster.set_score(settings.node, PASSED_OVER_SCORE)
@@ -43,10 +44,11 @@ def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
         timeline=timeline,
         system=own.system,
         time_s=int(time.time()),
-        reason=f"{_occasion(settings, cluster, last)}. {reason}." if last else "First start.",
+        reason="First start." if is_first else f"{_occasion(settings, cluster, last)}. {reason}.",
     )
     log(f"Election: {election}")
     cluster.store(ELECTION, str(election))
+    instance.store_election(election)
     cluster.use_up(MAY_LOSE)
     instance.skip_timelines(range(best.position.timeline + 1, timeline))
     cluster.skip_paf_election()
@@ -66,22 +68,35 @@ def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
 
 
 def _hold_election(
-    settings: Settings, instance: Instance, cluster: Cluster, last: Election | None
+    settings: Settings,
+    instance: Instance,
+    cluster: Cluster,
+    last: Election | None,
+    *,
+    is_first: bool,
 ) -> tuple[Server, Server, str]:
     """Return the local server, the one with the latest WAL, and the votes as text."""
     is_forced = cluster.has(MAY_LOSE)
-    is_first = last is None and settings.node == settings.initial_primary
-    needed = 1 if is_first or is_forced else settings.voters_needed
+    needed = settings.voters_needed
+    # No standby can get its first copy without a primary, so it must not wait for their votes.
+    is_unfinished = (
+        (is_first or (last is not None and last.node == settings.node))
+        and settings.node == settings.initial_primary
+        and len(cluster.nodes_with_data()) < needed
+    )
+    if is_unfinished or is_forced:
+        needed = 1
     required: set[str] = set()
     if last is not None and not settings.is_synchronous and not is_forced:
         # Only the former primary is sure to have every commit. Do not go on without it if it runs.
         running = cluster.notified("active") - cluster.notified("stop") | cluster.notified("start")
         required = running & {last.node}
+    known = last or instance.find_election()
     nodes, seen, deadline = list(settings.nodes), None, 0.0
     while True:
         # Asking a node that has no power would only add a timeout to the downtime.
         servers, errors = instance.ask(settings.nodes.keys() - cluster.offline_nodes())
-        servers = [one for one in servers if last is None or one.system == last.system]
+        servers = [one for one in servers if known is None or one.system == known.system]
         positions = {one.position for one in servers if not one.is_primary}
         if positions != seen:
             seen, deadline = positions, time.monotonic() + PATIENCE_S
@@ -120,7 +135,9 @@ def _catch_up(settings: Settings, instance: Instance, best: Server) -> bool:
     return False
 
 
-def _occasion(settings: Settings, cluster: Cluster, last: Election) -> str:
+def _occasion(settings: Settings, cluster: Cluster, last: Election | None) -> str:
+    if last is None:
+        return "The configuration had no record of the last primary"
     if last.node == settings.node:
         return f"Restart of the primary on {last.node}"
     if last.node in cluster.notified("demote") - cluster.notified("stop"):

@@ -10,6 +10,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
 from paceline.commands.service.postgresql.replication import (
     describe,
+    find_stored,
     read_replication,
     wait_for_standbys,
 )
@@ -113,6 +114,8 @@ def _commands(job: Job, found: Survey) -> list[Words]:
     one_way = ("symmetrical=false", "kind=Mandatory")
     rule = ("constraint", "location", clone, "rule")
     commands = [
+        # An earlier service of this name may have been deleted with pcs.
+        *_unset_attributes(job),
         ("resource", "create", name, AGENT, *values, *meta),
         ("resource", "promotable", name, "meta", "notify=true"),
         create_address(job),
@@ -131,6 +134,10 @@ def _commands(job: Job, found: Survey) -> list[Words]:
         ("node", "attribute", node, f"{name}-{REPLACE_DATA}=yes") for node in found.occupied
     ]
     return commands
+
+
+def _unset_attributes(job: Job) -> list[Words]:
+    return [("node", "attribute", node, f"{key}=") for node, key in find_stored(job)]
 
 
 def _first_start(job: Job) -> str:
@@ -160,16 +167,14 @@ def _start_standbys(job: Job) -> None:
 
 
 def _remove_attributes(job: Job) -> Sequence[str]:
-    replication = read_replication(job)
-    job.steps.configure(
-        [("node", "attribute", node, f"{key}=") for node, key in replication.stored]
-    )
-    last = replication.election
+    last = read_replication(job).election
+    job.steps.configure(_unset_attributes(job))
     if last is None:
         return ()
     return (
         f"The data directories were kept. {last.node} was the last primary; to use its database"
-        f" again, add the service with --from {last.node}.",
+        f" again, add the service with: --from {last.node} --data-dir {job.answers['data-dir']}"
+        " --replace-data",
     )
 
 

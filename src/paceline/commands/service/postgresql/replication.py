@@ -4,7 +4,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime
 
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import Element, parse_cib
+from paceline.commands.request.edit import read_cib
 from paceline.commands.request.places import places_of, states_in
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.recipe import Details, Job
@@ -52,13 +53,12 @@ class Member:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Replication:
-    """The database at one moment. `stored` are the permanent attributes, as (node, name)."""
+    """The database at one moment."""
 
     members: Mapping[str, Member]
     primary: str
     election: Election | None
     is_synchronous: bool
-    stored: tuple[tuple[str, str], ...]
 
 
 def read_replication(job: Job) -> Replication:
@@ -73,11 +73,7 @@ def read_replication(job: Job) -> Replication:
         if primitive.get("id") == job.name
         for pair in primitive.iterfind("instance_attributes/nvpair")
     }
-    stored = {
-        (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
-        for node in root.iterfind("configuration/nodes/node")
-        for pair in node.iterfind("instance_attributes/nvpair")
-    }
+    stored = _node_attributes(root)
     online = {
         str(node["name"]): pairs_of_json(node.get("attributes"))
         for node in job.ports.daemon.state("status", with_private=True).nodes
@@ -110,14 +106,26 @@ def read_replication(job: Job) -> Replication:
         )
 
     nodes = [pair.partition("=")[0] for pair in parameters.get("nodes", "").split()]
-    own = {prefix + name for name in PERMANENT} | {f"master-{job.name}"}
     return Replication(
         members={node: member(node) for node in nodes},
         primary=primary if primary in online else "",
         election=election,
         is_synchronous=parameters.get("synchronous") == "true",
-        stored=tuple(key for key in stored if key[1] in own),
     )
+
+
+def find_stored(job: Job) -> list[tuple[str, str]]:
+    """Return the service's permanent attributes as (node, name), also without its resources."""
+    own = {f"{job.name}-{name}" for name in PERMANENT} | {f"master-{job.name}"}
+    return [key for key in _node_attributes(read_cib(job.ports)) if key[1] in own]
+
+
+def _node_attributes(root: Element) -> dict[tuple[str, str], str]:
+    return {
+        (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
+        for node in root.iterfind("configuration/nodes/node")
+        for pair in node.iterfind("instance_attributes/nvpair")
+    }
 
 
 def wait_for(job: Job, what: str, limit_ms: int, is_done: Callable[[Replication], bool]) -> bool:

@@ -11,6 +11,7 @@ from paceline.commands.service.postgresql.replication import (
     STREAM_WAIT_MS,
     Member,
     Replication,
+    find_stored,
     read_replication,
     wait_for,
     wait_for_standbys,
@@ -119,7 +120,7 @@ def _with_permission(job: Job, node: str, attribute: str, work: Callable[[], Non
     unset = ("node", "attribute", node, f"{name}=")
 
     def undo() -> None:
-        if (node, name) in read_replication(job).stored:  # The agent removes it when it is used.
+        if (node, name) in find_stored(job):  # The agent removes it when it is used.
             job.steps.run(*unset, "--force")
 
     change = TemporaryChange(

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from posixpath import dirname
 
 from paceline.commands.service.recipe import Job, report_missing
-from paceline.model.postgresql import VERSION_MIN
-from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram, WriteFile
+from paceline.model.postgresql import ELECTION_FILE, VERSION_MIN
+from paceline.ports.host_calls import HostChange, HostInspected, InspectHost, RunProgram, WriteFile
 
 PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 _BIN_DIRS = (
@@ -36,7 +36,7 @@ class Survey:
     config_dir: str
     occupied: tuple[str, ...]
     units: tuple[str, ...]
-    changes: tuple[tuple[str, WriteFile], ...]
+    changes: tuple[tuple[str, HostChange], ...]
 
 
 def survey(job: Job) -> Survey:
@@ -55,8 +55,9 @@ def survey(job: Job) -> Survey:
     bin_dir, version, family = _find_programs(job, version)
     home = "/var/lib/postgresql" if family == "debian" else "/var/lib/pgsql"
     data_dir = data_dir or job.answers["data-dir"].rstrip("/") or f"{home}/{version}/{job.name}"
+    election = f"{data_dir}/{ELECTION_FILE}"
     wanted = InspectHost(
-        paths=(data_dir, dirname(data_dir), f"{data_dir}/postgresql.conf"),
+        paths=(data_dir, dirname(data_dir), f"{data_dir}/postgresql.conf", election),
         files=(f"{_DEBIAN_CONFIGS}/postgresql.conf", f"{_DEBIAN_CONFIGS}/start.conf"),
     )
     hosts = job.inspect(wanted)
@@ -68,18 +69,22 @@ def survey(job: Job) -> Survey:
     job.request.findings.stop_if_errors()
     instances = sorted({"-".join(one.split("/")[-2:]) for each in rivals.values() for one in each})
     units = [f"postgresql@{instance}" for instance in instances]
+    changes: list[tuple[str, HostChange]] = [
+        (node, WriteFile(path=f"{folder}/start.conf", text="manual\n"))
+        for node, folders in rivals.items()
+        for folder in folders
+        if _is_started_at_boot(hosts[node], folder)
+    ]
+    if source and election in hosts[source].paths:
+        # An earlier service left it, and the agent would wait for the votes of that one's nodes.
+        changes.append((source, RunProgram(argv=("rm", "-f", election), user="postgres")))
     return Survey(
         bin_dir=bin_dir,
         data_dir=data_dir,
         config_dir=config_dir,
         occupied=occupied,
         units=tuple(units if family == "debian" else ("postgresql", f"postgresql-{version}")),
-        changes=tuple(
-            (node, WriteFile(path=f"{folder}/start.conf", text="manual\n"))
-            for node, folders in rivals.items()
-            for folder in folders
-            if _is_started_at_boot(hosts[node], folder)
-        ),
+        changes=tuple(changes),
     )
 
 
