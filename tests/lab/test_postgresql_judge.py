@@ -1,7 +1,7 @@
 """The PostgreSQL campaign's judge and its choice of faults, without real nodes."""
 
 from paceline.lab.postgresql.faults import Kind, draw_faults
-from paceline.lab.postgresql.judge import find_terms, find_violations
+from paceline.lab.postgresql.judge import find_silent, find_terms, find_violations
 
 HANDOVER = ["a|boot1|1.0|t", "b|boot1|1.5|f", "a|boot1|2.0|t", "b|boot1|3.0|t", "b|boot1|4.0|t"]
 
@@ -20,6 +20,10 @@ def test_commit_that_one_node_lacks_is_a_violation() -> None:
 def test_primary_that_answers_again_after_a_silence_was_one_all_the_time() -> None:
     found = find_violations([], {}, find_terms([*HANDOVER, "a|boot1|9.0|t"]))
     assert found == ["a and b were both primaries for 1.0 s"]
+
+
+def test_server_without_a_recent_answer_is_not_taken_as_watched() -> None:
+    assert find_silent(["a", "b", "c"], HANDOVER, 2.5) == {"a", "c"}
 
 
 def test_seed_decides_the_faults_and_every_kind_is_equally_frequent() -> None:

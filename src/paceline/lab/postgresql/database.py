@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab, LabError
-from paceline.lab.postgresql.judge import Term, find_terms, find_violations
+from paceline.lab.postgresql.judge import Term, find_silent, find_terms, find_violations
 
 SERVICE = "db"
 ADDRESS = "192.168.222.30"
@@ -126,11 +126,11 @@ class Database:
 
     def terms(self) -> list[Term]:
         """Return when each server was a primary."""
-        return find_terms(self._lines("role-*"))
+        return find_terms(self._roles())
 
     def judge(self) -> list[str]:
         """Return all violations so far. Every node must be up, and the client must be writing."""
-        acknowledged = self.acknowledged()
+        acknowledged, now_s = self.acknowledged(), time.time()
         written = self.ask("select pg_current_wal_lsn()")
         replayed = f"select not pg_is_in_recovery() or pg_last_wal_replay_lsn() >= '{written}'"
         wait_for(
@@ -141,7 +141,14 @@ class Database:
             node.name: set(self.ask("select id from commits", node.address).split())
             for node in self.lab.nodes
         }
+        # A server that nobody watches would pass the check for two primaries.
+        wait_for(
+            "a new answer of every server", lambda: not find_silent(stored, self._roles(), now_s)
+        )
         return find_violations(acknowledged, stored, self.terms())
+
+    def _roles(self) -> list[str]:
+        return self._lines("role-*")
 
     def _lines(self, files: str) -> list[str]:
         """Return the complete lines: a client may be in the middle of one."""

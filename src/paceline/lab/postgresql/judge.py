@@ -30,6 +30,12 @@ def find_terms(samples: Iterable[str]) -> list[Term]:
     ]
 
 
+def find_silent(nodes: Iterable[str], samples: Iterable[str], since_s: float) -> set[str]:
+    """Return the nodes without a sample from `since_s` or later."""
+    rows = (sample.split("|") for sample in samples)
+    return set(nodes) - {row[0] for row in rows if len(row) == 4 and float(row[2]) >= since_s}
+
+
 def find_violations(
     acknowledged: Iterable[str], stored: dict[str, set[str]], terms: Iterable[Term]
 ) -> list[str]:
