@@ -50,7 +50,7 @@ set password_encryption = 'scram-sha-256'
 set log_statement = none
 set log_min_duration_statement = -1
 set log_min_error_statement = panic
-do $$ begin create role {role}; exception when duplicate_object then null; end $$
+do $$ begin if to_regrole('{role}') is null then create role {role}; end if; end $$
 alter role {role} login replication password '{password}'
 grant pg_monitor to {role}
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), \
@@ -133,7 +133,9 @@ class Instance:
         process = self._spawn(program, *words)
         out, err = process.communicate(text)
         if process.returncode:
-            lines = " ".join(err.strip().splitlines()[-3:])
+            said = err.strip().splitlines()
+            # The server logs its shutdown after the reason for it.
+            lines = " ".join(([line for line in said if "FATAL:" in line] or said)[-3:])
             raise AgentError(f"{program} failed: {lines.replace(self._settings.password, '***')}")
         return out
 
