@@ -291,7 +291,7 @@ class Instance:
                 "initdb", "--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256",
                 "--pgdata", self.path,
             )  # fmt: skip
-        main = self.path / "postgresql.conf"
+        main, hba = self.path / "postgresql.conf", self.path / "pg_hba.conf"
         with self.as_owner():
             if settings.initial_config:
                 # In the data directory, the configuration reaches the standbys with the data.
@@ -299,6 +299,10 @@ class Instance:
                 self.path.chmod(0o700)
             (self.path / "standby.signal").unlink(missing_ok=True)
             text = main.read_text()
+            rules = hba.read_text(errors="surrogateescape") if hba.exists() else ""
+        if not settings.clients:
+            # The rule for an earlier service's clients is now one of the database's own.
+            self._write(hba, re.sub(rf"(?m)^(host all all .*) {_HBA_MARK}$", r"\1", rules))
         if not text.startswith(_DEFAULTS):
             self._write(main, f"{_DEFAULTS}\n{text}")
         self.configure()
