@@ -31,7 +31,8 @@ def objections_before(now: Snapshot, emptied: Snapshot, node: NodeState) -> Iter
     for outage in expect_outages(schedule(emptied), now.status, Timings(), away=()):
         if outage.away_ms is None:
             verb = "be promoted" if outage.is_promotion else "run"
-            yield Objection(f"{outage.resource} cannot {verb} on any other node", is_forceable=True)
+            text = f"{outage.resource} cannot {verb} on any other node than {node.name}"
+            yield Objection(text, is_forceable=True)
 
 
 def objections_when_empty(now: Snapshot, name: str, served: Collection[Service]) -> list[Objection]:

@@ -2,15 +2,25 @@
 
 import shlex
 from collections.abc import Mapping, Sequence
+from itertools import dropwhile, takewhile
 
+from paceline.cib.features.stickiness import STICKINESS
+from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, parse_cib
 from paceline.commands.cluster.patch.cycle import (
+    FORCE_HINT,
     Run,
     draining_commands,
     objections_to,
     patch_node,
     returning_commands,
     serious_problems,
+)
+from paceline.commands.cluster.patch.holding import (
+    RELEASE,
+    holding_commands,
+    loose_resources,
+    releasing_commands,
 )
 from paceline.commands.cluster.patch.jobs import Job
 from paceline.commands.cluster.patch.order import choose_next
@@ -37,6 +47,7 @@ from paceline.ports.host_calls import InspectHost
 WAIT_MS = 3600 * 1000
 """The default for each wait: updates are slow, and so are servers that count their memory."""
 WAIT_MS_MAX = 24 * WAIT_MS
+NAMES_MAX = 5
 _RUN_OPTIONS = ("reboot", "nodes", "patience", "force", "yes")
 
 
@@ -58,6 +69,7 @@ def patch(request: Request, ports: Ports) -> Outcome:
         request.progress(f"Resuming the patch run:\n{_progress_text(progress)}")
     else:
         _check_all(run, names)
+        _mention_loose_resources(run)
     if request.has("dry-run"):
         _show_plan(run, progress or dict.fromkeys(names, Progress(run.id)))
         return Outcome(text=DRY_RUN_NOTICE)
@@ -105,7 +117,7 @@ def _check_same_run(run: Run, progress: Mapping[str, Progress], names: Sequence[
             "patch-under-way",
             "a patch run with another command or other options is not finished:\n"
             + _progress_text(progress),
-            advice="  To continue it: run its command again\n"
+            advice="  To continue it: repeat its command, with the same --reboot and --nodes\n"
             f"  To give it up: {run.request.program} cluster patch --cancel",
         )
 
@@ -115,8 +127,10 @@ def _check_all(run: Run, names: Sequence[str]) -> None:
     request, ports = run.request, run.ports
     wait_until_idle(request, ports, run.wait_ms)
     read = ports.cib.read()
-    for text in dict.fromkeys(text for name in names for text in objections_to(run, read, name)):
-        request.findings.error("not-patched", text)
+    texts = dict.fromkeys(text for name in names for text in objections_to(run, read, name))
+    for text in texts:
+        if not (text.endswith(FORCE_HINT) and text.removesuffix(FORCE_HINT) in texts):
+            request.findings.error("not-patched", text)
     if run.known_problems and not request.findings.has_errors():
         for title in serious_problems(ports).values():
             request.findings.error("not-patched", title, is_forceable=True)
@@ -131,22 +145,41 @@ def _check_all(run: Run, names: Sequence[str]) -> None:
         )
 
 
+def _mention_loose_resources(run: Run) -> None:
+    if loose := loose_resources(read_configuration(read_cib(run.ports))):
+        more = f" and {len(loose) - NAMES_MAX} more" if len(loose) > NAMES_MAX else ""
+        run.request.progress(
+            f"Without stickiness, {', '.join(loose[:NAMES_MAX])}{more} may move once more when the "
+            f"run ends.\nTo prevent that: pcs resource defaults update {STICKINESS}=1"
+        )
+
+
 def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
     """The order is the best one for now; a real run chooses again after each node."""
     ports, show = run.ports, run.request.progress
     read, left = ports.cib.read(), dict(progress)
+    configuration = read_configuration(read.document)
+    for words in holding_commands(configuration):
+        show(f"+ {command_line(words)}")
     while node := _find_next(ports, left):
         left[node] = Progress(run.id, Phase.DONE)
         for words in draining_commands(read, ports.now_ms(), node):
             show(f"+ {command_line(words)}")
-        forecast = run.steps.read("node", "standby", node, "--dry-run").out.splitlines()
-        for line in (each for each in forecast if each.startswith("Expected outage")):
+        for line in _outage_lines(run.steps.read("node", "standby", node, "--dry-run").out):
             show(f"  {line}")
         show(f"+ {node}: {shlex.join(run.command)}")
         if run.reboots:
             show(f"+ pcs cluster stop {node}\n+ {node}: systemctl reboot")
             show(f"+ pcs cluster start {node} --wait")
         show(f"+ pcs node unstandby {node}")
+    if holding_commands(configuration) or releasing_commands(configuration):
+        show(f"+ {command_line(RELEASE)}")
+
+
+def _outage_lines(forecast: str) -> list[str]:
+    """Return the heading of the expected outages, and the indented lines below it."""
+    lines = list(dropwhile(lambda x: not x.startswith("Expected outage"), forecast.splitlines()))
+    return [*lines[:1], *takewhile(lambda x: x.startswith(" "), lines[1:])]
 
 
 def _begin(run: Run, names: Sequence[str]) -> None:
@@ -231,8 +264,9 @@ def _cancel(request: Request, ports: Ports, progress: Mapping[str, Progress]) ->
         return Outcome(text=_progress_text(progress))
     steps = Steps(request, ports)
     begun = [name for name, each in progress.items() if each.is_under_way]
-    if preferences := returning_commands(read_cib(ports), "")[:-1]:
-        steps.configure(preferences)
+    root = read_cib(ports)
+    if undo := [*returning_commands(root, "")[:-1], *releasing_commands(read_configuration(root))]:
+        steps.configure(undo)
     if steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     _forget(request, ports)
@@ -250,7 +284,8 @@ def _forget(request: Request, ports: Ports) -> None:
 
 def _progress_text(progress: Mapping[str, Progress]) -> str:
     lines = [
-        f"  {name}: {each.phase}" + (f"; stopped: {each.failure}" if each.failure else "")
+        f"  {name}: "
+        + (f"stopped while {each.phase}: {each.failure}" if each.failure else each.phase)
         for name, each in progress.items()
     ]
     return "\n".join(lines) or "No patch run is unfinished."

@@ -4,7 +4,9 @@ import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, has_id, parse_cib
+from paceline.commands.cluster.patch.holding import holding_commands, releasing_commands
 from paceline.commands.cluster.patch.jobs import POLL_MS, Job, State
 from paceline.commands.cluster.patch.order import PREFERENCE, drained, movable_on
 from paceline.commands.cluster.patch.progress import (
@@ -31,6 +33,7 @@ from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram
 from paceline.problems.finder import find_problems
 
+FORCE_HINT = " (use --force to go on anyway)"
 SETTLE_MS_MAX = 60_000
 """How long a check may take to pass: a standby catches up, a client's check is repeated."""
 
@@ -116,7 +119,7 @@ def objections_to(run: Run, read: CibSnapshot, node: str) -> list[str]:
 
 def _standing(run: Run, objections: Sequence[Objection]) -> list[str]:
     return [
-        each.text + " (use --force to go on anyway)" * each.is_forceable
+        each.text + FORCE_HINT * each.is_forceable
         for each in objections
         if not (each.is_forceable and run.request.is_forced)
     ]
@@ -179,7 +182,8 @@ def _drain(run: Run, node: str) -> None:
     ports = run.ports
     read = ports.cib.read()
     served = serving_in(cluster_of(read, ports.now_ms()).status)
-    run.steps.configure(draining_commands(read, ports.now_ms(), node))
+    holding = holding_commands(read_configuration(read.document))
+    run.steps.configure([*holding, *draining_commands(read, ports.now_ms(), node)])
 
     def troubles() -> list[str]:
         now = cluster_of(ports.cib.read(), ports.now_ms())
@@ -237,7 +241,10 @@ def _return(run: Run, node: str) -> None:
     state = view_of_snapshot(ports.cib.read(), ports.now_ms()).node(node)
     if state is None or not state.has_joined:
         run.steps.run("cluster", "start", node, f"--wait={max(1, run.wait_ms // 1000)}")
-    run.steps.configure(returning_commands(read_cib(ports), node))
+    root = read_cib(ports)
+    is_last = all(each.phase is not Phase.WAITING for each in read_progress(root).values())
+    releasing = releasing_commands(read_configuration(root)) if is_last else []
+    run.steps.configure([*returning_commands(root, node), *releasing])
 
     def troubles() -> list[str]:
         failures = view_of_snapshot(ports.cib.read(), ports.now_ms()).failures

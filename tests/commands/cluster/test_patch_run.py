@@ -1,0 +1,94 @@
+"""Whole patch runs on real replicas. Only the node's command is replaced."""
+
+from itertools import groupby
+from pathlib import Path
+
+import pytest
+from tests.commands.examples.example_cluster import ExampleCluster
+
+from paceline.commands.cluster.patch import command, cycle
+from paceline.commands.cluster.patch.progress import Phase
+
+PATCH = "paceline cluster patch --yes -- update"
+NAMES = ("a", "b", "c")
+
+
+class Cluster(ExampleCluster):
+    """Three nodes, each with one resource that has no stickiness."""
+
+    def __init__(self, folder: Path) -> None:
+        lines = (f"resource create {name} ocf:pacemaker:Dummy" for name in NAMES)
+        super().__init__(folder, resources=("property set stonith-enabled=false --force", *lines))
+        for host in self.network.nodes.values():
+            host.system.programs.add("update")
+        self.broken: set[str] = set()
+        self.places: list[tuple[str, ...]] = []
+
+    def look(self) -> None:
+        self.replicas.rest()
+        self.places.append(tuple(self.run(f"crm_resource -Q --locate -r {x}") for x in NAMES))
+
+    def update(self, _run: cycle.Run, node: str) -> None:
+        self.look()
+        if node in self.broken:
+            raise cycle.PhaseFailedError("the command failed")
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    cluster = Cluster(tmp_path)
+    cluster.look()
+    monkeypatch.setitem(cycle._WORK, Phase.RUNNING, cluster.update)
+    monkeypatch.setattr(command, "_find_heir", lambda *_: None)  # No node runs programs here.
+    return cluster
+
+
+def test_resources_without_stickiness_stay_until_the_last_node_is_back(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def drain(run: cycle.Run, node: str) -> None:
+        cluster.look()
+        before = cluster.places[-1]
+        cycle._drain(run, node)
+        cluster.look()
+        moves = zip(before, cluster.places[-1], strict=True)
+        assert all(old == new or node in old for old, new in moves)
+
+    monkeypatch.setitem(cycle._WORK, Phase.DRAINING, drain)
+    said = cluster.run(PATCH)
+    moves = [len(list(groupby(places))) - 1 for places in zip(*cluster.places, strict=True)]
+    assert sorted(moves) == [1, 1, 2]
+    assert "a, b, c may move once more" in said
+    assert "paceline-patch" not in cluster.run("paceline cluster cib")
+
+
+def test_stopped_run_is_explained_and_cancel_leaves_nothing(cluster: Cluster) -> None:
+    cluster.broken = {"node2"}
+    cluster.run(PATCH.replace("--yes", "--yes --nodes node2"), 1)
+    assert "node2: stopped while running: the command failed" in cluster.run(
+        "paceline cluster patch"
+    )
+    cluster.run("paceline cluster patch --cancel")
+    assert "paceline-patch" not in cluster.run("paceline cluster cib")
+
+
+def test_default_that_the_user_sets_during_a_run_is_kept(cluster: Cluster) -> None:
+    cluster.broken = {"node1", "node2", "node3"}
+    cluster.run(PATCH, 1)
+    cluster.run("paceline resource defaults update resource-stickiness=100")
+    cluster.broken = set()
+    cluster.run(PATCH)
+    assert "resource-stickiness=100" in cluster.run("paceline resource defaults")
+
+
+def test_dry_run_shows_the_expected_outage_of_each_resource(cluster: Cluster) -> None:
+    said = cluster.run(PATCH.replace("--yes", "--dry-run"))
+    assert all(f"Expected outage:\n    {name}: " in said for name in NAMES)
+    assert said.count("defaults set create") == said.count("defaults set delete") == 1
+
+
+def test_each_objection_is_given_once_and_names_its_node(cluster: Cluster) -> None:
+    cluster.run("paceline constraint location a avoids node2 node3")
+    assert "a cannot run on any other node than node1" in cluster.run(PATCH, 1)
+    cluster.run("paceline node maintenance node3")
+    assert cluster.run(PATCH, 1).count("node3 is in maintenance mode") == 1
