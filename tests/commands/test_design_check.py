@@ -31,6 +31,16 @@ def pcs(monkeypatch):
     for agent, names in PARAMETERS.items():
         listed = "".join(f'<parameter name="{name}"/>' for name in names.split())
         monkeypatch.setitem(AGENTS, agent, f"<parameters>{listed}</parameters>")
+    slow = '<actions><action name="monitor" timeout="40s" interval="20s"/></actions>'
+    metadata = AgentsInMemory.metadata
+
+    def with_slow_monitor(self, agent):
+        found = metadata(self, agent)
+        if agent.type != "Filesystem":
+            return found
+        return found.partition(b"<actions>")[0] + f"{slow}</resource-agent>".encode()
+
+    monkeypatch.setattr(AgentsInMemory, "metadata", with_slow_monitor)
     return CommandLine(settles=True)
 
 
@@ -123,6 +133,18 @@ MISTAKES = {
         "duplicate-address", new("a", "IPaddr2", "ip=2001:db8::1"),
         new("b", "IPaddr2", "ip=2001:db8:0::1"),
     ),
+    "two orders in a circle": (
+        "order-cycle", new("a", "ocf:pacemaker:Dummy"), new("b", "ocf:pacemaker:Dummy"),
+        "constraint order a then b", "constraint order b then a",
+    ),
+    "an order against its group": (
+        "order-cycle", VIP, WEB, "resource group add g vip web", new("x", "ocf:pacemaker:Dummy"),
+        "constraint order web then x", "constraint order x then vip",
+    ),
+    "a server banned from the other node": (
+        "no-failover", VIP, WEB, "resource group add g vip web",
+        "constraint location vip avoids worker2",
+    ),
     "no monitor": ("no-monitor", WEB, "resource op remove web monitor"),
 }  # fmt: skip
 
@@ -200,6 +222,12 @@ SOUND = {
         "resource bundle create lb container podman image=lb replicas=2", VIP,
         f"{WITH} vip with lb", new("shop", "systemd:shop"),
     ),
+    "monitors with the default timeout": (f"{fs(fstype='gfs2')} op monitor interval=10s clone",),
+    "started before and promoted after": (
+        PAF, new("x", "ocf:pacemaker:Dummy"), "constraint order start pg-clone then start x",
+        "constraint order start x then promote pg-clone",
+    ),
+    "a ban that is not the last node's": (WEB, "constraint location web avoids worker2=100"),
     "a dotted netmask": (new("vip", "IPaddr2", "ip=192.0.2.3 cidr_netmask=255.255.255.0"),),
 }  # fmt: skip
 
@@ -233,7 +261,7 @@ def test_software_is_checked_only_where_the_resource_may_run(pcs):
     ]
     run(pcs, "constraint location web avoids worker2")
     run(pcs, "constraint location shop rule score=-INFINITY '#uname ne worker2'")
-    assert check(pcs, **nodes).mistakes == ()
+    assert [each.code for each in check(pcs, **nodes).mistakes] == ["no-failover"]
 
 
 def test_a_program_on_a_mount_of_the_cluster_is_not_expected_on_every_node(pcs):

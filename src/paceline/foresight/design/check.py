@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from types import MappingProxyType
 
+from paceline.foresight.design.constraints import find_no_failover, find_order_cycle
 from paceline.foresight.design.dependencies import find_missing_constraints
 from paceline.foresight.design.members import members_of
 from paceline.foresight.design.mistake import DesignCheck
@@ -19,6 +20,7 @@ from paceline.model.configuration import Configuration
 _ALWAYS_CHECKED = (
     "addresses",
     "colocation and order of addresses, storage and common servers",
+    "order cycles",
     "clones",
     "monitors",
 )
@@ -42,6 +44,8 @@ def check_design(
         *find_bad_addresses(members),
         *find_bad_clones(members),
         *find_missing_constraints(members, relations),
+        *find_order_cycle(configuration, members, relations),
+        *find_no_failover(configuration, members, relations),
         *find_software_mistakes(configuration, members, relations, nodes),
         *find_bad_operations(members, configuration.operation_defaults, advice),
     )

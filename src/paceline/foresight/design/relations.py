@@ -1,6 +1,6 @@
 """What groups and constraints guarantee: which resources share a node, and which start first."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise, product
 from typing import NamedTuple
 
@@ -45,6 +45,7 @@ class Order(NamedTuple):
     then: str
     waits_for_promotion: bool
     is_mandatory: bool
+    joins_starts: bool
 
 
 class Relations:
@@ -78,7 +79,7 @@ class Relations:
             for each in _orders(configuration)
             if each.first in self._named and each.then in self._named
         )
-        self._next = self._successors(configuration, members)
+        self._next = successors(configuration, members, self.orders, self.named)
         self._later: dict[str, set[str]] = {}
 
     def named(self, name: str) -> Sequence[Member]:
@@ -144,20 +145,25 @@ class Relations:
         self._parents[self._class(here)] = self._class(there)
         return None
 
-    def _successors(
-        self, configuration: Configuration, members: Sequence[Member]
-    ) -> dict[str, list[str]]:
-        unordered = _groups_without(configuration, "ordered")
-        found: dict[str, list[str]] = {}
-        for before, after in pairwise(members):
-            if before.group and before.group == after.group and before.group not in unordered:
-                found.setdefault(before.id, []).append(after.id)
-        for number, order in enumerate(self.orders):
-            link = f"#{number}"  # One vertex for the order keeps the graph linear in size.
-            found[link] = [each.id for each in self._named[order.then]]
-            for first in self._named[order.first]:
-                found.setdefault(first.id, []).append(link)
-        return found
+
+def successors(
+    configuration: Configuration,
+    members: Sequence[Member],
+    orders: Sequence[Order],
+    named: Callable[[str], Sequence[Member]],
+) -> dict[str, list[str]]:
+    """Return what starts directly after each primitive. `#N` stands for `orders[N]`."""
+    unordered = _groups_without(configuration, "ordered")
+    found: dict[str, list[str]] = {}
+    for before, after in pairwise(members):
+        if before.group and before.group == after.group and before.group not in unordered:
+            found.setdefault(before.id, []).append(after.id)
+    for number, order in enumerate(orders):
+        link = f"#{number}"  # One vertex for the order keeps the graph linear in size.
+        found[link] = [each.id for each in named(order.then)]
+        for first in named(order.first):
+            found.setdefault(first.id, []).append(link)
+    return found
 
 
 def _has_one_node(member: Member, place: Place) -> bool:
@@ -205,7 +211,8 @@ def _orders(configuration: Configuration) -> Iterator[Order]:
         is_mandatory = kind == "mandatory" if kind else score_or(each.score, INFINITY) > 0
         for first, first_action, then, then_action in _ordered_pairs(each):
             if kind != "serialize" and not {first_action, then_action} & {"stop", "demote"}:
-                yield Order(each.id, first, then, first_action == "promote", is_mandatory)
+                promoted, starts = first_action == "promote", {first_action, then_action}
+                yield Order(each.id, first, then, promoted, is_mandatory, starts <= {"", "start"})
 
 
 def _ordered_pairs(order: OrderConstraint) -> Iterator[tuple[str, str, str, str]]:

@@ -28,6 +28,13 @@ _NEED_PROMOTION = ("drbd", "pgsqlms", "galera")
 _NEED_NOTIFICATIONS = ("drbd", "pgsqlms")
 
 
+def find_unstartable(members: Sequence[Member]) -> Iterator[str]:
+    """Yield the resources whose start is certain to fail on every node."""
+    for each in (*find_bad_addresses(members), *find_bad_clones(members)):
+        if each.code in ("bad-address", "clone-options"):
+            yield each.resources[0]
+
+
 def find_bad_addresses(members: Sequence[Member]) -> Iterator[Mistake]:
     """Yield addresses that no interface can have, and those that two resources claim."""
     owners: dict[IPv4Address | IPv6Address, Member] = {}
@@ -191,6 +198,8 @@ def _short_operations(
             defaults=defaults,
             moment=Moment(0),
         )
+        if operation.name == "monitor" and "timeout" not in meta:
+            continue  # The vendors' guides give many monitors only an interval.
         if timeout_ms_of(meta) < advised_ms and not is_false(meta.get("enabled")):
             yield operation, timeout_ms_of(meta), advised_ms
 
