@@ -124,6 +124,19 @@ def test_downtime_leaves_out_earlier_outages_and_the_time_in_between() -> None:
     assert sent(looks)[-1][1].title == "[c] RESOLVED: shop was down for 5.0 s"
 
 
+def test_resolution_names_the_cause_and_not_the_last_step_of_the_recovery() -> None:
+    starting = replace(LOST, code="service-down", subject=resource("shop"), title="web is starting")
+    looks = [LOOKS["A"], LOOKS["N"], LOOKS["F"], Troubles(problems=(starting, B))]
+    _, last = sent([*looks, *[LOOKS["."]] * 9])[-1]
+    assert [line for line in last.lines if line.startswith("Cause")] == ["Cause: lost."]
+
+
+def test_planned_stop_is_not_blamed_on_an_error_that_was_open_meanwhile() -> None:
+    planned = Downtime(service="shop", began_ms=START_MS, ended_ms=START_MS + 2_000)
+    looks = [replace(LOOKS[letter], downtimes=(planned,)) for letter in "AAAA......"]
+    assert sent(looks)[-1][1].title == "[c] RESOLVED after 3.0 s: A is stopped"
+
+
 def test_resolution_says_what_is_still_wrong() -> None:
     _, last = sent([LOOKS["N"], LOOKS["N"], *[LOOKS["s"]] * 9])[-1]
     assert last.title.endswith("; 1 warning remains")
@@ -138,7 +151,7 @@ def test_alert_has_the_cause_and_the_remedies_in_order_with_their_conditions() -
         "Cannot log in.",
         "> RAKP 2",
         "1. Correct the password:  pcs stonith update ipmi1 password=...",
-        "2. It can corrupt data. Confirm:  pcs stonith confirm n1",
+        "2. DANGER: It can corrupt data. Confirm:  pcs stonith confirm n1",
     )
 
 

@@ -77,7 +77,7 @@ def headline(problems: Sequence[Problem], now_ms: int = 0) -> str:
 def remedy_text(remedy: Remedy) -> str:
     """Return a remedy in one line: its warning first, its command last."""
     step = f"{remedy.text}:  {remedy.command}" if remedy.command else f"{remedy.text}."
-    return f"{remedy.warning.rstrip('.')}. {step}" if remedy.warning else step
+    return f"DANGER: {remedy.warning.rstrip('.')}. {step}" if remedy.warning else step
 
 
 def advice_text(problem: Problem) -> str:

@@ -53,12 +53,15 @@ class _Incident:
         self.news: dict[str, int] = {}
         self.story: dict[str, str] = {}
         self.problems: dict[str, Problem] = {}
+        self._outages: dict[str, Problem] = {}
         self._spans: dict[str, set[Span]] = {}
         self._open: dict[str, Span] = {}
+        self._seen_down: set[str] = set()
 
     def measure(self, look: Troubles, critical: Sequence[Problem], now_ms: int) -> None:
         """Note which services are down, and the outages that the history has measured."""
         down = {each.service: each for each in _down(critical)}
+        self._seen_down.update(down)
         for name in self._open.keys() - down.keys():
             self._spans.setdefault(name, set()).add(self._open.pop(name))
         for name, impact in down.items():
@@ -74,10 +77,28 @@ class _Incident:
             since = (each.since_ms for each in critical if not each.affected)
             self.first_date_ms = min((self.first_date_ms, *filter(None, since)))
         self.problems |= {each.id: each for each in critical}
+        self._outages |= {each.id: each for each in critical if any(_down((each,)))}
 
     def downtimes_ms(self) -> dict[str, int]:
-        """Return for how long each service that is up again was down."""
-        return {name: _covered_ms(spans) for name, spans in self._spans.items()}
+        """Return for how long each service that is up again was down.
+
+        The history also measures planned stops. Unless something failed, only the services that a
+        problem took down belong to the incident.
+        """
+        return {
+            name: _covered_ms(spans)
+            for name, spans in self._spans.items()
+            if self.story or name in self._seen_down
+        }
+
+    def find_cause(self) -> Problem | None:
+        """Return the problem that began the downtime. Later ones describe the recovery."""
+        failed = {key.split()[1] for key in self.story}
+        suspects = [
+            *self._outages.values(),
+            *(each for each in self.problems.values() if each.subject.name in failed),
+        ]
+        return min(suspects, key=lambda each: each.code == "service-down", default=None)
 
     def length_ms(self) -> int:
         """Return the time from the first fault to the end of the last problem or outage."""
@@ -207,7 +228,7 @@ def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
         title += f"; {count}"
     lines = [
         *some(f"{downtime_text({name: ms})}." for name, ms in down_ms.items() if len(down_ms) > 1),
-        *(f"Cause: {each}." for each in told[-1:] if down_ms),
+        *([f"Cause: {cause.title}."] if down_ms and (cause := incident.find_cause()) else []),
         *story,
         *(("Not resolved:", *problem_lines(remaining, look.time_ms)) if remaining else ()),
         "For the timeline, run: paceline history",
