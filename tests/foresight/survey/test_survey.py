@@ -94,6 +94,7 @@ def test_design_mistakes_count_and_no_mistake_says_what_was_checked() -> None:
     assert status == 1
     assert re.search("Design mistakes:.*`pcs constraint colocation add", out, re.DOTALL), out
     told = json.loads(pcs("foresee --single --output-format=json")[1])
+    assert "despite the design mistakes" in told["assumptions"][0]
     assert "address-apart" in [each["code"] for each in told["design"]["mistakes"]]
     page = html.fromstring(pcs("foresee --single --output-format=html")[1])
     assert page.findtext(".//h2") == "Design mistakes"
@@ -112,6 +113,22 @@ def test_failed_stop_without_fencing_is_not_cured_by_another_node() -> None:
     found = {each["code"]: each for each in design.findings("limit")}
     assert "stonith-enabled=true" in found["stop-needs-fencing"]["change"]
     assert "one more node" not in json.dumps(found)
+
+
+def test_resource_colocated_with_two_independent_ones_is_cured_by_tying_those() -> None:
+    design = Design(3, (PDU, STICKY, service("ip"), service("fs"), service("web"))).plus(
+        "constraint colocation add web with ip", "constraint colocation add web with fs"
+    )
+    found = design.findings("mistake", "--single")
+    assert "one more node" not in json.dumps(found)
+    (command,) = {c for f in found for c in re.findall("`pcs (constraint col.*?)`", f["change"])}
+    assert not design.plus(command).findings("mistake", "--single")
+
+
+def test_loss_of_both_links_is_not_cured_by_a_second_link() -> None:
+    design = GOOD["three"]._replace(links=2)
+    (found,) = (each for each in design.findings("limit") if each["code"] == "no-link")
+    assert "second" not in found["change"]
 
 
 def test_typical_downtime_is_shown_beside_the_worst() -> None:

@@ -21,7 +21,7 @@ from paceline.model.identifiers import NodeName, base_name
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
-from paceline.scheduler.work import Resource, Role
+from paceline.scheduler.work import Kind, Resource, Role
 
 LEFT_BY_MOVES = ("cli-ban-", "cli-prefer-")
 SENTENCES_MAX = 6
@@ -204,7 +204,8 @@ def why_never_there(steady: Steady) -> Iterator[tuple[str, Reason]]:
         root = roots[0] if roots and each.is_follower else each
         subject = " ".join(sorted(root.codes))
         advice = f"For details, run `paceline why {quote(root.resource.agent_id)}`."
-        yield name, Reason(code="never-runs", subject=subject, why=root.text, advice=advice)
+        reason = Reason(code="never-runs", subject=subject, why=root.text, advice=advice)
+        yield name, _find_torn(root) or reason
 
 
 def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
@@ -214,7 +215,9 @@ def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
             code="no-link",
             why="No node can reach any other, so none has quorum.",
             advice="Unless the network itself is redundant, add a second Corosync link: `pcs"
-            " cluster link add`.",
+            " cluster link add`."
+            if len(ring.links) == 1
+            else "Make sure that the links share no switch, cable or network card.",
             is_mistake=False,
         )
     why = (
@@ -442,6 +445,24 @@ def _find_promoted_leader(resource: Resource) -> str | None:
     return next((tie.primary.id for tie in ties if tie.primary_role is Role.PROMOTED), None)
 
 
+def _find_torn(root: _Explained) -> Reason | None:
+    """Return that a resource must run with two others, which have gone to different nodes."""
+    sources = {ban.source.partition(" ")[0] for _, ban in root.bans if ban.code == "colocation"}
+    ties = (tie for part in root.resource.top.walk() for tie in part.this_with)
+    tops = {t.primary.top.id: t.primary.top for t in ties if t.score > 0 and t.id in sources}
+    if len(tops) != 2 or any(each.kind >= Kind.CLONE for each in tops.values()):
+        return None
+    # The one that follows nothing yet is free to follow the other.
+    one, other = sorted(tops, key=lambda name: (bool(tops[name].this_with), name))
+    return Reason(
+        code="colocated-with-two",
+        subject=root.resource.top.id,
+        why=f"{root.resource.agent_id} must run with both {one} and {other}, but nothing keeps"
+        " those two on one node.",
+        advice=f"`pcs constraint colocation add {quote(one)} with {quote(other)}`",
+    )
+
+
 def _decided(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason:
     """Return the scheduler's own reasons, for the resource with which the trouble begins."""
     failed = {copy.resource for copy in broken}
@@ -470,6 +491,8 @@ def _decided(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason:
             f" {quote(leader)} --promoted`.",
             is_mistake=False,
         )
+    if torn := _find_torn(root):
+        return torn
     held = sorted(root.codes & set(HELD))
     return Reason(
         code="settings",

@@ -217,6 +217,8 @@ def _case_record(survey: Survey, case: Case) -> JsonRecord:
 
 def _assumptions(survey: Survey) -> Iterator[str]:
     steady = survey.steady
+    if survey.design.mistakes:
+        yield "A resource that is started counts as working, despite the design mistakes above."
     if steady.is_assumed:
         yield (
             "The input has no status, so all nodes are assumed to be online and all tickets"
