@@ -52,8 +52,3 @@ def lacks_promoted(service: ResourceState) -> bool:
         and not any(is_held_back(each) for each in every)
         and not any(is_serving(each, on, as_promoted=True) for each in every for on in places(each))
     )
-
-
-def is_any_down(view: StatusView) -> bool:
-    """Say whether a service is down. Unlike the reason for that, it costs no scheduler run."""
-    return any(missing_parts(each) or lacks_promoted(each) for each in services(view))

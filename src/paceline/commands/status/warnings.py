@@ -8,18 +8,23 @@ from paceline.commands.request.contract import (
     Ports,
     Request,
 )
-from paceline.display.problems import STATUS_CODES, headline, status_warnings
+from paceline.display.problems import STATUS_CODES, problem_line, status_warnings
 from paceline.display.status.last_fenced import (
     LastFenced,
     overdue_text,
 )
 from paceline.display.status.view import StatusView
-from paceline.model.problem import Severity
+from paceline.model.problem import Problem, Severity
 from paceline.model.ring_timers import has_setups_step
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
-from paceline.problems.services import is_any_down
+
+_EVIDENT = (
+    *STATUS_CODES, "leftover-constraint", "fencing-disabled", "resource-failed", "unmanaged",
+    "node-offline", "node-standby", "node-maintenance", "all-in-maintenance", "maintenance-mode",
+)  # fmt: skip
+"""The warnings that the status itself shows, or that the user has chosen."""
 
 
 def read_warnings(request: Request, ports: Ports, read: CibSnapshot) -> tuple[Known, list[str]]:
@@ -49,11 +54,15 @@ def warn_person(
     fenced: Sequence[LastFenced],
 ) -> None:
     """Say on standard error what pcs's layout does not say, and scripts do not expect."""
-    if is_any_down(view):
-        problems = find_problems(gather(ports, read))
-        if problems and problems[0].severity is Severity.OUTAGE:
-            text = f"{headline(problems, view.updated_ms)}. For the cure, run:  paceline overview"
-            request.findings.warn("outage", text)
+    if worst := next(filter(_is_news, find_problems(gather(ports, read))), None):
+        text = f"{problem_line(worst, view.updated_ms)}. For the cure, run:  paceline overview"
+        request.findings.warn("outage" if worst.severity is Severity.OUTAGE else "problem", text)
     if not view.option(FENCE_TESTS) and (text := overdue_text(fenced, view.updated_ms)):
         advice = "To test it, run:  pcs stonith test NODE"
         request.findings.warn("fencing-untested", f"{text} {advice}")
+
+
+def _is_news(problem: Problem) -> bool:
+    if problem.acknowledged or problem.severity is Severity.BUSY:
+        return False
+    return problem.severity is Severity.OUTAGE or problem.code not in _EVIDENT
