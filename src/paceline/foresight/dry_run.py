@@ -4,7 +4,7 @@ Actions that are pending in any case are told apart from those that the command 
 outage depends on something that cannot be known, each case is forecast with its condition.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec import Struct
@@ -15,9 +15,11 @@ from paceline.display.dates import length_text
 from paceline.display.reasons.explanation import is_hindered, short_reason
 from paceline.foresight.agent_effects import is_promotable
 from paceline.foresight.course import Change, Course
+from paceline.foresight.design.members import members_of
+from paceline.foresight.design.settings import find_unstartable
 from paceline.foresight.duration import Estimate, estimate_line
 from paceline.foresight.events import Events, OperationResult, apply_events
-from paceline.foresight.known_failures import known_failures
+from paceline.foresight.known_failures import RC_ERROR, known_failures
 from paceline.foresight.outage import ExpectedOutage, outage_lines
 from paceline.foresight.report import summary_lines
 from paceline.foresight.summary import Change as Action
@@ -102,9 +104,13 @@ def forecast(
         return None
     timings, votes = timings or Timings(), votes or present_ring(now)
     course = Course(now, timings, votes, with_reasons=True).follow(steps)
+    if doomed := _doomed_starts(course):
+        course = Course(now, timings, votes, failing=doomed, with_reasons=True).follow(steps)
+    remaining = {each.id for each in members_of(course.snapshot.configuration)}
+    deleted = {each.id for each in members_of(now.configuration)} - remaining
     untouched = run(now, with_reasons=True)
     due = frozenset(_actions(untouched))
-    rounds = [(each.work, _actions(each.work)) for each in course.rounds]
+    rounds = [(each.work, _actions(each.work, deleted)) for each in course.rounds]
     actions = dict.fromkeys(action for _, found in rounds for action in found)
     deciding = {
         base_name(action.resource): work
@@ -113,7 +119,7 @@ def forecast(
         if action not in due
     }
     risks = (
-        *_if_failures_recur(now, steps, course, timings, votes),
+        *_if_failures_recur(now, steps, course, timings, votes, doomed),
         *_if_scores_change(now, steps, course, timings, votes),
         *_later(untouched, course, timings, votes),
     )
@@ -124,7 +130,7 @@ def forecast(
         outages=course.outages(),
         risks=tuple(each for each in risks if each.outages),
         unfenced=tuple(course.unfenced.items()),
-        reasons=_reasons(untouched, course.rounds[-1].work, deciding),
+        reasons=_reasons(untouched, course.rounds[-1].work, deciding, deleted),
     )
 
 
@@ -151,12 +157,25 @@ def forecast_lines(found: Forecast | None) -> list[str]:
     return lines
 
 
-def _actions(work: Work) -> tuple[Action, ...]:
+def _doomed_starts(hoped: Course) -> list[OperationResult]:
+    """Return the failures of those resources that would be started, but cannot work anywhere."""
+    end = hoped.snapshot
+    actions = (step.action for each in hoped.rounds for step in each.steps)
+    started = {base_name(each.resource) for each in actions if each.task == "start"}
+    return [
+        OperationResult(resource=name, task="start", interval_ms=0, node=node.name, rc=RC_ERROR)
+        for name in find_unstartable(members_of(end.configuration))
+        if name in started
+        for node in end.status.nodes
+    ]
+
+
+def _actions(work: Work, going: Collection[str] = ()) -> tuple[Action, ...]:
     """`crm_simulate` blames the stop of a deleted resource on "node availability"; we need not."""
-    deleted = {each.id for each in work.primitives() if each.is_removed and each.clone is None}
+    deleted = {*going, *(e.id for e in work.primitives() if e.is_removed and e.clone is None)}
     return tuple(
         replace(each, reason="its deletion")
-        if each.resource in deleted and each.reason == "node availability"
+        if base_name(each.resource) in deleted and each.reason == "node availability"
         else each
         for each in changes(work)
     )
@@ -167,14 +186,19 @@ def _bullets(actions: Sequence[Action]) -> list[str]:
 
 
 def _if_failures_recur(
-    now: Snapshot, steps: Sequence[Change], hoped: Course, timings: Timings, votes: Votes
+    now: Snapshot,
+    steps: Sequence[Change],
+    hoped: Course,
+    timings: Timings,
+    votes: Votes,
+    doomed: Sequence[OperationResult],
 ) -> Iterator[Risk]:
     """Nobody knows whether the cause of a failure was fixed before the operation is tried again."""
     failing = known_failures(now.status)
     tried = {_key(step.action) for each in hoped.rounds for step in each.steps}
     if not tried.intersection(map(_key, failing)):
         return
-    course = Course(now, timings, votes, failing=failing).follow(steps)
+    course = Course(now, timings, votes, failing=(*failing, *doomed)).follow(steps)
     places: dict[str, dict[str, None]] = {}
     for action in (step.action for each in course.rounds for step in each.steps if step.lines):
         places.setdefault(f"{action.resource} fails to {action.task}", {})[action.node] = None
@@ -231,10 +255,13 @@ def _later(untouched: Work, course: Course, timings: Timings, votes: Votes) -> I
             yield Risk(f"{when}, {risk.condition}", risk.outages)
 
 
-def _reasons(before: Work, last: Work, deciding: dict[str, Work]) -> tuple[str, ...]:
+def _reasons(
+    before: Work, last: Work, deciding: dict[str, Work], deleted: Collection[str]
+) -> tuple[str, ...]:
     """Return why something happens to resources, and what newly hinders others.
 
-    `deciding` has the last decision that acts on each resource.
+    `deciding` has the last decision that acts on each resource. Stopping the `deleted` ones
+    needs no reason.
     """
     known = {each.resource: each for each in explanations(before)}
     told = [
@@ -242,6 +269,7 @@ def _reasons(before: Work, last: Work, deciding: dict[str, Work]) -> tuple[str, 
         for work in {id(work): work for work in (*deciding.values(), last)}.values()
         for each in explanations(work)
         if deciding.get(name := base_name(each.resource), last) is work
+        and not (name in deleted and name in deciding)
         and (name in deciding or is_hindered(each, known.get(each.resource)))
     ]
     return tuple(told[:REASONS_MAX])

@@ -35,6 +35,7 @@ from paceline.commands.request.waiting import (
 from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
 from paceline.model.file_text import unpacked_name
+from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
 
@@ -151,15 +152,17 @@ def plan(request: Request, ports: Ports) -> Outcome:
     if going:
         steps.insert(0, parse_cib(serialize(current)))
         _disable(going, steps[0])
+    warnings = ports.preview_warnings(snapshot, serialize(wanted)) if found else []
     if wants_json(request):
         from paceline.foresight.records import action_records, forecast_record  # the scheduler
 
         sections = sections_of(commands)
         records = difference_records(things_of(current, sections), things_of(wanted, sections))
+        told: JsonRecord = {"differences": records, "warnings": [*warnings]}
         if (follows := forecast_of(ports, snapshot, steps)) is not None:
-            return as_json({"differences": records, **forecast_record(follows)})
+            return as_json({**told, **forecast_record(follows)})
         then = with_configuration(cluster_of(snapshot, ports.now_ms()), wanted)
-        return as_json({"differences": records, "actions": action_records(then)})
+        return as_json({**told, "actions": action_records(then)})
     if not found:
         return Outcome(text=NOTHING)
     from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
@@ -170,7 +173,10 @@ def plan(request: Request, ports: Ports) -> Outcome:
         "",
         *forecast_lines(forecast_of(ports, snapshot, steps)),
     )
-    return Outcome(text="\n".join(lines))
+    request.progress("\n".join(lines))
+    for text in warnings:
+        request.findings.warn("design-mistake", text)
+    return Outcome()
 
 
 def apply(request: Request, ports: Ports) -> Outcome:

@@ -255,7 +255,7 @@ def _run_step(
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
-    """Call the handler, and wait where that is asked of a command that does not do so itself."""
+    """Run the command, with the warnings that any change of the configuration can cause."""
     if ports.cib.is_live:
         timer_ports = TimerPorts(
             read_conf=partial(ports.files.read, ports.corosync_conf_path),
@@ -268,10 +268,19 @@ def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
         ports = replace(ports, cib=store, read_before_change=lambda: store.before_change)
     warn = partial(request.findings.warn, "option-without-effect")
     ports = replace(ports, cib=IgnoredWarning(ports.cib, warn))
-    if ports.cib.is_live:
-        warn = partial(request.findings.warn, "design-mistake")
-        agents = ports.agents
-        ports = replace(ports, cib=DesignWarning(ports.cib, lambda: agents, ports.open_peers, warn))
+    if not ports.cib.is_live:
+        return _handle(command, request, ports)
+    warn = partial(request.findings.warn, "design-mistake")
+    watched = DesignWarning(ports.cib, lambda: ports.agents, ports.open_peers, warn)
+    try:
+        with_warnings = replace(ports, cib=watched, preview_warnings=watched.preview)
+        return _handle(command, request, with_warnings)
+    finally:
+        watched.finish()
+
+
+def _handle(command: Command, request: Request, ports: Ports) -> Outcome:
+    """Call the handler, and wait where that is asked of a command that does not do so itself."""
     if not request.has("wait") or "wait" in command.options:
         return command.handler(request, ports)
     from paceline.commands.request.waiting import check_wait, wait_if_asked  # few ask for it

@@ -64,7 +64,7 @@ def warnings_for_change(
         old, new = read_configuration(before.document), read_configuration(after)
     except InvalidRequestError:  # A damaged configuration may be replaced.
         return []
-    if _design(old) == _design(new):
+    if before.is_partial or _design(old) == _design(new):
         return []
     advice: Advice = {}
     with contextlib.suppress(InPlaceError):  # It would make the caller repeat the change.
@@ -96,7 +96,7 @@ def _added(old: Needs, new: Needs) -> Needs:
 def _inspect(
     open_peers: Callable[[], "Peers"], nodes: Sequence[str], needs: Needs
 ) -> Iterator[tuple[str, NodeSoftware]]:
-    """Ask the nodes. The change is made already, so one that does not answer is left out."""
+    """Ask the nodes. A warning is not worth a long wait, so one that is silent is left out."""
     if not nodes or needs == Needs():
         return
     from paceline.ports.host_calls import HostInspected, InspectHost

@@ -28,6 +28,8 @@ class DesignWarning:
         self._store, self._warn = store, warn
         self._load_agents, self._open_peers = load_agents, open_peers
         self._last: CibSnapshot | None = None
+        self._changed: tuple[CibSnapshot, bytes] | None = None
+        """The configuration before the first push, and after the last."""
 
     @property
     def is_live(self) -> bool:
@@ -45,7 +47,24 @@ class DesignWarning:
 
         outcome = self._store.push(document, based_on=based_on, is_forced=is_forced)
         if self._last is not None:
+            self._changed = (self._changed[0] if self._changed else self._last, document)
             found = warnings_for_change(self._last, document, self._load_agents, self._open_peers)
             for text in found:
                 self._warn(text)
         return outcome
+
+    def preview(self, before: CibSnapshot, after: bytes) -> list[str]:
+        """Return the warnings of a command that would change `before` to `after`."""
+        from paceline.commands.request.design import warnings_for_change
+        from paceline.commands.request.fencing_warning import fencing_warnings
+
+        design = warnings_for_change(before, after, self._load_agents, self._open_peers)
+        return [*design, *fencing_warnings(before, after)]
+
+    def finish(self) -> None:
+        """Warn of lost fencing. A command may disable a device in one step and replace it later."""
+        if self._changed is not None:
+            from paceline.commands.request.fencing_warning import fencing_warnings
+
+            for text in fencing_warnings(*self._changed):
+                self._warn(text)

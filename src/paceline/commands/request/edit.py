@@ -166,6 +166,8 @@ def _show_what_follows(
     from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
 
     request.progress("\n".join(forecast_lines(forecast_of(ports, read, steps))))
+    for text in ports.preview_warnings(read, serialize(steps[-1])):
+        request.findings.warn("design-mistake", text)
 
 
 def _push(

@@ -1,0 +1,60 @@
+"""Find the nodes that a configuration change leaves without fencing."""
+
+from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.parse.options import find_value, values_in_force
+from paceline.cib.rule_evaluation import Moment
+from paceline.foresight.design.members import fixed_values
+from paceline.model.booleans import is_false
+from paceline.model.configuration import Configuration
+from paceline.model.errors import InvalidRequestError
+from paceline.model.status import ClusterStatus, NodeKind
+from paceline.ports.cib_store import CibSnapshot
+
+
+def fencing_warnings(before: CibSnapshot, after: bytes) -> list[str]:
+    """Return a warning for each reason why `after` cannot fence nodes that `before` could."""
+    if before.status is None or before.is_partial:
+        return []
+    try:
+        new = _unfenceable(read_configuration(after), before.status)
+        old = _unfenceable(read_configuration(before.document), before.status) if new else {}
+    except InvalidRequestError:  # A damaged configuration may be replaced.
+        return []
+    nodes: dict[Unfenceable, list[str]] = {}
+    for name, obstacle in new.items():
+        if name not in old:
+            nodes.setdefault(obstacle, []).append(name)
+    return [
+        f"After this change, {', '.join(names)} cannot be fenced: {_reason(obstacle)}. If such a "
+        "node fails, its resources stay down. For the fix, run:  paceline overview"
+        for obstacle, names in nodes.items()
+    ]
+
+
+def _unfenceable(configuration: Configuration, status: ClusterStatus) -> dict[str, Unfenceable]:
+    """Judge by the configuration alone: a change may well repair a device that has failed."""
+    options = values_in_force(configuration.options, Moment(status.now_ms))
+    if is_false(find_value(options, "fencing-enabled")):
+        return {}
+    members = {each.name: each for each in status.nodes if each.kind is NodeKind.MEMBER}
+    found: dict[str, Unfenceable] = {}
+    for node in (each for each in configuration.nodes if each.name in members):
+        attributes = fixed_values(node.attributes) | dict(members[node.name].attributes)
+        obstacle = find_unfenceable(
+            configuration,
+            status,
+            node.name,
+            tuple(attributes.items()),
+            fencers=[name for name in members if name != node.name],
+            failures=frozenset(),
+        )
+        if obstacle is not None:
+            found[node.name] = obstacle
+    return found
+
+
+def _reason(found: Unfenceable) -> str:
+    if found.obstacle is Obstacle.BANNED:
+        return f"no other node is allowed to use {', '.join(found.devices)}"
+    return "no enabled fence device is responsible"
