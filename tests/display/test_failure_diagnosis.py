@@ -157,6 +157,24 @@ def test_the_change_before_a_failure_is_named_and_its_undo_comes_first():
     assert found.remedies[0].command == undo
 
 
+@pytest.mark.parametrize(
+    ("word", "task", "output", "first", "last"),
+    [
+        ("changed", "start", "/x: No space left on device", "On n1, free", "Or undo the change"),
+        ("changed", "stop", "umount: /x: target is busy", "On n1, stop", "Or undo the change"),
+        ("added", "start", "/b not found", "On n1, create", "Or undo its creation: pcs resource"),
+    ],
+)
+def test_an_undo_that_would_not_cure_comes_after_the_fix(word, task, output, first, last):
+    value = ChangedValue(path="configfile", before="/a", after="/b")
+    thing = ChangedThing(change=word, kind="resource", name="r", values=(value,), undo="pcs")
+    change = ConfigChange(time_ms=1000, user="root", things=(thing,))
+    found = diagnose_operation(failed(output, task=task), configured(), change=change)
+    assert "root changed the configuration: resource r" in found.change
+    assert found.remedies[0].text.startswith(first)
+    assert found.remedies[-1].text.startswith(last)
+
+
 def test_all_exit_reasons_and_the_first_error_survive_a_flood_of_output():
     flood = "".join(f"line {number} {'x' * 150}\n" for number in range(300))
     output = f"bind: Address already in use\n{flood}{REASON}one\n{flood}{REASON}two\n"

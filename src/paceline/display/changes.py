@@ -68,7 +68,7 @@ def _name(thing: ChangedThing) -> str:
 
 
 def _thing_text(thing: ChangedThing) -> str:
-    if thing.change != "changed":
+    if thing.change != "changed" and not (thing.kind.endswith(" defaults") and thing.values):
         return one_line(f"{_name(thing)} {thing.change}")
     return one_line(f"{_name(thing)} {first_few(list(map(_value_text, thing.values)), ', ')}")
 

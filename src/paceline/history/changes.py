@@ -13,15 +13,19 @@ from paceline.cib.diff.compare import Facts, Thing, things_of
 from paceline.cib.tree import Element, parse_cib
 from paceline.history.undo import undo_command
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
+from paceline.model.configuration import Configuration, find_effective_primitive, find_with_parents
+from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import base_name
 from paceline.model.masking import Secrets
 from paceline.model.secret_names import MASK
 from paceline.model.state import FailedOperation
+from paceline.model.status import OperationOutcome
 
 BEFORE_FAILURE_MS_MAX = 3_600_000
 """A start that is retried after a cleanup fails long after the change that broke it."""
 BEFORE_MONITOR_MS_MAX = 120_000
 """A resource that has run well for longer than this was not broken by the change."""
+_DEFAULT_TIMEOUT = "20s"
 _WRITTEN = "%a %b %d %H:%M:%S %Y"
 _HARMLESS = ("meta ", "utilization ", "description", "members")
 """Settings that decide where a resource runs, but cannot make its agent fail."""
@@ -117,59 +121,103 @@ def changes_of(
 
 
 def find_change_before(
-    changes: Sequence[ConfigChange], failure: FailedOperation
+    changes: Sequence[ConfigChange], failure: FailedOperation, configuration: Configuration
 ) -> ConfigChange | None:
-    """Return the last change of a resource's parameters or operations before it failed."""
+    """Return the last change that can have made an operation fail, or else a recent creation."""
     is_monitor = failure.task == "asyncmon" or bool(failure.interval_ms)
-    return find_change_of_resource(
-        changes,
-        failure.resource,
-        failure.last_rc_change_ms,
-        within_ms=BEFORE_MONITOR_MS_MAX if is_monitor else BEFORE_FAILURE_MS_MAX,
-        task=failure.task,
-    )
+    name, failed_ms = base_name(failure.resource), failure.last_rc_change_ms
+    within_ms = BEFORE_MONITOR_MS_MAX if is_monitor else BEFORE_FAILURE_MS_MAX
+    found = _find(changes, _Suspects(configuration, name, failure), failed_ms, within_ms)
+    if found is not None or is_monitor or failure.task == "stop":
+        return found
+    for change in changes:
+        for thing in change.things:
+            if (thing.change, thing.kind, thing.name) == ("added", "resource", name):
+                is_new = 0 <= failed_ms - change.time_ms <= BEFORE_MONITOR_MS_MAX + failure.exec_ms
+                return replace(change, things=(thing,)) if is_new else None
+    return None
 
 
-def find_change_of_resource(
-    changes: Sequence[ConfigChange],
-    resource: str,
-    failed_ms: int,
-    *,
-    within_ms: int = BEFORE_FAILURE_MS_MAX,
-    task: str = "",
+def find_change_of_device(
+    changes: Sequence[ConfigChange], device: str, failed_ms: int, configuration: Configuration
 ) -> ConfigChange | None:
-    """Return the last change that can have made a resource or fence device fail at that time.
+    """Return the last change that can have made a fencing through this device fail."""
+    return _find(changes, _Suspects(configuration, device), failed_ms, BEFORE_FAILURE_MS_MAX)
 
-    Only its part that concerns the resource is returned. `changes` are newest first. Creating the
-    resource does not count, and neither does a setting that has been changed again since.
-    """
-    name = base_name(resource)
-    settled: set[str] = set()
+
+class _Suspects:
+    """The settings that reach the agent of one resource: its own, and those that it inherits."""
+
+    def __init__(
+        self, configuration: Configuration, name: str, failure: FailedOperation | None = None
+    ) -> None:
+        self.name, self._failure = name, failure
+        self._primitive = find_effective_primitive(configuration, name)
+        parents = find_with_parents(configuration.resources, name)[1:]
+        self._sources = {("resource", each.id) for each in parents}
+        self._sources.add(("template", self._primitive.template if self._primitive else ""))
+
+    def can_break(self, thing: ChangedThing, value: ChangedValue) -> bool:
+        """Say whether this changed value can have caused the failure."""
+        if thing.kind == "operation defaults":
+            is_timeout = value.path.split()[0] == "timeout" and self._had_default_timeout()
+            return is_timeout and not _is_raised(value.before, value.after)
+        is_own = (thing.kind, thing.name) == ("resource", self.name)
+        if thing.change != "changed" or not (is_own or (thing.kind, thing.name) in self._sources):
+            return False
+        if value.path.startswith("op "):
+            is_same = self._failure and value.path.startswith(f"op {self._failure.task} ")
+            return bool(is_same) and not _only_raises_timeout(value)
+        return not value.path.startswith(_HARMLESS) and (is_own or self._is_in_effect(value))
+
+    def _is_in_effect(self, value: ChangedValue) -> bool:
+        """An inherited parameter does not count if the resource sets its own."""
+        sets = self._primitive.parameters if self._primitive else ()
+        now = next((v for each in sets for name, v in each.pairs if name == value.path), None)
+        return value.after in (now, MASK) or value.path in ("class", "provider", "type")
+
+    def _had_default_timeout(self) -> bool:
+        failure = self._failure
+        if failure is None or failure.outcome != OperationOutcome.TIMED_OUT:
+            return False
+        own = self._primitive.operations if self._primitive else ()
+        return not any(op.name == failure.task and "timeout" in dict(op.attributes) for op in own)
+
+
+def _find(
+    changes: Sequence[ConfigChange], suspects: _Suspects, failed_ms: int, within_ms: int
+) -> ConfigChange | None:
+    """Return only the suspect part of a change. A setting that was changed again does not count."""
+    settled: set[tuple[str, str, str]] = set()
     for change in changes:
         if change.time_ms < failed_ms - within_ms:
             break
+        found = []
         for thing in change.things:
-            if (thing.kind, thing.name) != ("resource", name):
-                continue
-            if thing.change != "changed":
+            if (thing.kind, thing.name) == (
+                "resource",
+                suspects.name,
+            ) and thing.change != "changed":
                 return None
-            paths = {each.path for each in thing.values}
-            suspects = [path for path in paths - settled if _can_break(path, task)]
-            if suspects and change.time_ms <= failed_ms:
-                return replace(change, things=(thing,))
-            settled |= paths
+            values = {(thing.kind, thing.name, each.path): each for each in thing.values}
+            if any(suspects.can_break(thing, values[key]) for key in values.keys() - settled):
+                found.append(thing)
+            settled.update(values)
+        if found and change.time_ms <= failed_ms:
+            return replace(change, things=tuple(found))
     return None
 
 
-def _can_break(path: str, task: str) -> bool:
-    if path.startswith("op ") and task:
-        return path.startswith(f"op {task} ")
-    return not path.startswith(_HARMLESS)
+def _only_raises_timeout(value: ChangedValue) -> bool:
+    old, new = (
+        dict(each.partition("=")[::2] for each in (options or "").split())
+        for options in (value.before, value.after)
+    )
+    return _is_raised(old.pop("timeout", None), new.pop("timeout", None)) and old == new
 
 
-def find_change_of(changes: Sequence[ConfigChange], names: Collection[str]) -> ConfigChange | None:
-    """Return the last change of any of these constraints, resources or nodes: that part of it."""
-    for change in changes:
-        if things := tuple(each for each in change.things if (each.name or each.kind) in names):
-            return replace(change, things=things)
-    return None
+def _is_raised(before: str | None, after: str | None) -> bool:
+    try:
+        return parse_duration_ms(after or "") > parse_duration_ms(before or _DEFAULT_TIMEOUT)
+    except ValueError:
+        return False

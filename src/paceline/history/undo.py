@@ -16,7 +16,13 @@ def undo_command(thing: ChangedThing, before: Facts, after: Facts) -> str:
     arguments: Sequence[str] = ()
     if thing.change == "added" and thing.kind.endswith(" constraint"):
         arguments = ("constraint", "delete", thing.name)
+    elif thing.kind == "operation defaults" and thing.change != "removed":
+        if pairs := _pairs(thing.values):
+            arguments = ("resource", "op", "defaults", "set", "update", thing.name, "meta", *pairs)
     elif thing.change == "changed" and not any(MASK in (one.before or "") for one in thing.values):
+        is_meta = all(each.path.startswith("meta ") for each in thing.values)
+        if thing.kind == "resource" and "members" in after and not is_meta:
+            return _of_parent(thing)
         if thing.kind == "resource":
             arguments = _of_resource(thing, before, after)
         elif thing.kind == "properties" and (pairs := _pairs(thing.values)):
@@ -24,6 +30,17 @@ def undo_command(thing: ChangedThing, before: Facts, after: Facts) -> str:
         elif thing.kind == "node" and (pairs := _pairs(thing.values)):
             arguments = ("node", "attribute", thing.name, *pairs)
     return shlex.join(("pcs", *arguments)) if arguments else ""
+
+
+def _of_parent(thing: ChangedThing) -> str:
+    """pcs has no command for the parameters of a group or a clone."""
+    commands = (
+        ("--set-parameter", each.path, "--parameter-value", each.before)
+        if each.before
+        else ("--delete-parameter", each.path)
+        for each in (thing.values if _pairs(thing.values) else ())
+    )
+    return " && ".join(shlex.join(("crm_resource", "--resource", thing.name, *x)) for x in commands)
 
 
 def _of_resource(thing: ChangedThing, before: Facts, after: Facts) -> Sequence[str]:

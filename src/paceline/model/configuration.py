@@ -5,7 +5,10 @@ file's throughout, because it decides ties. Values are kept as written where the
 interprets them (meta attributes, options); scores and times that have one meaning are parsed.
 """
 
+from collections.abc import Iterable
+
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
@@ -292,3 +295,27 @@ class Configuration(Struct, frozen=True, gc=False, kw_only=True):
     def find_root(self, name: str) -> str | None:
         """Return an attribute of the `<cib>` element, None where it has none."""
         return next((value for key, value in self.root if key == name), None)
+
+
+def find_with_parents(
+    resources: Iterable[ConfiguredResource | None], name: str
+) -> tuple[ConfiguredResource, ...]:
+    """Return a primitive, then its group, clone or bundle from the inside out; () if unknown."""
+    for each in resources:
+        if isinstance(each, Primitive):
+            if each.id == name:
+                return (each,)
+        elif each is not None:
+            inner = each.members if isinstance(each, Group) else (each.child,)
+            if found := find_with_parents(inner, name):
+                return (*found, each)
+    return ()
+
+
+def find_effective_primitive(configuration: Configuration, name: str) -> Primitive | None:
+    """Return a primitive with the parameters that it inherits from its parents after its own."""
+    primitive, *parents = find_with_parents(configuration.resources, name) or (None,)
+    if not isinstance(primitive, Primitive):
+        return None
+    inherited = (one for x in parents if isinstance(x, Group | Clone) for one in x.parameters)
+    return replace(primitive, parameters=(*primitive.parameters, *inherited))

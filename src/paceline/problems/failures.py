@@ -36,8 +36,9 @@ def diagnose(known: Known, name: str) -> Diagnosis:
     """Return the diagnosis of the main failure of a resource that has failed."""
     failures = known.view.failures_by_name[name]
     main = main_failure(failures)
-    change = find_change_before(known.changes, main)
-    return diagnose_operation(main, known.snapshot.configuration, others=failures, change=change)
+    configuration = known.snapshot.configuration
+    change = find_change_before(known.changes, main, configuration)
+    return diagnose_operation(main, configuration, others=failures, change=change)
 
 
 def _problem(

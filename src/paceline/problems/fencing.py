@@ -42,6 +42,8 @@ class FencingObstacle(NamedTuple):
     why: str
     remedies: tuple[Remedy, ...]
     evidence: tuple[str, ...] = ()
+    change: str = ""
+    """A sentence about the configuration change just before the device failed."""
 
 
 def fencing_problems(known: Known) -> Iterator[Problem]:
@@ -99,7 +101,8 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
                 severity=Severity.ERROR,
                 subject=node(name),
                 title=f"{who} cannot be fenced ({obstacle.why})",
-                cause=f"If {name} fails, its resources stay down until you intervene.",
+                cause=f"If {name} fails, its resources stay down until you intervene."
+                f" {obstacle.change * is_first}".rstrip(),
                 evidence=obstacle.evidence,
                 remedies=obstacle.remedies,
                 affected=tuple(_at_risk(known, name)),
@@ -133,7 +136,7 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
         if device in view.failures_by_name:
             diagnosis = diagnose(known, device)
             why = f"{device}: {diagnosis.cause}"
-            return FencingObstacle(why, diagnosis.remedies, diagnosis.evidence)
+            return FencingObstacle(why, diagnosis.remedies, diagnosis.evidence, diagnosis.change)
     test = Remedy(
         text="Fix the device, then test it", command=join(("pcs", "stonith", "test", target.name))
     )

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from paceline.cib.edit.cluster_options import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.reasons.causes import cause_text
-from paceline.history.changes import find_change_of_resource
+from paceline.history.changes import find_change_of_device
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, node, problem_id
 from paceline.model.state import NodeState
@@ -201,8 +201,8 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         diagnosis = diagnose_fencing(
             last,
             known.snapshot.configuration,
-            find_change=lambda device: find_change_of_resource(
-                known.changes, device, last.completed_ms
+            find_change=lambda device: find_change_of_device(
+                known.changes, device, last.completed_ms, known.snapshot.configuration
             ),
         )
         return replace(
@@ -216,6 +216,7 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         return replace(
             found,
             title=f"{found.title}, and cannot be fenced ({obstacle.why})",
+            cause=f"{found.cause} {obstacle.change}".strip(),
             evidence=obstacle.evidence,
             remedies=(*obstacle.remedies, confirm_remedy(name)),
         )

@@ -1,11 +1,10 @@
 """One failure with its configuration, and what a line of output names: a path, port or value."""
 
 import re
-from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from shlex import join
 
-from paceline.model.configuration import ConfiguredResource, Group, Primitive
+from paceline.model.configuration import Primitive
 from paceline.model.identifiers import base_name
 from paceline.model.masking import Secrets
 from paceline.model.secret_names import is_secret_name
@@ -57,7 +56,7 @@ class Case:
 
     @property
     def parameters(self) -> dict[str, str]:
-        """The resource's own parameters, without the secret ones."""
+        """The resource's parameters, without the secret ones."""
         found: dict[str, str] = {}
         for each in self.primitive.parameters if self.primitive else ():
             for name, value in each.pairs:
@@ -102,16 +101,3 @@ class Case:
         return join(
             ("pcs", "stonith" if self.is_device else "resource", verb, self.name, *arguments)
         )
-
-
-def find_primitive(resources: Iterable[ConfiguredResource], name: str) -> Primitive | None:
-    """Return the primitive of this name, wherever it is nested."""
-    return next((each for each in _primitives(resources) if each.id == name), None)
-
-
-def _primitives(resources: Iterable[ConfiguredResource | None]) -> Iterator[Primitive]:
-    for each in resources:
-        if isinstance(each, Primitive):
-            yield each
-        elif each is not None:
-            yield from _primitives(each.members if isinstance(each, Group) else (each.child,))

@@ -6,10 +6,10 @@ from dataclasses import replace
 from shlex import join
 
 from paceline.display.diagnosis.advice import ADVICE, Advice
-from paceline.display.diagnosis.case import Case, find_primitive
+from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
 from paceline.model.config_change import ConfigChange
-from paceline.model.configuration import Configuration
+from paceline.model.configuration import Configuration, find_effective_primitive
 from paceline.model.diagnosis import Diagnosis, FailureKind
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.problem import Remedy
@@ -59,7 +59,7 @@ def diagnose_fencing(
         failure=FailedOperation(
             resource=ResourceId(device), node=node, operation_key="", task=task
         ),
-        primitive=find_primitive(configuration.resources, device),
+        primitive=find_effective_primitive(configuration, device),
         nodes=(node,),
     )
     exec_ms = int(seconds or 0) * 1000 + int(tenths or 0) * 100

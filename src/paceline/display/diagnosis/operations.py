@@ -6,11 +6,11 @@ from dataclasses import replace
 from shlex import join
 
 from paceline.display.diagnosis.advice import ADVICE
-from paceline.display.diagnosis.case import Case, find_primitive
+from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
 from paceline.display.diagnosis.fencing import device_advice
 from paceline.model.config_change import ConfigChange
-from paceline.model.configuration import Configuration
+from paceline.model.configuration import Configuration, find_effective_primitive
 from paceline.model.diagnosis import Diagnosis, FailureKind
 from paceline.model.exit_status import rc_text
 from paceline.model.identifiers import base_name
@@ -48,7 +48,7 @@ def diagnose_operation(
     alike = (each.node for each in others if _symptom(each).kind is symptom.kind)
     case = Case(
         failure=failure,
-        primitive=find_primitive(configuration.resources, base_name(failure.resource)),
+        primitive=find_effective_primitive(configuration, base_name(failure.resource)),
         nodes=tuple(sorted({failure.node, *alike})),
         line=symptom.line,
     )
