@@ -154,7 +154,7 @@ class _Suspects:
         self.name, self._failure = name, failure
         self._primitive = find_effective_primitive(configuration, name)
         parents = find_with_parents(configuration.resources, name)[1:]
-        self._sources = {("resource", each.id) for each in parents}
+        self._sources: set[tuple[str, str]] = {("resource", each.id) for each in parents}
         self._sources.add(("template", self._primitive.template if self._primitive else ""))
 
     def can_break(self, thing: ChangedThing, value: ChangedValue) -> bool:

@@ -12,6 +12,7 @@ class FailureKind(StrEnum):
 
     BAD_PARAMETER = "bad-parameter"
     MISSING_AGENT = "missing-agent"
+    BROKEN_AGENT = "broken-agent"
     MISSING_PROGRAM = "missing-program"
     MISSING_FILE = "missing-file"
     MISSING_DEVICE = "missing-device"
@@ -30,6 +31,7 @@ class FailureKind(StrEnum):
     NO_MEMORY = "no-memory"
     LOGIN_FAILED = "login-failed"
     UNREACHABLE = "unreachable"
+    STATUS_PAGE = "status-page"
     WRONG_PLUG = "wrong-plug"
     TIMEOUT = "timeout"
     PROCESS_DIED = "process-died"

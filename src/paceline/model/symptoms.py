@@ -26,6 +26,7 @@ _ABSENT = (
 )
 _NOT_FOUND = r"(?:could ?n[o']t|can ?no?'?t|unable to|failed to) (?:find|locate)"
 _PATTERNS = (
+    (FailureKind.BROKEN_AGENT, r"^cannot run /\S+: it "),
     (FailureKind.NO_SPACE, r"no space left|quota exceeded|disk (?:is )?full"),
     (FailureKind.PORT_IN_USE, r"address (?:already )?in use|port \S+ is (?:already )?in use"
         r"|eaddrinuse|port is already allocated"),
@@ -57,6 +58,7 @@ _PATTERNS = (
     (FailureKind.BAD_FILE_SYSTEM, r"wrong fs type|unknown filesystem type|bad superblock"
         rf"|{_NOT_FOUND} filesystem"),
     (FailureKind.MISSING_FILE, rf"/.{{0,200}}{_ABSENT}|no such file|{_NOT_FOUND} (?:dir|file)"),
+    (FailureKind.STATUS_PAGE, r"(?:failed|unable) to (?:access|get|fetch) .{0,30}status page"),
     (FailureKind.UNREACHABLE, r"connection (?:refused|timed out)|no route to host|is unreachable"
         r"|name or service not known|could not resolve|failure in name resolution"
         r"|(?:failed|unable) to connect(?!/)"),

@@ -10,6 +10,7 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     checks, design                                  end-to-end checks, and design mistakes
     services     which services are up
     placement    why no node can run a resource
+    rules        why a location rule bans a resource
     beginnings   since when, from the history
     obstacles    what a command that waits is waiting for
 

@@ -18,6 +18,7 @@ RECOVERY_MS = 60_000
 _GONE = ("node-lost", "node-left", "fence-asked")
 _SETTINGS = {
     "node-standby": "standby",
+    "all-in-standby": "standby",
     "node-maintenance": "maintenance",
     "all-in-maintenance": "maintenance",
     "maintenance-mode": "maintenance-mode=",

@@ -8,11 +8,13 @@ from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, HOLD, Kind, is_va
 from paceline.cib.options.known_option import Effect
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.activations import record_groups, record_text
+from paceline.display.status.view import places, primitives
 from paceline.model.booleans import is_true
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, node, problem_id, resource
 from paceline.model.remote_key_attribute import NO_REMOTE_KEY
 from paceline.problems.known import Known
+from paceline.problems.services import services
 
 SPLIT_BRAIN = "If the missing nodes are still running, this causes a split brain and corrupts data"
 _GO_ON = "If you are sure that they are powered off, continue without them"
@@ -134,6 +136,19 @@ def property_problems(known: Known) -> Iterator[Problem]:
             title="all resources are kept stopped (stop-all-resources=true)",
             remedies=(_set("Let them start", "stop-all-resources", "false"),),
         )
+    for each in known.snapshot.configuration.resource_defaults:
+        if each.rule is None and dict(each.pairs).get("target-role", "").lower() == "stopped":
+            command = ("pcs", "resource", "defaults", "set", "update", each.id, "meta")
+            held = [top.id for top in services(view) if not any(map(places, primitives((top,))))]
+            if held:
+                yield Problem(
+                    code="stopped-by-default",
+                    severity=Severity.WARNING,
+                    title=f"{names_are(held)} kept stopped by the default target-role=Stopped",
+                    remedies=(
+                        Remedy(text="Let them start", command=join((*command, "target-role="))),
+                    ),
+                )
     values = dict(view.options)
     for option in CLUSTER_OPTIONS:
         value = values.get(option.name, "")

@@ -106,7 +106,9 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
                 evidence=obstacle.evidence,
                 remedies=obstacle.remedies,
                 affected=tuple(_at_risk(known, name)),
-                caused_by=lost if is_first else (problem_id("unfenceable", names[0]),),
+                caused_by=(*lost, "opt-in-cluster")
+                if is_first
+                else (problem_id("unfenceable", names[0]),),
             )
 
 

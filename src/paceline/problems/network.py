@@ -241,7 +241,9 @@ def _link_down_between(
         if any(x in each.nodes and each.is_on(e.interface, e.networks) for x, e in own.items())
     ]
     paths = names_text(sorted(" and ".join(sorted(each)) for each in pairs))
-    where = names_text(f"{e.interface or e.address} on {name}" for name, e in own.items())
+    where = names_text(  # The other end may not have reported yet.
+        f"{own[x].interface or own[x].address} on {x}" if x in own else x for x in involved
+    )
     title = f"Corosync link {number} is down between {'all nodes' if is_everywhere else paths}"
     if used:
         title += f", and clients may not reach {names_text(each.ip for each in used)}"

@@ -11,13 +11,21 @@ from paceline.display.reasons.causes import cause_text
 from paceline.history.changes import find_change_of_device
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, node, problem_id
+from paceline.model.scores import MINUS_INFINITY
 from paceline.model.state import NodeState
 from paceline.model.status import FencingRecord
 from paceline.problems.fencing import cannot_be_fenced
 from paceline.problems.known import Known
 
 ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node-offline")
-UNAVAILABLE = (*ABSENT, "node-silent", "node-standby", "node-maintenance", "node-leaving")
+UNAVAILABLE = (
+    *ABSENT,
+    "node-silent",
+    "node-standby",
+    "node-maintenance",
+    "node-leaving",
+    "node-unhealthy",
+)
 """The codes that explain why a node cannot take resources."""
 SAME_FENCING_MS = 10_000
 """The history and the status each time a fencing by their own clock."""
@@ -40,6 +48,14 @@ def node_problems(known: Known) -> Iterator[Problem]:
             cause="No resource is monitored or recovered.",
             remedies=(_pcs("End the maintenance", "node", "unmaintenance", "--all"),),
             caused_by=("maintenance-mode",),
+        )
+    if len(online) > 1 and all(x.is_standby and not x.is_standby_by_failure for x in online):
+        yield Problem(
+            code="all-in-standby",
+            severity=Severity.WARNING,
+            title="all nodes are in standby",
+            cause="No resource can run.",
+            remedies=(_pcs("End the standby", "node", "unstandby", "--all"),),
         )
     for each in nodes:
         if each.name in known.view.silent and not known.view.option(HOLD):  # Else Pacemaker runs.
@@ -106,7 +122,32 @@ def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
     elif state.is_standby:
         end = _pcs("End the standby", "node", "unstandby", name)
         cause = "No resources can run on this node."
-        yield _about(state, "node-standby", "is in standby", warning, cause, end)
+        found = _about(state, "node-standby", "is in standby", warning, cause, end)
+        yield replace(found, caused_by=("all-in-standby",))
+    if _is_unhealthy(known, state):
+        yield _unhealthy(state)
+
+
+def _is_unhealthy(known: Known, state: NodeState) -> bool:
+    if not any(name.startswith("#health") for name, _ in state.attributes):
+        return False
+    parts = known.situation.parts if known.situation else ()
+    own = (each for part in parts for each in part.reasons.verdicts if each.node == state.name)
+    return any(x.code == "health" and x.score <= MINUS_INFINITY for y in own for x in y.reasons)
+
+
+def _unhealthy(state: NodeState) -> Problem:
+    health = [each for each in state.attributes if each[0].startswith("#health")]
+    bad = [each for each in health if each[1] == "red"] or [x for x in health if x[1] != "green"]
+    what = f"is unhealthy ({', '.join(map('='.join, bad))})"
+    cause = "Because of node-health-strategy, no resources can run on this node."
+    clear = (
+        join(("attrd_updater", "--node", state.name, "--name", name, "--update", "green"))
+        for name, _ in bad
+    )
+    text = "Fix what the attribute reports. If no health agent updates it, then reset it"
+    reset = Remedy(text=text, command=" && ".join(clear))
+    return _about(state, "node-unhealthy", what, Severity.WARNING, cause, reset)
 
 
 def _failures_on(known: Known, name: str) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text, leaving_text
 from paceline.display.reasons.scores import contribution_text
 from paceline.display.status.view import find_resources, places, primitives
-from paceline.model.configuration import ColocationConstraint, LocationConstraint
+from paceline.model.configuration import ColocationConstraint, Constraint, LocationConstraint
 from paceline.model.explanation import NodeVerdict, ScoreReason
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, problem_id, resource
@@ -20,6 +20,7 @@ from paceline.model.scores import MINUS_INFINITY
 from paceline.model.state import ResourceState
 from paceline.problems.known import Known
 from paceline.problems.nodes import ids_of
+from paceline.problems.rules import explain_rule
 
 _FAILURES = ("failures", "hard-failure", "not-configured", "probe-failed", "stop-failed")
 _LOCATIONS = ("location", "rule")
@@ -59,15 +60,38 @@ def blame_for_no_node(known: Known, part: Part) -> Blame:
     unavailable = [
         each.node
         for each in verdicts
-        if each.refusal not in _NO_OBSTACLE
+        if (each.refusal not in _NO_OBSTACLE or any(x.code == "health" for x in bans[each.node]))
         and not any(reason.code in _LOCATIONS for reason in bans[each.node])
     ]
     is_tied = any(isinstance(one, ColocationConstraint) and one.score > 0 for one in named)
     usable = [bans[each.node] for each in verdicts if each.refusal in _NO_OBSTACLE]
     if unavailable and not (is_tied and usable):
         return replace(found, caused_by=tuple(i for name in unavailable for i in ids_of(name)))
+    if not every and any(each.refusal == "not-allowed" for each in verdicts):
+        return _not_allowed(known, part, found)
     inherited = _failures(known, part.top, "") if part.top is not part.state else ()
     return replace(_conflict(known, part, usable, found), caused_by=inherited if not usable else ())
+
+
+def _not_allowed(known: Known, part: Part, found: Blame) -> Blame:
+    """In an opt-in cluster a resource needs a constraint. If none has one, blame the property."""
+    constraints = known.snapshot.configuration.constraints
+    everywhere = Remedy(
+        text="Let resources run on any node", command="pcs property set symmetric-cluster=true"
+    )
+    locations = [each for each in constraints if isinstance(each, LocationConstraint)]
+    if not any(each.node and each.score >= 0 for each in locations):
+        opt_in = Problem(
+            code="opt-in-cluster",
+            severity=Severity.WARNING,
+            title="symmetric-cluster is false, and no location constraint allows a node",
+            remedies=(everywhere,),
+        )
+        return replace(found, causes=(opt_in,))
+    nodes = (f"{each.node}=0" for each in part.reasons.verdicts if each.refusal == "not-allowed")
+    allow = join(("pcs", "constraint", "location", part.top.id, "prefers", *nodes))
+    title = f"symmetric-cluster is false, and no location constraint allows {part.top.id} anywhere"
+    return Blame(title=title, remedies=(Remedy(text="Allow it", command=allow), everywhere))
 
 
 def _bans(verdict: NodeVerdict) -> list[ScoreReason]:
@@ -163,11 +187,16 @@ def _conflict(
     if not culprits:
         room = [cause_text(each) for each in part.reasons.causes if each.code == "no-room"]
         if room:
-            return replace(
-                found, title=f"no node has enough capacity for {part.name}", cause=room[0]
+            own = join(("pcs", "resource", "utilization", part.name))
+            remedies = (
+                Remedy(text=f"Correct what it needs: {own} NAME=VALUE"),
+                Remedy(text="Or raise a capacity: pcs node utilization NODE NAME=VALUE"),
+                Remedy(text="Or disable a less important resource"),
             )
+            title = f"no node has enough capacity for {part.name}"
+            return replace(found, title=title, cause=room[0], remedies=remedies)
         return found
-    remedies = tuple(
+    deletions = tuple(
         Remedy(
             text="Delete one of the constraints" if each is culprits[0] else "Or delete this one",
             command=join(("pcs", "constraint", "delete", each.id)),
@@ -175,11 +204,34 @@ def _conflict(
         for each in culprits[:3]
     )
     colocation = next((each for each in culprits if isinstance(each, ColocationConstraint)), None)
+    if colocation is None and (by_rule := _banned_by_rule(known, part, culprits)):
+        return by_rule
     if colocation is None:
         title = f"location constraints ban {part.name} from every available node"
     else:
         title = f"colocation {colocation.id} cannot hold, so no node can run {part.name}"
-    return replace(found, title=title, remedies=remedies)
+    return replace(found, title=title, remedies=deletions)
+
+
+def _banned_by_rule(known: Known, part: Part, culprits: Sequence[Constraint]) -> Blame | None:
+    """A rule usually does what it was made for: the cause is the attribute that it tests."""
+    for each in culprits:
+        if not isinstance(each, LocationConstraint):
+            continue
+        nodes = [
+            verdict.node
+            for verdict in part.reasons.verdicts
+            if verdict.refusal in _NO_OBSTACLE
+            and {reason.source.partition(" ")[0] for reason in _bans(verdict)} == {each.id}
+        ]
+        if (finding := explain_rule(known, part.name, each, nodes)) is None:
+            continue
+        if finding.needs and _is_unplaced(known, finding.needs):
+            return waits_for(known, part, finding.needs)
+        text = "Or delete the rule" if finding.remedies else "Delete the rule, and make it again"
+        delete = Remedy(text=text, command=join(("pcs", "constraint", "delete", each.id)))
+        return Blame(title=finding.title, remedies=(*finding.remedies, delete))
+    return None
 
 
 def blame_for_no_promotion(known: Known, top: ResourceState, parts: Sequence[Part]) -> Blame:

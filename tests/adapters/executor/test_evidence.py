@@ -17,7 +17,8 @@ FLOOD = "seq -f 'INFO: line %g of a long story' 9000"
 @pytest.fixture(autouse=True)
 def patient_inspection(monkeypatch: pytest.MonkeyPatch) -> None:
     """A late inspection is dropped, and this machine may be loaded and have many processes."""
-    monkeypatch.setattr(inspection, "SECONDS_MAX", 60.0)
+    monkeypatch.setattr(inspection, "SECONDS_MAX", 120.0)
+    monkeypatch.setattr("executor_site.WAIT_SECONDS_MAX", 120)
 
 
 def run(site: Site, operation: Operation) -> HistoryEntry:
@@ -82,3 +83,29 @@ def test_a_missing_program_is_found_when_the_agent_is_silent(
     entry = run(site, make_operation("start", parameters=parameters))
     assert entry.evidence[0] == "paceline: the program /nowhere/app does not exist"
     assert "app.pid" not in repr(entry.evidence)
+
+
+def test_a_file_that_cannot_be_parsed_may_be_missing(
+    site: Site, make_operation: OperationMaker
+) -> None:
+    site.agent("agent", "echo 'Cannot parse config file'; exit 6")
+    entry = run(site, make_operation("start", parameters=(("configfile", "/nowhere/a.conf"),)))
+    assert "paceline: the file /nowhere/a.conf does not exist" in entry.evidence
+
+
+@pytest.mark.parametrize(
+    ("text", "mode", "fault"),
+    [
+        (b"#!/bin/sh\n", 0o644, "is not executable"),
+        (b"#!/bin/sh\r\n", 0o755, "has DOS line ends"),
+        (b"#!/nowhere/python2\n", 0o755, "needs /nowhere/python2, which is not installed"),
+    ],
+)
+def test_an_agent_that_cannot_be_started_is_explained(
+    site: Site, make_operation: OperationMaker, text: bytes, mode: int, fault: str
+) -> None:
+    path = site.agent("agent", "")
+    path.write_bytes(text)
+    path.chmod(mode)
+    entry = run(site, make_operation("start"))
+    assert (entry.rc, entry.exit_reason) == (5, f"cannot run {path}: it {fault}")

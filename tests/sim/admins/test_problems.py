@@ -165,6 +165,53 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "all nodes are in maintenance",
         "pcs node unmaintenance --all",
     ),
+    "all nodes in standby": (
+        ["pcs node standby --all"],
+        ".* are DOWN: all nodes are in standby",
+        "pcs node unstandby --all",
+    ),
+    "only allowed node unhealthy": (
+        [
+            "pcs property set node-health-strategy=migrate-on-red",
+            "pcs constraint location m avoids node1 node2",
+            "attrd_updater -N node3 -n #health-disk -U red",
+        ],
+        r"m is DOWN: node3 is unhealthy \(#health-disk=red\)",
+        "attrd_updater --node node3 --name '#health-disk' --update green",
+    ),
+    "opt-in cluster without constraints": (
+        ["pcs property set symmetric-cluster=false"],
+        ".* are DOWN: symmetric-cluster is false, and no location constraint allows a node",
+        "pcs property set symmetric-cluster=true",
+    ),
+    "stopped by a default": (
+        ["pcs resource defaults update target-role=Stopped"],
+        "grp, .* are kept stopped by the default target-role=Stopped",
+        "pcs resource defaults set update .* meta target-role=",
+    ),
+    "attribute of a rule changed": (
+        [
+            "pcs node attribute node3 site=b",
+            "pcs constraint location m rule id=r constraint-id=site score=-INFINITY site ne a",
+        ],
+        "m is DOWN: the rule of site bans m, because site is not set on .* and 'b' on node3",
+        "pcs node attribute node3 site=a",
+    ),
+    "typo in a rule's node": (
+        ["pcs constraint location m rule score=-INFINITY #uname ne nod2"],
+        r"m is DOWN: .* allows m only on 'nod2', which is not a node \(did you mean node2\?\)",
+        "pcs constraint delete location-m",
+    ),
+    "declared as failed": (
+        [
+            "pcs resource meta m migration-threshold=1",
+            "pcs constraint location m avoids node1 node2",
+            "crm_resource --wait",
+            "crm_resource --fail -r m -N node3",
+        ],
+        r"m is DOWN: m has failed \(it was reported as failed on node3, .*",
+        "pcs resource cleanup m",
+    ),
     "maintenance mode": (
         ["pcs property set maintenance-mode=true"],
         "the cluster is in maintenance mode",

@@ -11,6 +11,7 @@ import os
 import re
 import threading
 from collections.abc import Callable, Iterator, Mapping
+from itertools import islice
 from pathlib import Path
 
 from paceline.model.diagnosis import FailureKind
@@ -19,6 +20,9 @@ from paceline.model.symptoms import INSPECTED, explaining_lines, find_port, find
 SECONDS_MAX = 3.0
 """How long the recovery may wait for this. Listing all open files of a busy node takes seconds."""
 HOLDERS_MAX = 3
+FIRST_FILES = 64
+"""Servers open their ports early, so a first search skips the rest of each process's files."""
+_FIRST_LINE_BYTES_MAX = 256
 _PROGRAM = r"bin(?:file|ary|path)?$|exe(?:cutable)?$|program$|script$"
 _INPUT = r"conf(?:ig)?(?:_?file)?$"
 """Names of parameters whose file must exist before a start, unlike a pid file or a log."""
@@ -63,15 +67,36 @@ def findings(task: str, parameters: Mapping[str, str], output: str) -> Iterator[
         if task == "start":
             yield from _missing_files(parameters)
             yield from _full_disks(parameters)
+    elif symptom.kind in (FailureKind.SYNTAX_ERROR, FailureKind.BAD_PARAMETER):
+        if task == "start":  # Agents also say "cannot parse" of a file that is not there.
+            yield from _missing_files(parameters)
     elif symptom.kind is FailureKind.PORT_IN_USE:
         if port := find_port(symptom.line, parameters):
             sockets = set(_sockets(int(port)))
-            if sockets and (holders := _holders(sockets.__contains__)):
+            holders = sockets and (
+                _holders(sockets.__contains__, FIRST_FILES) or _holders(sockets.__contains__)
+            )
+            if holders:
                 yield f"port {port} is held by {holders}"
     elif symptom.kind is FailureKind.BUSY_MOUNT and (top := parameters.get("directory")):
         inside = f"{top.rstrip('/')}/"
         if holders := _holders(lambda target: f"{target}/".startswith(inside)):
             yield f"{top} is held by {holders}"
+
+
+def find_script_fault(path: Path) -> str:
+    """Return why a script cannot be started, or "". The kernel says only "No such file"."""
+    try:
+        with path.open("rb") as file:
+            first = file.readline(_FIRST_LINE_BYTES_MAX)
+    except (OSError, ValueError):
+        return ""
+    if not first.startswith(b"#!"):
+        return "" if first.startswith(b"\x7fELF") else "it does not begin with #!"
+    if first.endswith(b"\r\n"):
+        return "it has DOS line ends"
+    interpreter = next(iter(first[2:].decode(errors="replace").split()), "")
+    return "" if Path(interpreter).exists() else f"it needs {interpreter}, which is not installed"
 
 
 def _missing_files(parameters: Mapping[str, str]) -> Iterator[str]:
@@ -106,7 +131,7 @@ def _sockets(port: int) -> Iterator[str]:
                     yield f"socket:[{fields[9]}]"
 
 
-def _holders(is_wanted: Callable[[str], bool]) -> str:
+def _holders(is_wanted: Callable[[str], bool], files_max: int | None = None) -> str:
     """Return the programs that have such a file open, each with its lowest process id.
 
     Only names are given: arguments may hold passwords.
@@ -114,14 +139,16 @@ def _holders(is_wanted: Callable[[str], bool]) -> str:
     found: dict[str, int] = {}
     for pid in sorted(int(each.name) for each in Path("/proc").glob("[0-9]*")):
         with contextlib.suppress(OSError):
-            if any(map(is_wanted, _open_files(pid))):
+            if any(map(is_wanted, _open_files(pid, files_max))):
                 name = Path(f"/proc/{pid}/comm").read_text(encoding="utf-8", errors="replace")
                 found.setdefault(name.strip(), pid)
     return ", ".join(f"{name} (pid {pid})" for name, pid in list(found.items())[:HOLDERS_MAX])
 
 
-def _open_files(pid: int) -> Iterator[str]:
+def _open_files(pid: int, files_max: int | None) -> Iterator[str]:
     folder = Path(f"/proc/{pid}")
-    for link in (folder / "cwd", folder / "exe", *(folder / "fd").iterdir()):
+    with os.scandir(folder / "fd") as entries:
+        files = [Path(each.path) for each in islice(entries, files_max)]
+    for link in (folder / "cwd", folder / "exe", *files):
         with contextlib.suppress(OSError):
             yield str(link.readlink())

@@ -5,6 +5,7 @@ import contextlib
 import os
 from collections.abc import Callable, Coroutine
 from dataclasses import replace
+from errno import ENOENT, ENOEXEC
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ from paceline.adapters.executor.fence import (
 from paceline.adapters.executor.fence_actions import METADATA_MS_MAX as FENCE_METADATA_MS_MAX
 from paceline.adapters.executor.fence_actions import FenceActions, why_skipped, with_node_id
 from paceline.adapters.executor.fence_plugins import PluginCallError
-from paceline.adapters.executor.inspection import Inspector
+from paceline.adapters.executor.inspection import Inspector, find_script_fault
 from paceline.adapters.executor.lsb import lsb_command
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
 from paceline.adapters.executor.operation_log import (
@@ -325,7 +326,7 @@ class AgentRunner:
         path = agent_path(root, agent.provider, agent.agent_type)
         if not _is_program(path):
             name = f"agent ocf:{agent.provider}:{agent.agent_type}"
-            self._later(on_answer, not_installed(name))
+            self._later(on_answer, _no_program(path, name))
             return
         command = ocf_command(operation, root, self._base, node_id=self._node_id)
         self._run_command(operation, replace(command, secrets=secrets), on_answer, is_lsb=False)
@@ -347,8 +348,8 @@ class AgentRunner:
             self._run_ocf(operation, agent, secrets, on_answer)
 
     def _run_lsb(self, operation: Operation, agent: Agent, on_answer: AnswerHandler) -> None:
-        if not _is_program(script_path(self._folders.lsb, agent.agent_type)):
-            self._later(on_answer, not_installed(f"init script {agent.agent_type}"))
+        if not _is_program(path := script_path(self._folders.lsb, agent.agent_type)):
+            self._later(on_answer, _no_program(path, f"init script {agent.agent_type}"))
             return
         command = lsb_command(operation, self._folders.lsb, self._base)
         self._run_command(operation, command, on_answer, is_lsb=True)
@@ -558,7 +559,11 @@ class AgentRunner:
             process = RunningProcess(command, ended, loop=self._loop, diagnosis=self._diagnosis)
         except (OSError, ValueError) as error:
             self._log.ended(operation_id)
-            self._later(on_failure, not_run(f"cannot run {command.argv[0]}: {error}"))
+            # Like a missing agent: as a plain error, a probe would lead to a stop and a fencing.
+            is_unstartable = isinstance(error, OSError) and error.errno in (ENOENT, ENOEXEC)
+            fault = find_script_fault(Path(command.argv[0])) if is_unstartable else ""
+            answer = not_runnable_here if fault else not_run
+            self._later(on_failure, answer(f"cannot run {command.argv[0]}: {fault or error}"))
             return
         self._running += 1
         self._idle.clear()
@@ -571,6 +576,12 @@ class AgentRunner:
         task = self._loop.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+
+
+def _no_program(path: Path, name: str) -> Answer:
+    if os.access(path, os.F_OK) and not path.is_dir():
+        return not_runnable_here(f"cannot run {path}: it is not executable")
+    return not_installed(name)
 
 
 def _is_program(path: Path) -> bool:

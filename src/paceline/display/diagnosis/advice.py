@@ -6,6 +6,7 @@ the user, or only shows something, is part of the text.
 
 import re
 from collections.abc import Callable, Mapping
+from shlex import join
 
 from paceline.display.diagnosis.case import Case
 from paceline.model.configuration import Operation
@@ -18,6 +19,7 @@ Advice = tuple[str, tuple[Remedy, ...]]
 """The cause, and the remedies that come before the cleanup."""
 RAISED_TIMEOUT_MS_MIN = 60_000
 """The agent was killed, so nobody knows how long it needs. A generous timeout costs little."""
+_TO_UNIX = r"s/\r$//"
 _DISK_PARAMETERS = ("device", "vgname", "volgrpname", "raiddev")
 
 
@@ -57,6 +59,17 @@ def _missing_agent(case: Case) -> Advice:
     return f"{what} is not installed on {case.where}", _fix(case, fix)
 
 
+def _broken_agent(case: Case) -> Advice:
+    path, _, fault = case.line.removeprefix("cannot run ").partition(": it ")
+    if "executable" in fault:
+        fix = f"make it executable: {join(('chmod', '+x', path))}"
+    elif "line ends" in fault:
+        fix = f"convert its line ends: {join(('sed', '-i', _TO_UNIX, path))}"
+    else:
+        fix = f"install its interpreter, or correct the first line of {path}"
+    return f"the agent {case.agent} cannot run on {case.where}: it {fault}", _fix(case, fix)
+
+
 def _missing_program(case: Case) -> Advice:
     patterns = (
         r"find (?:command|executable):? (\S+?):?(?:\s|$)",
@@ -75,7 +88,10 @@ def _missing_program(case: Case) -> Advice:
 def _missing_file(case: Case) -> Advice:
     path = case.path
     what, name = _named(case, path)
-    if path.count("/") > 1 and re.search("creat|touch|writ", case.line.replace(path, "")):
+    is_written = re.search("creat|touch|writ", case.line.replace(path, "")) or (
+        "open" in case.line and re.search(r"/logs?/|\.(?:log|pid)$", path)
+    )
+    if path.count("/") > 1 and is_written:
         cause = f"the directory for {what} does not exist on {case.where}"
         return cause, _fix(case, f"create or mount {path.rpartition('/')[0]}", name)
     cause = f"{what or 'a file'} does not exist on {case.where}"
@@ -217,6 +233,14 @@ def _unreachable(case: Case) -> Advice:
     return f"{what} cannot be reached from {case.where}", _fix(case, fix, name)
 
 
+def _status_page(case: Case) -> Advice:
+    name = next((each for each in case.parameters if each.endswith("url")), "")
+    what = f"the status page {case.setting(name)}" if name else "its status page"
+    fix = "make the server answer there (Apache needs SetHandler server-status for localhost)"
+    cause = f"the server starts, but {what} does not answer on {case.where}"
+    return cause, _fix(case, fix, name or "statusurl")
+
+
 def _timeout(case: Case) -> Advice:
     failure = case.failure
     operation = _operation(case)
@@ -264,6 +288,8 @@ def _timeout_ms(configured: str, exec_ms: int) -> int:
 
 
 def _process_died(case: Case) -> Advice:
+    if case.failure.task == "asyncmon":
+        return f"it was reported as failed on {case.where}, as with crm_resource --fail", ()
     other = "stopped working" if case.failure.rc == 1 else "was stopped outside the cluster"
     return f"it died or {other} on {case.where}", ()
 
@@ -279,6 +305,7 @@ def _quoted(line: str) -> str:
 ADVICE: Mapping[FailureKind, Callable[[Case], Advice]] = {
     FailureKind.BAD_PARAMETER: _bad_parameter,
     FailureKind.MISSING_AGENT: _missing_agent,
+    FailureKind.BROKEN_AGENT: _broken_agent,
     FailureKind.MISSING_PROGRAM: _missing_program,
     FailureKind.MISSING_FILE: _missing_file,
     FailureKind.MISSING_DEVICE: _missing_device,
@@ -297,6 +324,7 @@ ADVICE: Mapping[FailureKind, Callable[[Case], Advice]] = {
     FailureKind.NO_MEMORY: _no_memory,
     FailureKind.LOGIN_FAILED: _login_failed,
     FailureKind.UNREACHABLE: _unreachable,
+    FailureKind.STATUS_PAGE: _status_page,
     FailureKind.TIMEOUT: _timeout,
     FailureKind.PROCESS_DIED: _process_died,
     FailureKind.UNKNOWN: _unknown,

@@ -12,6 +12,10 @@ from paceline.model.state import FailedOperation
 from paceline.model.symptoms import INSPECTED
 
 _PATH = r"(?<![\w/.:])/[\w.@+-][\w.@+/-]*"
+_PATH_AT_ERROR = (
+    rf"({_PATH})(?::\d+\b|[\"')]*(?::| failed)[ (\d:]*(?:No such|No space|Permission|Read-only))"
+)
+"""Agents join a program's whole output into one line, which then names other files too."""
 _AGENT_FOLDERS = ("/usr/lib/ocf/", "/usr/share/fence/")
 """A shell begins its errors with the path of the script, which is not what is missing."""
 
@@ -66,7 +70,10 @@ class Case:
 
     @property
     def path(self) -> str:
-        """The path that the line is about: that of a parameter if it has one, else its first."""
+        """The path that the line is about: the one at its error, a parameter's, or its first."""
+        for found in re.finditer(_PATH_AT_ERROR, self.line):
+            if not found[1].startswith(_AGENT_FOLDERS):
+                return found[1]
         paths = [each.rstrip(".") for each in re.findall(_PATH, self.line)]
         paths = [each for each in paths if not each.startswith(_AGENT_FOLDERS)]
         values = self.parameters.values()

@@ -31,7 +31,7 @@ def with_change(
     found = replace(found, change=change_sentence(change, failed_ms))
     if any((each.change, each.kind) == ("added", "resource") for each in change.things):
         delete = Remedy(text=f"Or undo its creation: {case.command('delete')}")
-        return replace(found, remedies=(*found.remedies, delete))
+        return found if case.is_device else replace(found, remedies=(*found.remedies, delete))
     undo = list(undo_remedies(change))
     if undo and not all(each.undo for each in change.things):
         text = f"Undo the change ({change_summary(change)}) from this node's checkpoint"
@@ -44,7 +44,9 @@ def with_change(
     ]
     if undo and (not parameters or case.failure.task == "stop"):
         # The cluster tries again by itself only after a parameter has changed.
-        undo[-1] = replace(undo[-1], command=f"{undo[-1].command} && {case.command('cleanup')}")
+        is_default = any(each.kind == "operation defaults" for each in change.things)
+        cleanup = "pcs resource cleanup" if is_default else case.command("cleanup")
+        undo[-1] = replace(undo[-1], command=f"{undo[-1].command} && {cleanup}")
     if _is_the_cause(found, case, parameters):
         return replace(found, remedies=(*undo, *found.remedies))
     later = (replace(each, text=f"Or u{each.text[1:]}") for each in undo)
@@ -54,7 +56,8 @@ def with_change(
 def _is_the_cause(found: Diagnosis, case: Case, parameters: Sequence[ChangedValue]) -> bool:
     """Say whether undoing the change is likely to cure the failure."""
     if not parameters:
-        return found.kind in (FailureKind.TIMEOUT, FailureKind.UNKNOWN)
+        is_silent_device = case.is_device and found.kind is FailureKind.UNREACHABLE
+        return is_silent_device or found.kind in (FailureKind.TIMEOUT, FailureKind.UNKNOWN)
     if case.failure.task == "stop":  # It was stopped with the old parameters.
         return False
     said = " ".join((found.cause, *found.evidence))

@@ -21,7 +21,7 @@ from paceline.model.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, 
 
 EVIDENCE_LINES_MAX = 3
 _NOT_RUNNING = 7
-_GONE = r"(?i)not running|no longer|\b(?:dead|died|stale|crashed)\b|process exited"
+_GONE = r"(?i)not running|no longer|\b(?:dead|died|stale|crashed)\b|process exited|status page"
 _BY_EXIT_STATUS = {
     2: FailureKind.BAD_PARAMETER,
     4: FailureKind.PERMISSION_DENIED,
@@ -100,9 +100,16 @@ def _best_line(failure: FailedOperation) -> str:
 
 def _symptom(failure: FailedOperation) -> Symptom:
     lines = _lines(failure)
-    symptoms = list(find_symptoms(lines))
+    # What the node saw itself is surer than what the agent concluded.
+    symptoms = sorted(find_symptoms(lines), key=lambda each: not each.line.startswith(INSPECTED))
+    if failure.interval_ms:  # The status page did answer until now.
+        symptoms = [each for each in symptoms if each.kind is not FailureKind.STATUS_PAGE]
     best = _best_line(failure)
-    if failure.outcome == OperationOutcome.NOT_INSTALLED and "not installed" in failure.exit_reason:
+    if (
+        failure.outcome == OperationOutcome.NOT_INSTALLED
+        and "not installed" in failure.exit_reason
+        and not failure.exit_reason.startswith("cannot run")
+    ):
         return Symptom(FailureKind.MISSING_AGENT, best)
     clear = (each for each in symptoms if each.kind not in _WHILE_WAITING)
     if failure.outcome in (OperationOutcome.TIMED_OUT, OperationOutcome.UNKNOWN):
@@ -116,6 +123,8 @@ def _symptom(failure: FailedOperation) -> Symptom:
     is_gone = not symptoms and (not lines or re.search(_GONE, best))
     if failure.interval_ms and (failure.rc == _NOT_RUNNING or (failure.rc == 1 and is_gone)):
         return next(clear, Symptom(FailureKind.PROCESS_DIED, best))
+    if failure.task == "asyncmon":
+        return Symptom(FailureKind.PROCESS_DIED, best)
     if symptoms:
         return symptoms[0]
     return Symptom(_BY_EXIT_STATUS.get(failure.rc, FailureKind.UNKNOWN), best)
