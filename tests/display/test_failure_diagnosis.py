@@ -182,7 +182,7 @@ def test_an_undo_that_would_not_cure_comes_after_the_fix(word, task, output, fir
     found = diagnose_operation(failed(output, task=task), configured(), change=change)
     assert "root changed the configuration: resource r" in found.change
     assert found.remedies[0].text.startswith(first)
-    assert found.remedies[-1].text.startswith(last)
+    assert found.remedies[-2].text.startswith(last)
 
 
 def test_all_exit_reasons_and_the_first_error_survive_a_flood_of_output():

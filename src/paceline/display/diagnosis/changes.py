@@ -1,6 +1,6 @@
 """Connect a diagnosis to the configuration change just before the failure."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -31,7 +31,7 @@ def with_change(
     found = replace(found, change=change_sentence(change, failed_ms))
     if any((each.change, each.kind) == ("added", "resource") for each in change.things):
         delete = Remedy(text=f"Or undo its creation: {case.command('delete')}")
-        return found if case.is_device else replace(found, remedies=(*found.remedies, delete))
+        return found if case.is_device else _with_alternatives(found, [delete])
     undo = list(undo_remedies(change))
     if undo and not all(each.undo for each in change.things):
         text = f"Undo the change ({change_summary(change)}) from this node's checkpoint"
@@ -50,7 +50,13 @@ def with_change(
     if _is_the_cause(found, case, parameters):
         return replace(found, remedies=(*undo, *found.remedies))
     later = (replace(each, text=f"Or u{each.text[1:]}") for each in undo)
-    return replace(found, remedies=(*found.remedies, *later))
+    return _with_alternatives(found, later)
+
+
+def _with_alternatives(found: Diagnosis, more: Iterable[Remedy]) -> Diagnosis:
+    """Add them after the fixes. A cleanup or a confirmation that follows those stays last."""
+    at = max(1, len(found.remedies) - 1)
+    return replace(found, remedies=(*found.remedies[:at], *more, *found.remedies[at:]))
 
 
 def _is_the_cause(found: Diagnosis, case: Case, parameters: Sequence[ChangedValue]) -> bool:
