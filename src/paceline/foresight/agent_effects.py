@@ -32,6 +32,14 @@ def is_promotable(action: PlannedAction) -> bool:
     return any(name == "promoted_max" for name, _ in action.meta)
 
 
+def gets_score(snapshot: Snapshot, action: PlannedAction) -> bool:
+    """Say whether an action starts a promotable instance that has no promotion score there yet."""
+    if action.task != "start" or action.agent is None or not is_promotable(action):
+        return False
+    there = (node for node in snapshot.status.nodes if node.name == action.node)
+    return all(f"master-{action.resource}" not in dict(node.attributes) for node in there)
+
+
 def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_score: str) -> Snapshot:
     """Return the cluster with the attributes that these steps leave behind.
 

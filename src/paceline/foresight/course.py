@@ -10,7 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.cib.fencing.ability import Unfenceable, find_unfenceable
-from paceline.foresight.agent_effects import with_agent_effects
+from paceline.foresight.agent_effects import gets_score, with_agent_effects
 from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
@@ -99,7 +99,10 @@ class Course:
         before = self.snapshot
         work = run(before, with_reasons=self._with_reasons)
         plan = make_plan(work)
-        able = replace(plan, actions=tuple(a for a in plan.actions if self._is_possible(a, work)))
+        # A new promotion score halts the plan: what waits for that start is decided again.
+        scoring = {a.id for a in plan.actions if self._promotion_score and gets_score(before, a)}
+        possible = (a for a in plan.actions if self._is_possible(a, work))
+        able = replace(plan, actions=tuple(a for a in possible if scoring.isdisjoint(a.after)))
         start = before if self.unfenced else without_fenced_guests(before, plan)
         world = carry_out(start, able, self._failing)
         self.rounds.append(Round(work, plan, world.steps))

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from paceline.cib.fencing.ability import Obstacle, Unfenceable
 from paceline.display.dates import length_text
 from paceline.display.reasons.explanation import is_hindered, short_reason
-from paceline.foresight.agent_effects import is_promotable
+from paceline.foresight.agent_effects import gets_score
 from paceline.foresight.course import Change, Course
 from paceline.foresight.design.members import members_of
 from paceline.foresight.design.settings import find_unstartable
@@ -219,21 +219,24 @@ def _if_scores_change(
     now: Snapshot, steps: Sequence[Change], hoped: Course, timings: Timings, votes: Votes
 ) -> Iterator[Risk]:
     """Only its agent knows the promotion score of an instance that has not run yet."""
-    scored = {(name, node.name) for node in now.status.nodes for name, _ in node.attributes}
     new = dict.fromkeys(
         f"{action.resource} on {action.node}"
         for action in (step.action for each in hoped.rounds for step in each.steps)
-        if action.task == "start" and action.agent is not None and is_promotable(action)
-        if (f"master-{action.resource}", action.node) not in scored
+        if gets_score(now, action)
     )
     if new:
         outages = Course(now, timings, votes, promotion_score=HIGHEST_SCORE).follow(steps).outages()
-        if _services(outages) - _services(hoped.outages()):
+        if _harm(outages) - _harm(hoped.outages()):
             yield Risk(f"if {', '.join(new)} gets the highest promotion score", outages)
 
 
-def _services(outages: Sequence[ExpectedOutage]) -> set[Service]:
-    return {Service(each.resource, each.is_promotion) for each in outages}
+def _harm(outages: Sequence[ExpectedOutage]) -> set[tuple[Service, bool]]:
+    """Return the services that are interrupted, and once more with True if they stay down."""
+    return {
+        (Service(each.resource, each.is_promotion), stays_down)
+        for each in outages
+        for stays_down in (False, each.away_ms is None)
+    }
 
 
 def _later(untouched: Work, course: Course, timings: Timings, votes: Votes) -> Iterator[Risk]:
