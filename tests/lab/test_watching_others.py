@@ -64,7 +64,7 @@ def test_clusters_stand_side_by_side(page: Browser) -> None:
         cluster.set_password(lab)
         auth = f"pcs host auth -u hacluster -p {cluster.PASSWORD}"
         lab.shell_everywhere(
-            f"{auth} $HOSTNAME && pcs cluster setup of-$HOSTNAME $HOSTNAME --start --wait"
+            f"{auth} $HOSTNAME && pcs cluster setup of-$HOSTNAME $HOSTNAME --start --enable --wait"
             " && pcs property set stonith-enabled=false"
             " && pcs resource create Job-$HOSTNAME ocf:heartbeat:Dummy --wait"
         )
