@@ -170,10 +170,14 @@ class Course:
 
 
 def _serving(status: ClusterStatus) -> dict[Service, set[str]]:
-    """Return where each service is offered, also by what a node left running when it left."""
+    """Return where each service may be offered.
+
+    By the activation records, that includes what has failed and was not stopped, and what a node
+    left running when it left.
+    """
     found = serving_in(status)
     for node in status.nodes:
-        if node.kind is NodeKind.MEMBER and not (node.is_online or node.is_expected):
+        if node.kind is NodeKind.MEMBER and (node.is_online or not node.is_expected):
             for record in node.activations:
                 for is_promotion in {False, record.role is ActiveRole.PROMOTED}:
                     found.setdefault(Service(record.resource, is_promotion), set()).add(node.name)

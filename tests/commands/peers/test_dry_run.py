@@ -117,4 +117,5 @@ def test_node_that_would_leave_keeps_its_attributes() -> None:
     </instance_attributes></transient_attributes>"""
     cib = Living(text.replace('<lrm id="1">', f'{maintenance}<lrm id="1">'))
     out = ClusterLine(_prompt().network, "n1", cib=cib).ok("cluster stop n1 --dry-run")
-    assert "This change would cause no cluster actions." in out
+    actions = [line.split()[1] for line in out.splitlines() if line.startswith("  * ")]
+    assert actions == ["Start"]  # Once it has left, and its attributes with it.
