@@ -59,6 +59,7 @@ def test_resources_without_stickiness_stay_until_the_last_node_is_back(
     moves = [len(list(groupby(places))) - 1 for places in zip(*cluster.places, strict=True)]
     assert sorted(moves) == [1, 1, 2]
     assert "a, b, c may move once more" in said
+    assert "Warning" not in said
     assert "paceline-patch" not in cluster.run("paceline cluster cib")
 
 

@@ -126,7 +126,7 @@ class Steps:
         """Run a command that changes nothing, also in a dry run. Nothing is printed."""
         return self._call(words, _StepTerminal(request=self._request, is_shown=False), None)
 
-    def configure(self, commands: Sequence[Sequence[str]]) -> None:
+    def configure(self, commands: Sequence[Sequence[str]], *, warns: bool = True) -> None:
         """Print commands that edit the CIB, and apply all of them as one change, or none.
 
         They run on a copy, as with `-f FILE`, so they cannot use `--wait`. A dry run checks them on
@@ -136,11 +136,11 @@ class Steps:
             self._request.progress(f"+ {command_line(words)}")
         if self.is_dry_run:
             before = self._dry_document or self._ports.cib.read().document
-            self._dry_document = self._play(commands, before)
+            self._dry_document = self._play(commands, before, warns=warns)
             return
 
         def change(root: Element) -> str:
-            played = parse_cib(self._play(commands, serialize(root)))
+            played = parse_cib(self._play(commands, serialize(root), warns=warns))
             root[:] = list(played)
             return ""
 

@@ -7,7 +7,7 @@ from paceline.ports.host_calls import HostInspected, InspectHost
 
 def inspect_for_cleanup(job: Job, paths: tuple[str, ...]) -> dict[str, HostInspected]:
     """Look for these paths on the nodes that answer, and warn about the others."""
-    found = {}
+    found: dict[str, HostInspected] = {}
     for node in job.nodes if paths else ():
         try:
             found |= job.hosts.inspect((node,), InspectHost(paths=paths))

@@ -26,7 +26,7 @@ def retry_failed_starts(job: Job, resources: Sequence[str]) -> None:
     if serving_nodes(view, resources):
         return
     failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
-    states = [state for name in resources for state in find_resources(view.resources, name)]
+    states = tuple(state for name in resources for state in find_resources(view.resources, name))
     for name in sorted(failed & {base_name(each.id) for each in primitives(states)}):
         job.steps.run("resource", "cleanup", name)
 

@@ -183,7 +183,7 @@ def _drain(run: Run, node: str) -> None:
     read = ports.cib.read()
     served = serving_in(cluster_of(read, ports.now_ms()).status)
     holding = holding_commands(read_configuration(read.document))
-    run.steps.configure([*holding, *draining_commands(read, ports.now_ms(), node)])
+    run.steps.configure([*holding, *draining_commands(read, ports.now_ms(), node)], warns=False)
 
     def troubles() -> list[str]:
         now = cluster_of(ports.cib.read(), ports.now_ms())
