@@ -50,3 +50,13 @@ def test_service_is_down_since_its_node_went_until_it_is_back(cluster: KeptClust
     for _ in range(70):
         cluster.rest()
     assert find_down_since_ms(cluster.past().episodes(), ("ip", "web")) == 0
+
+
+def test_new_resource_does_not_inherit_the_downtime_of_a_deleted_one(cluster: KeptCluster) -> None:
+    cluster.pcs.ok("resource disable web")
+    cluster.rest()
+    cluster.pcs.ok("resource delete web")
+    cluster.rest()
+    cluster.pcs.ok("resource create web ocf:pacemaker:Dummy --disabled")
+    cluster.rest()
+    assert find_down_since_ms(cluster.past().episodes(), ("web",)) == 0

@@ -83,6 +83,9 @@ def find_down_since_ms(
             if name in wanted and outage.is_promotion == is_promotion:
                 wanted.remove(name)
                 began_ms += [] if outage.ended_ms else [outage.began_ms]
+        # An earlier resource of the same name stayed down when it was deleted.
+        changes = {change for cause in episode.causes for change in cause.changes}
+        wanted = {name for name in wanted if f"resource {name} added" not in changes}
         if episode.kind == "began" or not wanted:
             break
     return min(began_ms, default=0)

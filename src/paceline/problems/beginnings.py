@@ -85,7 +85,7 @@ def faults_behind(known: Known, service: ResourceState) -> tuple[str, ...]:
     ]
     ids += (i for n in known.view.nodes if n.is_unclean for i in ids_of(n.name, ABSENT))
     fenced = (one for one in known.view.fencing if one.is_real and one.completed_ms > recent_ms)
-    ids += (problem_id("node-fenced", one.target) for one in fenced)
+    ids += (i for one in fenced for i in ids_of(one.target, ("node-fenced", "recently-fenced")))
     for episode in known.episodes[-1:]:
         if any(base_name(each.resource) in names and not each.ended_ms for each in episode.outages):
             lost = (each.node for each in episode.causes if each.kind == "node-lost")

@@ -234,14 +234,14 @@ def resource_problems(known: Known) -> Iterator[Problem]:
     by_top: dict[str, list[Part]] = {}
     for part in known.situation.parts:
         by_top.setdefault(part.top.id, []).append(part)
-        yield from _of_part(part)
+        yield from _of_part(known, part)
     down = {top.id for top in services(known.view) if missing_parts(top) or lacks_promoted(top)}
     for top_id, parts in by_top.items():
         if top_id not in down:
             yield from _of_serving(known, parts)
 
 
-def _of_part(part: Part) -> Iterator[Problem]:
+def _of_part(known: Known, part: Part) -> Iterator[Problem]:
     name, active = part.name, places(part.state)
     if part.has_cause("several", "blocked-several") and all(on.is_node_online for on in active):
         refresh = Remedy(
@@ -259,11 +259,12 @@ def _of_part(part: Part) -> Iterator[Problem]:
     for cause in part.reasons.causes:
         if cause.code in ("unmanaged", "maintenance") and (active or not part.state.is_disabled):
             holder = dict(cause.facts).get("by", name)
+            has_died = name in known.view.failures_by_name and (part.state.is_failed or not active)
             yield Problem(
                 code="unmanaged",
                 severity=Severity.WARNING,
                 subject=resource(name),
-                title=f"{name} is unmanaged",
+                title=f"{name} {'has failed, and ' * has_died}is unmanaged",
                 cause=cause_text(cause, name),
                 remedies=(_manage(cause.code, holder),),
                 caused_by=("maintenance-mode",),
