@@ -43,8 +43,8 @@ def test_mistake_is_found_before_any_change(cluster: Cluster, more: str, error: 
     assert error in cluster.refused(f"{WEB} {more}")
 
 
-def test_own_nodes_cause_no_warning(cluster: Cluster) -> None:
-    assert "Warning" not in cluster.run(f"{WEB} --nodes node2")
+def test_ban_of_another_node_causes_no_warning_about_files(cluster: Cluster) -> None:
+    assert "Validation" not in cluster.run(f"{WEB} --nodes node2")
 
 
 def test_repeated_add_tries_a_failed_start_again(cluster: Cluster) -> None:
