@@ -47,6 +47,7 @@ ANYWAY = "Actions that are pending with or without this change:"
 REASONS_MAX = 10
 """For so many resources it is said why; `paceline why` has all."""
 HIGHEST_SCORE = "999999"
+_DOOMED = "Its start would fail on every node, because of a mistake in its configuration."
 _OBSTACLES = {
     Obstacle.NO_DEVICE: "no enabled fence device can fence it",
     Obstacle.BANNED: "no remaining node is allowed to use {}",
@@ -123,6 +124,9 @@ def forecast(
         *_if_scores_change(now, steps, course, timings, votes),
         *_later(untouched, course, timings, votes),
     )
+    hopeless = dict.fromkeys(each.resource for each in doomed)
+    unexplained = {*hopeless, *deleted.intersection(deciding)}
+    reasons = _reasons(untouched, course.rounds[-1].work, deciding, unexplained)
     return Forecast(
         actions=tuple(each for each in actions if each not in due),
         pending=tuple(each for each in actions if each in due),
@@ -130,7 +134,7 @@ def forecast(
         outages=course.outages(),
         risks=tuple(each for each in risks if each.outages),
         unfenced=tuple(course.unfenced.items()),
-        reasons=_reasons(untouched, course.rounds[-1].work, deciding, deleted),
+        reasons=(*(f"{name}: {_DOOMED}" for name in hopeless), *reasons),
     )
 
 
@@ -259,12 +263,11 @@ def _later(untouched: Work, course: Course, timings: Timings, votes: Votes) -> I
 
 
 def _reasons(
-    before: Work, last: Work, deciding: dict[str, Work], deleted: Collection[str]
+    before: Work, last: Work, deciding: dict[str, Work], skipped: Collection[str]
 ) -> tuple[str, ...]:
     """Return why something happens to resources, and what newly hinders others.
 
-    `deciding` has the last decision that acts on each resource. Stopping the `deleted` ones
-    needs no reason.
+    `deciding` has the last decision that acts on each resource.
     """
     known = {each.resource: each for each in explanations(before)}
     told = [
@@ -272,7 +275,7 @@ def _reasons(
         for work in {id(work): work for work in (*deciding.values(), last)}.values()
         for each in explanations(work)
         if deciding.get(name := base_name(each.resource), last) is work
-        and not (name in deleted and name in deciding)
+        and name not in skipped
         and (name in deciding or is_hindered(each, known.get(each.resource)))
     ]
     return tuple(told[:REASONS_MAX])

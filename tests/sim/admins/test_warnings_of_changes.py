@@ -47,7 +47,10 @@ def test_resource_with_a_malformed_address_is_not_forecast_to_come_back(
     cluster.do(ADDRESS)
     cluster.wait(10)
     line = "pcs resource update vip --force --dry-run ip="
-    assert "  vip: stays down\n" in cluster.do(f"{line}192.0.2.300")
+    out = cluster.do(f"{line}192.0.2.300")
+    assert "  vip: stays down\n" in out
+    assert "vip: Its start would fail on every node" in out
+    assert "resource cleanup" not in out
     assert "stays down" not in cluster.do(f"{line}192.0.2.31")
 
 

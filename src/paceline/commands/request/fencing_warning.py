@@ -27,7 +27,7 @@ def fencing_warnings(before: CibSnapshot, after: bytes) -> list[str]:
             nodes.setdefault(obstacle, []).append(name)
     return [
         f"After this change, {', '.join(names)} cannot be fenced: {_reason(obstacle)}. If such a "
-        "node fails, its resources stay down. For the fix, run:  paceline overview"
+        "node fails, its resources stay down. To see the devices, run:  pcs stonith config"
         for obstacle, names in nodes.items()
     ]
 
@@ -57,4 +57,4 @@ def _unfenceable(configuration: Configuration, status: ClusterStatus) -> dict[st
 def _reason(found: Unfenceable) -> str:
     if found.obstacle is Obstacle.BANNED:
         return f"no other node is allowed to use {', '.join(found.devices)}"
-    return "no enabled fence device is responsible"
+    return "no enabled fence device can do it"
