@@ -6,6 +6,7 @@ from shlex import join
 from msgspec.structs import replace
 
 from paceline.cib.edit.cluster_options import HOLD
+from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.reasons.causes import cause_text
 from paceline.history.changes import find_change_of_device
@@ -122,10 +123,23 @@ def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
     elif state.is_standby:
         end = _pcs("End the standby", "node", "unstandby", name)
         cause = "No resources can run on this node."
+        if _is_being_patched(known, name):
+            cause = "A patch run has drained it and is not finished, so it may be half patched."
+            end = Remedy(text="See how far the run is", command="paceline cluster patch")
         found = _about(state, "node-standby", "is in standby", warning, cause, end)
         yield replace(found, caused_by=("all-in-standby",))
     if _is_unhealthy(known, state):
         yield _unhealthy(state)
+
+
+def _is_being_patched(known: Known, name: str) -> bool:
+    return any(
+        key == PATCH_PROGRESS and value.split()[1:2] not in (["waiting"], ["done"])
+        for each in known.snapshot.configuration.nodes
+        if each.name == name
+        for one in each.attributes
+        for key, value in one.pairs
+    )
 
 
 def _is_unhealthy(known: Known, state: NodeState) -> bool:

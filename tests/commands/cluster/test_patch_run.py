@@ -69,7 +69,11 @@ def test_stopped_run_is_explained_and_cancel_leaves_nothing(cluster: Cluster) ->
     assert "node2: stopped while running: the command failed" in cluster.run(
         "paceline cluster patch"
     )
+    overview = cluster.replicas.pcs("overview --json")[1]
+    assert "may be half patched" in overview
+    assert "unstandby" not in overview
     cluster.run("paceline cluster patch --cancel")
+    assert "unstandby node2" in cluster.replicas.pcs("overview --json")[1]
     assert "paceline-patch" not in cluster.run("paceline cluster cib")
 
 

@@ -8,6 +8,8 @@ from paceline.model.identifiers import base_name
 TERMINATE, SHUTDOWN = "terminate", "shutdown"
 TERMINATE_BY = "#terminate-by"
 """The user who set `terminate`."""
+PATCH_PROGRESS = "paceline-patch"
+"""`RUN PHASE [FAILURE]` on each node of an unfinished `cluster patch`."""
 PROMOTION_SCORE = "master-"
 RESOURCE_PREFIXES = (*COUNTS, PROMOTION_SCORE)
 """The cluster reads what follows one of these as the name of a resource."""

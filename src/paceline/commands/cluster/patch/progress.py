@@ -13,10 +13,10 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from paceline.cib.nvsets import set_plain_attributes, set_values
+from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.tree import Element, nodes
 from paceline.model.plain_text import one_line
 
-ATTRIBUTE = "paceline-patch"
 FAILURE_LENGTH_MAX = 300
 
 
@@ -53,7 +53,9 @@ def read_progress(root: Element) -> dict[str, Progress]:
     """Return the progress by node; empty if there is no run."""
     found = {}
     for node in nodes(root):
-        run, _, rest = set_values(node, "instance_attributes").get(ATTRIBUTE, "").partition(" ")
+        run, _, rest = (
+            set_values(node, "instance_attributes").get(PATCH_PROGRESS, "").partition(" ")
+        )
         phase, _, failure = rest.partition(" ")
         if phase in tuple(Phase):
             found[node.get("uname", "")] = Progress(run, Phase(phase), failure)
@@ -66,4 +68,4 @@ def write_progress(root: Element, changes: Mapping[str, Progress | None]) -> Non
         if (name := node.get("uname", "")) in changes:
             run, phase, failure = changes[name] or ("", "", "")
             value = f"{run} {phase} {one_line(failure)[:FAILURE_LENGTH_MAX]}".strip()
-            set_plain_attributes(root, node, {ATTRIBUTE: value})
+            set_plain_attributes(root, node, {PATCH_PROGRESS: value})
