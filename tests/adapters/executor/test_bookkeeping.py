@@ -74,7 +74,7 @@ def test_no_descriptor_and_no_log_is_left_however_operations_end(site, make_oper
     )
     assert [entry.outcome for entry in entries] == [
         "done",
-        "error",
+        "not-installed",
         "not-installed",
         "error",
         "done",
