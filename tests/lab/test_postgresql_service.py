@@ -14,7 +14,7 @@ from real_things import need_programs, run
 
 from paceline.lab.lab import Lab
 from paceline.lab.postgresql.database import DISK_MIB, TOKEN_MS, Database, wait_for
-from paceline.lab.postgresql.faults import Fault, Kind
+from paceline.lab.postgresql.faults import Fault, Kind, inject
 from paceline.lab.postgresql.main import play
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
@@ -44,11 +44,18 @@ def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
     added: tuple[Database, str],
 ) -> None:
     database = added[0]
+    node, other = database.lab.nodes[:2]
     # Both standbys are cut off before the power cut, so that the primary diverges.
-    faults = [Fault(kind=kind, hits_primary=True, standby=0, lagging=2) for kind in Kind]
+    power_cut, *others = (Fault(kind=k, hits_primary=True, standby=0, lagging=2) for k in Kind)
+    # It stays off at first: if it were back before the election, it would win again.
+    run(other, "pcs property set stonith-action=off")
     with database.clients():
-        assert play(database, faults, print) == []
-    node = database.lab.node("worker1")
+        database.wait_for_commits()
+        inject(database, power_cut, node.name)
+        wait_for("a new primary", lambda: database.find_primary(1))
+        run(other, "pcs property set stonith-action=reboot")
+        database.lab.boot(node.name)
+        assert play(database, others, print) == []
     assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
 
     def find_shown() -> dict | None:
