@@ -9,6 +9,7 @@ from paceline.display.problems import names_text
 from paceline.display.status.connectivity import Ping, pings_of
 from paceline.model.configuration import Expression, LocationConstraint, NodeExpression, Rule
 from paceline.model.problem import Remedy
+from paceline.model.secret_names import is_secret_name
 from paceline.problems.known import Known
 
 
@@ -28,7 +29,7 @@ def explain_rule(
 ) -> RuleFinding | None:
     """Return why a rule bans the resource `name` from `nodes`; None if no attribute decides."""
     tests = list(_node_expressions(constraint.rules))
-    if not tests or not nodes:
+    if not tests or not nodes or any(is_secret_name(each.attribute) for each in tests):
         return None
     pings = {each.attribute: each for each in pings_of(known.snapshot.configuration)}
     test = min(tests, key=lambda each: (each.attribute not in pings, each.attribute[:1] == "#"))
