@@ -47,8 +47,10 @@ _DROP_IN_TEXT = """\
 PartOf=nfs-server.service
 """
 _PIPEFS = "/var/lib/nfs/rpc_pipefs"
-_TIMEOUTS = ("op", "start", "timeout=120s", "stop", "timeout=120s")
-"""The agent advises 20 s for a stop of many daemons. A stop that times out gets the node fenced."""
+_MONITOR = ("monitor", "interval=10s", "timeout=60s")
+_TIMEOUTS = ("op", "start", "timeout=120s", "stop", "timeout=120s", *_MONITOR)
+"""The agent advises 20 s to stop or check many daemons, which a busy node exceeds. A stop that
+times out gets the node fenced, and a monitor that does restarts the server."""
 _RELOAD = RunProgram(argv=("systemctl", "daemon-reload"))
 _TIE_TRACKER = (
     MakeDirectory(path=_DROP_IN.rpartition("/")[0]),
