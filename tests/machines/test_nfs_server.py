@@ -1,11 +1,15 @@
 """`paceline service add nfs` on a shared disk and on DRBD, with a client that holds a lock.
 
-The second machine is also the client. The lab's machines run no generators and enable no services,
-so the test does both for NFS, as installing it does. Standby fixes where the service starts.
+The other machine is also the client. The lab's machines run no generators and enable no services,
+so the test does both for NFS, as installing it does.
 """
+
+from collections.abc import Iterator
 
 import pytest
 from on_machines import boots, cluster_of_machines, done, wait_for
+
+from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.machines, pytest.mark.long]
 
@@ -15,11 +19,13 @@ ADD = (
     "--export-options rw,sync,no_root_squash"
 )
 PREPARE = """set -e
-printf '[nfsd]\\ngrace-time=45\\nlease-time=15\\n' >>/etc/nfs.conf
+printf '[nfsd]\\ngrace-time=300\\nlease-time=15\\n' >>/etc/nfs.conf
 /lib/systemd/system-generators/rpc-pipefs-generator /etc/systemd/system /tmp /tmp
 systemctl daemon-reload
 systemctl enable --now rpcbind.socket rpcbind nfs-server
 sync"""
+"""The grace period begins before the address is up, which takes long on a busy host. It ends as
+soon as the client has reclaimed its lock."""
 CLIENT = """cat >/root/client.py <<END
 import fcntl, os, time
 file = os.open("/mnt/lines", os.O_WRONLY | os.O_CREAT | os.O_SYNC)
@@ -44,38 +50,50 @@ resource data {
 }
 END
 drbdadm create-md data
-drbdadm up data"""
+drbdadm up data
+sync"""
 SHOW = "paceline service show nfs"
 
 
-def test_client_keeps_its_lock_through_a_power_cut_and_drbd_moves_too() -> None:
-    with cluster_of_machines() as lab:
-        one, two = lab.nodes
-        lab.shell_everywhere(PREPARE)
-        done(one, "pcs resource defaults update resource-stickiness=100; pcs node standby worker2")
-        print(done(one, f"{ADD} --device /dev/vdb 2>&1"))
-        done(one, "pcs node unstandby worker2")
-        done(two, f"mount -t nfs4 {ADDRESS}:/ /mnt\n{CLIENT}")
-        wait_for(two, "cat /root/client.log", "locked")
+@pytest.fixture(scope="module")
+def lab() -> Iterator[Lab]:
+    with cluster_of_machines() as made:
+        made.shell_everywhere(PREPARE)
+        done(made.nodes[0], "pcs resource defaults update resource-stickiness=100")
+        yield made
 
-        lab.crash(one.name)
-        wait_for(two, SHOW, "running on worker2")
-        done(two, "touch /root/go-on")
-        assert "written" in wait_for(two, "cat /root/client.log", "written|Error")
-        assert "BlockingIOError" in two.shell(f"{TRY_LOCK} /srv/nfs/export/lines").err
-        lines = done(two, "systemctl stop client; umount /mnt; cat /srv/nfs/export/lines")
-        assert lines == "before\nafter\n"
-        print(wait_for(two, f"{SHOW}; paceline history", "answers from worker1"))
-        assert "Failed Resource" not in done(two, "crm_mon -1")
-        done(two, "paceline service remove nfs")
 
-        lab.shell_everywhere(DRBD)
-        done(one, "drbdadm wait-connect data; drbdadm new-current-uuid --clear-bitmap data/0")
-        print(done(one, f"{ADD} --drbd data 2>&1"))
-        holder, other = (one, two) if "running on worker1" in done(one, SHOW) else (two, one)
-        done(other, f"mount -t nfs4 {ADDRESS}:/ /mnt; echo before >/mnt/lines; sync")
-        done(one, f"pcs node standby {holder.name}")
-        wait_for(other, SHOW, f"running on {other.name}")
-        assert done(other, "echo after >>/mnt/lines; cat /mnt/lines; umount /mnt") == lines
-        assert "Failed Resource" not in done(two, "crm_mon -1")
-        assert (boots(lab, one.name), boots(lab, two.name)) == (2, 1)
+def cut_power_under_a_lock(lab: Lab) -> None:
+    """Lock a file from the node that does not serve it, and cut the power of the other one."""
+    one, two = lab.nodes
+    shown = wait_for(one, f"paceline status wait; {SHOW}", "running on worker")
+    holder, other = (one, two) if "running on worker1" in shown else (two, one)
+    before = boots(lab, holder.name), boots(lab, other.name)
+    done(other, f"rm -f /root/go-on /root/client.log; mount -t nfs4 {ADDRESS}:/ /mnt\n{CLIENT}")
+    wait_for(other, "cat /root/client.log", "locked")
+
+    lab.crash(holder.name)
+    wait_for(other, SHOW, f"running on {other.name}")
+    done(other, "touch /root/go-on")
+    said = wait_for(other, "cat /root/client.log", "written|Error")
+    assert "written" in said, said + other.shell("dmesg -T | grep NFS; paceline history").out
+    assert "BlockingIOError" in other.shell(f"{TRY_LOCK} /srv/nfs/export/lines").err
+    lines = done(other, "systemctl stop client; umount /mnt; cat /srv/nfs/export/lines")
+    assert lines == "before\nafter\n"
+    wait_for(other, SHOW, f"answers from {holder.name}")
+    assert "Failed Resource" not in done(other, "paceline status wait; crm_mon -1")
+    assert (boots(lab, holder.name) - 1, boots(lab, other.name)) == before
+
+
+def test_lock_on_a_shared_disk_survives_a_power_cut(lab: Lab) -> None:
+    print(done(lab.nodes[0], f"{ADD} --device /dev/vdb 2>&1"))
+    cut_power_under_a_lock(lab)
+    done(lab.nodes[0], "paceline service remove nfs")
+
+
+def test_lock_on_drbd_survives_a_power_cut(lab: Lab) -> None:
+    one = lab.nodes[0]
+    lab.shell_everywhere(DRBD)
+    done(one, "drbdadm wait-connect data; drbdadm new-current-uuid --clear-bitmap data/0")
+    print(done(one, f"{ADD} --drbd data 2>&1"))
+    cut_power_under_a_lock(lab)
