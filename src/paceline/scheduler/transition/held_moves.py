@@ -12,12 +12,13 @@ from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 def hold_for_probes(work: Work, probes: list[Action]) -> None:
     """Wait for the probes of recorded resources, such as after a refresh.
 
-    Until then those look stopped, and placing them again can push others off their nodes.
+    Until then those look stopped: their dependents cannot run, and placing them again can push
+    others off their nodes. A stop that is wanted anyway does not wait.
     """
     held = [
         action
-        for rsc in (work.primitives() if probes else ())
-        if _is_healthy(rsc)
+        for rsc in (work.primitives() if probes and work.has_quorum else ())
+        if not rsc.failed and rsc.base_role is not Role.STOPPED
         for task in ("stop", "demote", "migrate_to")
         for action in _required(rsc, task)
     ]
@@ -40,15 +41,15 @@ def hold_for_fencing(work: Work) -> None:
     if not fences or any(map(_is_urgent, work.nodes)):
         return
     for rsc in work.primitives():
-        if _is_healthy(rsc) and rsc.assigned not in rsc.running_on and _is_plain_service(rsc):
+        if _is_moving(rsc) and not rsc.failed and _is_plain_service(rsc):
             for stop in _required(rsc, "stop"):
                 for fence in fences:
                     tie(fence, stop, Tie.ORDER)
 
 
-def _is_healthy(rsc: Resource) -> bool:
-    """Say whether it runs, and is meant to go on running somewhere."""
-    return bool(rsc.running_on) and not rsc.failed and rsc.next_role > Role.STOPPED
+def _is_moving(rsc: Resource) -> bool:
+    is_wanted = rsc.next_role > Role.STOPPED
+    return bool(rsc.running_on) and is_wanted and rsc.assigned not in rsc.running_on
 
 
 def _required(rsc: Resource, task: str) -> Iterator[Action]:
