@@ -137,6 +137,10 @@ MISTAKES = {
         "order-cycle", new("a", "ocf:pacemaker:Dummy"), new("b", "ocf:pacemaker:Dummy"),
         "constraint order a then b", "constraint order b then a",
     ),
+    "a cycle through a promotion": (
+        "order-cycle", DRBD, new("a", "ocf:pacemaker:Dummy"), "constraint order a then disk-clone",
+        f"{WITH} a with Promoted disk-clone", "constraint order promote disk-clone then start a",
+    ),
     "an order against its group": (
         "order-cycle", VIP, WEB, "resource group add g vip web", new("x", "ocf:pacemaker:Dummy"),
         "constraint order web then x", "constraint order x then vip",

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from paceline.cib.fencing.ability import Unfenceable, find_unfenceable
+from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
 from paceline.foresight.agent_effects import gets_score, with_agent_effects
 from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
@@ -53,9 +53,13 @@ class Course:
         *,
         failing: Sequence[OperationResult] = (),
         promotion_score: str = "",
+        do_devices_work: bool = False,
         with_reasons: bool = False,
     ) -> None:
-        """The `failing` operations fail. A new promotable instance gets `promotion_score`."""
+        """The `failing` operations fail. A new promotable instance gets `promotion_score`.
+
+        With `do_devices_work`, fence devices that have failed before succeed now.
+        """
         self.snapshot = now
         self.rounds: list[Round] = []
         self.estimate = Estimate(0, 0, 0)
@@ -68,7 +72,7 @@ class Course:
         self._turns: dict[Service, list[Turn]] = {}
         self._handed_over: set[Service] = set()
         self._unknown = 0
-        self._with_reasons = with_reasons
+        self._do_devices_work, self._with_reasons = do_devices_work, with_reasons
 
     def follow(self, changes: Sequence[Change]) -> "Course":
         """Make each change when the cluster has come to rest after the one before."""
@@ -120,9 +124,10 @@ class Course:
             action.node,
             next((tuple(n.attributes.items()) for n in work.nodes if n.name == action.node), ()),
         )
-        if found is not None:
-            self.unfenced[action.node] = found
-        return found is None
+        if found is None or (self._do_devices_work and found.obstacle is Obstacle.FAILED):
+            return True
+        self.unfenced[action.node] = found
+        return False
 
     def _note_steps(self, steps: Sequence[Step]) -> None:
         """Record when services begin and cease, and advance the clock."""

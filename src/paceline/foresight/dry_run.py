@@ -123,6 +123,7 @@ def forecast(
         *_if_failures_recur(now, steps, course, timings, votes, doomed),
         *_if_scores_change(now, steps, course, timings, votes),
         *_later(untouched, course, timings, votes),
+        *_if_devices_work(now, steps, course, untouched, timings, votes),
     )
     hopeless = dict.fromkeys(each.resource for each in doomed)
     unexplained = {*hopeless, *deleted.intersection(deciding)}
@@ -260,6 +261,24 @@ def _later(untouched: Work, course: Course, timings: Timings, votes: Votes) -> I
         yield Risk(when, hoped.outages())
         for risk in _if_scores_change(end, (step,), hoped, timings, votes):
             yield Risk(f"{when}, {risk.condition}", risk.outages)
+
+
+def _if_devices_work(
+    now: Snapshot,
+    steps: Sequence[Change],
+    feared: Course,
+    untouched: Work,
+    timings: Timings,
+    votes: Votes,
+) -> Iterator[Risk]:
+    """A fence device that has failed may have been repaired. Then more can move."""
+    if any(each.obstacle is Obstacle.FAILED for each in feared.unfenced.values()):
+        course = Course(now, timings, votes, do_devices_work=True).follow(steps)
+        condition = "if the fence device works again"
+        if _harm(course.outages()) - _harm(feared.outages()):
+            yield Risk(condition, course.outages())
+        for risk in _later(untouched, course, timings, votes):
+            yield Risk(f"{condition}, {risk.condition}", risk.outages)
 
 
 def _reasons(

@@ -211,8 +211,9 @@ def _orders(configuration: Configuration) -> Iterator[Order]:
         is_mandatory = kind == "mandatory" if kind else score_or(each.score, INFINITY) > 0
         for first, first_action, then, then_action in _ordered_pairs(each):
             if kind != "serialize" and not {first_action, then_action} & {"stop", "demote"}:
-                promoted, starts = first_action == "promote", {first_action, then_action}
-                yield Order(each.id, first, then, promoted, is_mandatory, starts <= {"", "start"})
+                promoted = first_action == "promote"
+                starts = (then_action or first_action) in ("", "start")
+                yield Order(each.id, first, then, promoted, is_mandatory, starts)
 
 
 def _ordered_pairs(order: OrderConstraint) -> Iterator[tuple[str, str, str, str]]:

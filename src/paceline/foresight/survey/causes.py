@@ -60,6 +60,11 @@ _NO_NODE = Reason(
     code="no-node-left", why="No node remains that can run it.", advice="Add a node.",
     is_mistake=False,
 )  # fmt: skip
+_ORDER_CYCLE = Reason(
+    code="order-cycle",
+    why="The order constraints form a cycle, so the actions of the recovery wait for each other.",
+    advice="Delete the wrong constraint; `pcs constraint order config --full` lists them.",
+)
 _DUEL = Reason(
     code="fence-duel",
     why="Both partitions stay active and fence each other at the same time, so all nodes go down.",
@@ -99,6 +104,8 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
     broken = broken_copies(played.faults)
     if {copy.node for copy in broken} >= {*main.left, *steady.remotes}:
         return _NO_NODE
+    if main.has_order_cycle:
+        return _ORDER_CYCLE
     if main.retried is not None:
         return Reason(
             code="tried-for-ever",

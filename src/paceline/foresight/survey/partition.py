@@ -65,6 +65,8 @@ class Partition:
         """The fence devices that were asked, and the resources that were stopped."""
         self.retried: Copy | None = None
         """What is started again and again where it cannot run."""
+        self.has_order_cycle = False
+        """The recovery is caught in a cycle of orders."""
         self._failed_starts: set[Copy] = set()
         self._failing: list[OperationResult] = list(steady.failing)
         lost = tuple(name for name in steady.online if name not in side)
@@ -84,10 +86,13 @@ class Partition:
     def settle(self, *, is_thorough: bool = False) -> None:
         """Decide and act until a plan goes through; `is_thorough`: until nothing is planned."""
         for _ in range(ROUNDS_MAX):
-            if not self.left or self.retried is not None:
+            if not self.left or self.retried is not None or self.has_order_cycle:
                 return
             plan, left = self._decisions.plan_for(self.snapshot), self.left
             self.first_plan = self.first_plan or plan
+            if _promotes_in_cycle(plan):
+                self.has_order_cycle = True
+                plan = replace(plan, actions=tuple(a for a in plan.actions if a.task not in RISES))
             steps = self._carry_out(plan)
             failed = [step.action for step in steps if step.lines]
             self._note_retries(failed)
@@ -151,7 +156,8 @@ class Partition:
                 monitor, entry_id=f"{monitor.resource}_last_failure_0", rc=result.rc,
                 call_id=1 + max(each.call_id for each in node.history), last_rc_change_ms=now_ms,
             )  # fmt: skip
-            node = replace(node, history=with_entry(node.history, entry))
+            records = tuple(each for each in node.activations if each.resource != copy.resource)
+            node = replace(node, history=with_entry(node.history, entry), activations=records)
             return count_failure(node, copy.resource, result, now_ms, is_fatal=False)[0]
 
         self.snapshot = change_node(self.snapshot, copy.node, fail)
@@ -232,3 +238,9 @@ class Partition:
                 if not 0 < rsc.migration_threshold < INFINITY:
                     self.retried = copy
             self._failed_starts.add(copy)
+
+
+def _promotes_in_cycle(plan: Plan) -> bool:
+    """The scheduler breaks a cycle, but an instance gets its promotion score only once it runs."""
+    has_cycle = any(each.code == "order-loop" for each in plan.findings)
+    return has_cycle and any(each.task == "promote" for each in plan.actions)
