@@ -30,7 +30,7 @@ from paceline.scheduler.transition.anti_colocation import order_anti_colocations
 from paceline.scheduler.transition.cleanup import make_cleanup_actions
 from paceline.scheduler.transition.fencing import block_unfenced_starts, make_fence_actions
 from paceline.scheduler.transition.former_names import order_former_names
-from paceline.scheduler.transition.held_moves import hold_for_fencing
+from paceline.scheduler.transition.held_moves import hold_moves
 from paceline.scheduler.transition.in_flight import wait_for_unwanted_flights
 from paceline.scheduler.transition.limits import block_surplus, find_families
 from paceline.scheduler.transition.migration import (
@@ -100,11 +100,11 @@ def decide(work: Work, reader: HistoryReader) -> None:
     order_remote_actions(work)
     order_after_doubts(work, doubts)
     make_fence_actions(work)
-    hold_for_fencing(work)
     make_unfence_actions(work)
     order_probes_of_firsts(work)
     families = find_families(work)
     order_former_names(work, families)
+    hold_moves(work)
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)

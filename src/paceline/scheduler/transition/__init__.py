@@ -12,9 +12,9 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     remote_unknown_state  what may run behind a lost connection starts nowhere else
     remote_ordering       actions on a remote or guest node depend on its connection
     fencing, unfencing    fence unclean nodes; unfence nodes before they need it
-    held_moves            healthy resources move only after pending fencings and probes
     probe_ordering        what waits for probes
     former_names          instances that run under a former name stop first
+    held_moves            healthy resources move only after pending fencings and probes
     propagate_flags       "required" and "impossible" spread along the order
     limits                what cannot stop counts against clone-max and promoted-max
     migration             moves become live migrations where possible

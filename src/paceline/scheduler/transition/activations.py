@@ -15,7 +15,6 @@ from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.scheduler.actions import tie
 from paceline.scheduler.state.op_history_effects import Found, add_running, settle
 from paceline.scheduler.state.op_history_names import HistoryNames
-from paceline.scheduler.transition.held_moves import hold_for_probes
 from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Tie, Work
 
 DONE = OperationOutcome.DONE
@@ -101,7 +100,6 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
     for rsc in unheard:
         _wait_for_daemon(rsc, members=sum(not node.is_remote for node in work.nodes))
     names, copies = HistoryNames(work), _Copies(work)
-    probes: list[Action] = []
     for node in filter(_can_be_asked, work.nodes):
         for record, running in _unconfirmed(node):
             if running is not None:
@@ -120,9 +118,6 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
                 ):
                     probe = probe_action(work, owner, node)
                 _wait(probe, copies.actions(record, "start") + copies.actions(record, "promote"))
-                if probe is not None and not node.is_remote:
-                    probes.append(probe)
-    hold_for_probes(work, probes)
 
 
 def _wait_for_daemon(rsc: Resource, *, members: int) -> None:
