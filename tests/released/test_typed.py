@@ -110,6 +110,7 @@ CORRECTED_PLANS = {
 """Cases whose plan is different on purpose, each with what was wrong. All else is compared."""
 CORRECTED_READERS = {
     ("on-fail-standby-of-a-stop", "crm_verify"): "a setting that is ignored was called valid",
+    ("on-fail-standby", "crm_simulate"): "the node left standby when the failed resource stopped",
     ("remote-connection-closes", "crm_mon"): "a remote node that is leaving had shutdown=false",
     ("remote-connection-closes", "crm_simulate"): "the same",
     ("with-a-clone-of-one", "crm_mon"): "a stopped surplus instance was listed for each node",

@@ -46,7 +46,7 @@ THEN = "The cluster would then:"
 ANYWAY = "Actions that are pending with or without this change:"
 REASONS_MAX = 10
 """For so many resources it is said why; `paceline why` has all."""
-HIGHEST_SCORE = "999999"
+SCORES = {"the highest": "999999", "a low": "1"}
 _DOOMED = "Its start would fail on every node, because of a mistake in its configuration."
 _OBSTACLES = {
     Obstacle.NO_DEVICE: "no enabled fence device can fence it",
@@ -229,10 +229,12 @@ def _if_scores_change(
         for action in (step.action for each in hoped.rounds for step in each.steps)
         if gets_score(now, action)
     )
-    if new:
-        outages = Course(now, timings, votes, promotion_score=HIGHEST_SCORE).follow(steps).outages()
-        if _harm(outages) - _harm(hoped.outages()):
-            yield Risk(f"if {', '.join(new)} gets the highest promotion score", outages)
+    told = _harm(hoped.outages())
+    for which, score in SCORES.items() if new else ():
+        outages = Course(now, timings, votes, promotion_score=score).follow(steps).outages()
+        if _harm(outages) - told:
+            told |= _harm(outages)
+            yield Risk(f"if {', '.join(new)} gets {which} promotion score", outages)
 
 
 def _harm(outages: Sequence[ExpectedOutage]) -> set[tuple[Service, bool]]:
