@@ -67,3 +67,23 @@ def test_resource_is_up_or_down(
     assert len(serving_in(snapshot.status)) == in_history
     assert ("A" in health.running) + ("A" in health.promoted) == for_balancer
     assert shown == [in_web_ui]
+
+
+@pytest.mark.parametrize(
+    ("agent_class", "shown"),
+    [("stonith", "started"), ("systemd", "started, also active on another node")],
+)
+def test_fence_device_that_replaces_a_lost_copy_is_not_called_active_twice(agent_class, shown):
+    agent = f'id="A" class="{agent_class}" type="y"'
+    ran = f"<lrm><lrm_resources><lrm_resource {agent}>{result(1, 'start', 0)}</lrm_resource>"
+    states = "".join(
+        f'<node_state id="{n}" uname="n{n}" {state} join="member" expected="member">'
+        f"{ran}</lrm_resources></lrm></node_state>"
+        for n, state in ((1, 'in_ccm="true" crmd="online"'), (2, 'in_ccm="false" crmd="offline"'))
+    )
+    head = CIB.partition("<clone")[0]
+    resources = f'<primitive {agent}/><primitive id="F" class="stonith" type="y"/></resources>'
+    text = f"{head}{resources}<constraints/></configuration><status>{states}</status></cib>"
+    part = situation_of(cluster_of(CibSnapshot(text.encode(), "1"), 60_000)).parts[0]
+    (on_n1,) = (on for on in part.state.active if on.is_node_online)
+    assert judge_part(part, on_n1)[0] == shown

@@ -147,12 +147,14 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
         # At the second site of two it is usual to have no ticket.
         return "stopped", Level.WARNING if part.has_cause("ticket") else Level.BROKEN
     role, why = on.role.lower(), why_not_serving(state, on)
+    # A fence device starts elsewhere before its lost node is fenced, on purpose.
+    is_twice = part.has_cause("several") and state.agent_class != "stonith"
     states = (
         (state.is_blocked and on.is_node_online, "blocked", Level.BROKEN),
         (why == "unknown", "DOWN (node lost)", Level.BROKEN),
         (why == "failed", why, Level.BROKEN),
         (state.pending_task not in ("", "Monitoring"), state.pending_task.lower(), Level.BUSY),
-        (part.has_cause("several"), f"{role}, also active on another node", Level.BROKEN),
+        (is_twice, f"{role}, also active on another node", Level.BROKEN),
         (not state.is_managed, f"{role}, unmanaged", Level.WARNING),
         (bool(part.next_tasks), role, Level.BUSY),
     )
