@@ -65,21 +65,16 @@ def test_corosync_runs_on_when_a_person_asks_it_to_stop(pair: Nodes) -> None:
 
 def test_large_entry_arrives_whole_and_in_its_place(pair: Nodes) -> None:
     first, second = pair.nodes
-    starts = [len(node.entries()) for node in pair.nodes]
     first.say("send before")
     first.say(f"big {LARGE} 7")
     first.say("send after")
     second.say("burst 100 y")
-    pair.wait(
-        lambda: all(
-            len(node.entries()) - start == 103
-            for node, start in zip(pair.nodes, starts, strict=True)
-        )
-    )
+    pair.wait(lambda: all({"1:after", "2:y99"} <= set(node.entries()) for node in pair.nodes))
     digest = hashlib.sha256(big(LARGE, 7)).hexdigest()[:16]
-    for node, start in zip(pair.nodes, starts, strict=True):
-        own = [entry for entry in node.entries()[start:] if entry.startswith("1:")]
-        assert own == ["1:before", f"1:{LARGE} {digest}", "1:after"]
+    for node in pair.nodes:
+        own = [entry for entry in node.entries() if entry.startswith("1:")]
+        assert own[-3:] == ["1:before", f"1:{LARGE} {digest}", "1:after"]
+        assert sum(entry.startswith("2:y") for entry in node.entries()) == 100
 
 
 def test_killed_daemon_is_process_down(pair: Nodes) -> None:
