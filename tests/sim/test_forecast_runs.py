@@ -13,7 +13,7 @@ FOUND_BY = {"stale-forecast": ("F1", 1), "hidden-failures": ("F2", 9), "stale-he
 """The rule that each injected bug breaks, and a seed that shows it."""
 REGRESSIONS = (
     8, 42, 58, 101, 1007, 1058, 1117, 1179, 1189, 1201, 1216, 1673, 1759, 1907, 3037, 3310, 4185,
-    4213, 4277, 4498, 5043, 5110,
+    4213, 4277, 4498, 5043, 5110, 1687,
 )  # fmt: skip
 """Seeds that found a wrong forecast."""
 

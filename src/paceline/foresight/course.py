@@ -177,16 +177,17 @@ class Course:
 def _serving(status: ClusterStatus) -> dict[Service, set[str]]:
     """Return where each service may be offered.
 
-    By the activation records, that includes what has failed and was not stopped, and what a node
-    left running when it left.
+    If no copy is known to serve, those count that have an activation record: one that has failed
+    and was not stopped, or that a node left running when it left.
     """
-    found = serving_in(status)
+    recorded: dict[Service, set[str]] = {}
     for node in status.nodes:
         if node.kind is NodeKind.MEMBER and (node.is_online or not node.is_expected):
             for record in node.activations:
                 for is_promotion in {False, record.role is ActiveRole.PROMOTED}:
-                    found.setdefault(Service(record.resource, is_promotion), set()).add(node.name)
-    return found
+                    service = Service(record.resource, is_promotion)
+                    recorded.setdefault(service, set()).add(node.name)
+    return recorded | serving_in(status)
 
 
 def _is_fencing(action: PlannedAction) -> bool:
