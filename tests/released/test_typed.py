@@ -111,6 +111,9 @@ CORRECTED_PLANS = {
 CORRECTED_READERS = {
     ("on-fail-standby-of-a-stop", "crm_verify"): "a setting that is ignored was called valid",
     ("on-fail-standby", "crm_simulate"): "the node left standby when the failed resource stopped",
+    ("remote-failure-cleared-after-fencing", "crm_simulate"): "a failure was lost at the stop",
+    ("remote-node-is-not-fenced-twice", "crm_simulate"): "the same",
+    ("shutdown-lock-begins", "crm_simulate"): "the lock that the stop begins was not shown",
     ("remote-connection-closes", "crm_mon"): "a remote node that is leaving had shutdown=false",
     ("remote-connection-closes", "crm_simulate"): "the same",
     ("with-a-clone-of-one", "crm_mon"): "a stopped surplus instance was listed for each node",
