@@ -4,6 +4,7 @@
     sign-out
     look       {seen} -> {id, now_ms, told}; nothing is told where the id is the one seen
     detail     {subject}, history, others, foresee {command}, act {command} -> Told
+    read       {words} -> Told, with a record if the arguments ask for JSON
 
 The token travels in a header that the page sets, never in a cookie: a browser would add that to the
 requests of foreign pages, and show it to every other port of the node.
@@ -28,6 +29,7 @@ from paceline.adapters.clients.daemon import DaemonClient
 from paceline.api.places import source_of
 from paceline.api.sites import Visit
 from paceline.api.web.commands import find_offered_words
+from paceline.api.web.reads import is_read, wants_json
 from paceline.api.web.sessions import Session, Sessions
 from paceline.display.overview.records import Kind, Subject
 from paceline.model.errors import InvalidRequestError
@@ -67,6 +69,7 @@ class _Asked(Struct, frozen=True, kw_only=True):
     seen: str = ""
     subject: Subject = Subject(Kind.CLUSTER)
     command: str = ""
+    words: tuple[str, ...] = ()
 
 
 class _Login(Struct, frozen=True, kw_only=True):
@@ -101,8 +104,8 @@ class PageSite:
         """Read the files, so that they fit this process also after an upgrade."""
         self._node, self._make_onlooker = node, make_onlooker
         self._files = {
-            f"{PREFIX}{path.name}": (path.read_bytes(), TYPES[path.suffix])
-            for path in FILES.iterdir()
+            f"{PREFIX}{path.relative_to(FILES)}": (path.read_bytes(), TYPES[path.suffix])
+            for path in FILES.rglob("*")
             if path.suffix in TYPES
         }
         self._files["/"] = self._files.pop(f"{PREFIX}index.html")
@@ -159,6 +162,8 @@ class PageSite:
             case "history" | "others":
                 afar = ("overview", name, AS_JSON)
                 return _shown(await self._do("afar", user, lambda: onlooker.run(afar)))
+            case "read":
+                return await self._do("read", user, lambda: _run_read(onlooker, asked.words))
             case "foresee":
                 words = _offered(asked.command, session)
                 return _told(await self._do("read", user, lambda: onlooker.foresee(words)))
@@ -228,6 +233,17 @@ def _offered(command: str, session: Session) -> tuple[str, ...]:
     if words is None:
         raise _RefusedError(HTTPStatus.FORBIDDEN, "The web UI cannot run this command.")
     return words
+
+
+def _run_read(onlooker: Onlooker, words: tuple[str, ...]) -> Told:
+    """Run a command that changes nothing. A check that finds faults fails, but has a record."""
+    if not is_read(words):
+        raise _RefusedError(HTTPStatus.FORBIDDEN, "The web UI cannot run this command.")
+    said = onlooker.run(words)
+    if not wants_json(words) or not said.out:
+        return _told(said)
+    notes = Said(is_ok=said.is_ok, err=said.err).lines
+    return Told(is_ok=said.is_ok, lines=notes, record=msgspec.Raw("".join(said.out)))
 
 
 def _told(said: Said) -> Told:
