@@ -135,6 +135,7 @@ nav:
           - internals/adr/0017-page-and-terminal-run-commands.md
           - internals/adr/0018-the-past-as-changes-of-state.md
           - internals/adr/0019-activation-records-and-the-interlock.md
+          - internals/adr/0020-graph-layout.md
       - internals/recipes.md
       - internals/simulator.md
       - internals/campaign.md
