@@ -7,6 +7,7 @@ import select
 import shutil
 import subprocess
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,16 @@ OPTIONS = (
     "--disable-background-networking", "--disable-component-update", "--disable-sync",
     "--disable-features=MediaRouter", "--ignore-certificate-errors", "--no-sandbox",
 )  # fmt: skip
-KEYS = {"Enter": 13, "Tab": 9, "Escape": 27, "ArrowDown": 40}
+KEYS = {
+    "Enter": 13, "Tab": 9, "Escape": 27, "Backspace": 8, " ": 32, "/": 191, "End": 35, "Home": 36,
+    "ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40,
+}  # fmt: skip
+TABS_MAX = 300
+DESKTOP, PHONE = (1200, 800), (390, 844)
+AXE = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
+SERIOUS_VIOLATIONS = """axe.run({ preload: false, resultTypes: ["violations"] }).then((found) =>
+    found.violations.filter((each) => ["serious", "critical"].includes(each.impact)).flatMap(
+        (each) => each.nodes.map((node) => `${each.id}: ${node.html} ${node.failureSummary}`)))"""
 
 
 def need_browser() -> str:
@@ -35,10 +45,10 @@ def need_browser() -> str:
 class Browser:
     """One tab. `faults` are the page's exceptions, and what its security policy has refused."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, options: Sequence[str] = OPTIONS) -> None:
         self._process = subprocess.Popen(
             ["sh", "-c", 'exec "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "-", need_browser(),
-             *OPTIONS, f"--user-data-dir={folder}", "about:blank"],
+             *options, f"--user-data-dir={folder}", "about:blank"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
             env={"PATH": os.environ["PATH"], "HOME": str(folder)},
         )  # fmt: skip
@@ -48,7 +58,7 @@ class Browser:
         self._tab = self.call("Target.attachToTarget", **target, flatten=True)
         self.call("Runtime.enable")
         self.call("Log.enable")
-        self.look_like(1200, 800)
+        self.look_like(*DESKTOP)
 
     def close(self) -> None:
         with self._process:  # it ends with its pipe
@@ -76,7 +86,10 @@ class Browser:
         return json.loads(line)
 
     def value(self, script: str) -> Any:
-        answer = self.call("Runtime.evaluate", expression=script, returnByValue=True)
+        """Return the value of a script, or of the promise that it gives; None if it fails."""
+        answer = self.call(
+            "Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True
+        )
         return None if "exceptionDetails" in answer else answer.get("result", {}).get("value")
 
     def wait(self, script: str) -> Any:
@@ -103,8 +116,45 @@ class Browser:
 
     def press(self, key: str) -> None:
         which = {"key": key, "windowsVirtualKeyCode": KEYS[key]}
-        self.call("Input.dispatchKeyEvent", type="keyDown", text="\r" * (key == "Enter"), **which)
+        text = "\r" if key == "Enter" else key * (len(key) == 1)
+        self.call("Input.dispatchKeyEvent", type="keyDown", text=text, **which)
         self.call("Input.dispatchKeyEvent", type="keyUp", **which)
+
+    def type(self, text: str) -> None:
+        """Type into whatever has the focus."""
+        self.call("Input.insertText", text=text)
+
+    def fill(self, selector: str, text: str) -> None:
+        """Replace the text of a visible field."""
+        self.wait(f"""{{
+            const it = {_finder(selector, "")}; it.focus(); it.select();
+            document.activeElement === it }}""")
+        if text:
+            self.type(text)
+        else:
+            self.press("Backspace")
+
+    def choose(self, selector: str, pattern: str) -> None:
+        """Choose the first option of a visible list that has such a text."""
+        self.wait(f"""{{
+            const it = {_finder(selector, "")}, wanted = RegExp({json.dumps(pattern)});
+            [...it.options].find((each) => wanted.test(each.text)).selected = true;
+            for (const kind of ["input", "change"])
+                it.dispatchEvent(new Event(kind, {{ bubbles: true }}));
+            true }}""")
+
+    def tab_to(self, selector: str, pattern: str = "") -> None:
+        """Press Tab until something with such a text has the focus."""
+        self.sees(selector, pattern)
+        for _ in range(TABS_MAX):
+            if self.value(f"{_finder(selector, pattern)} === document.activeElement"):
+                return
+            self.press("Tab")
+        raise AssertionError(f"the keyboard does not reach {selector} {pattern}")
+
+    def go(self, address: str) -> None:
+        """Open an address of the web UI, such as `#resource/Web`."""
+        self.value(f"location.hash = {json.dumps(address)}")
 
     def sign_in(self, user: str, password: str) -> None:
         self.sees("#sign-in")
@@ -121,11 +171,41 @@ class Browser:
         self.call("Emulation.setEmulatedMedia", features=features)
 
     def picture(self, name: str) -> None:
-        """Keep what is seen, where PACELINE_PICTURES names a folder."""
+        """Keep what is seen, as WebP and PNG, if PACELINE_PICTURES names a folder."""
         if folder := os.environ.get("PACELINE_PICTURES"):
             self.value("scrollTo(0, 0)")
-            taken = self.call("Page.captureScreenshot", format="webp", quality=75)["data"]
-            Path(folder, f"{name}.webp").write_bytes(base64.b64decode(taken))
+            Path(folder).mkdir(parents=True, exist_ok=True)
+            for kind in ("webp", "png"):
+                taken = self.call("Page.captureScreenshot", format=kind, quality=75)["data"]
+                Path(folder, f"{name}.{kind}").write_bytes(base64.b64decode(taken))
+
+    def check_view(self, name: str) -> None:
+        """Assert that the view fits the screen, and that axe-core finds no serious violation.
+
+        It checks a light desktop and a dark phone, and takes pictures of all four combinations.
+        """
+        if not self.value("'axe' in window"):
+            assert AXE.exists(), "axe-core is missing: ./dev test installs it"
+            self.value(AXE.read_text())
+        for device, size, scheme, is_checked in (
+            ("phone", PHONE, "dark", True),
+            ("phone", PHONE, "light", False),
+            ("desktop", DESKTOP, "dark", False),
+            ("desktop", DESKTOP, "light", True),
+        ):
+            self.look_like(*size, scheme)
+            self.picture(f"{name}-{device}-{scheme}")
+            if is_checked:
+                where = f"{name}, {device}, {scheme}"
+                self._wait_for("document.documentElement.scrollWidth - innerWidth", 0, where)
+                self._wait_for(SERIOUS_VIOLATIONS, [], where)
+
+    def _wait_for(self, script: str, wanted: object, where: str) -> None:
+        """A live view can be drawn again while it is checked, so only a lasting finding counts."""
+        for _ in range(3):
+            if (found := self.value(script)) == wanted:
+                return
+        raise AssertionError(f"{where}: {found}")
 
 
 def _finder(selector: str, pattern: str) -> str:
