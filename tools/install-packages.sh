@@ -55,6 +55,11 @@ missing_browser() {
     fi
 }
 
+# What installs and runs the checks of the web UI's JavaScript (`--web-tools`). Paceline itself needs no Node.js.
+missing_web_tools() {
+    have npm || say npm npm "it installs the linter, the type checker and axe-core for the web UI"
+}
+
 # What `./dev test --all` tries Paceline with, in the same form.
 missing_large() {
     missing_remoted
@@ -253,7 +258,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --browser | --large | --machines | --more-machines) lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
+               --browser | --web-tools | --large | --machines | --more-machines) lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac
        done
