@@ -81,6 +81,16 @@ def test_list_shows_nodes_and_faults(lab: Lab) -> None:
     assert run("list", "--name", lab.spec.name).stdout.count(" nodes, token ") == 1
 
 
+@pytest.mark.lab
+def test_list_shows_the_others_when_one_lab_does_not_answer(lab: Lab) -> None:
+    with Lab(f"mute-{os.getpid()}", nodes=1) as mute:
+        aside = mute.paths.control.rename(mute.paths.control.with_suffix(".aside"))
+        done = run("list")
+        aside.rename(mute.paths.control)
+    assert (done.returncode, f"{lab.spec.name}: 2 nodes" in done.stdout) == (0, True)
+    assert f"Warning: lab '{mute.spec.name}' is not up" in done.stderr
+
+
 def test_list_names_a_lab_that_does_not_exist(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["list", "--name", "no-such-lab"]) == 1
     assert "there is no lab 'no-such-lab'" in capsys.readouterr().err

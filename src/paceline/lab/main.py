@@ -4,7 +4,7 @@ import argparse
 import json
 import sys
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
 
@@ -13,7 +13,7 @@ from paceline.lab.campaign import main as campaign
 from paceline.lab.demo import on_machines, scene
 from paceline.lab.importing import breaking
 from paceline.lab.importing import words as importing
-from paceline.lab.lab import Lab, LabError, Member, all_labs
+from paceline.lab.lab import Lab, LabError, LabState, Member, all_labs
 from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
 from paceline.lab.members import member_python
 from paceline.lab.page import PageDoors
@@ -204,17 +204,30 @@ def _down(words: Words) -> int:
     return 0
 
 
+def _lab_states(name: str) -> Iterator[tuple[Lab, LabState]]:
+    """Yield the labs of this name, or all. One that is just starting or ending is left out."""
+    for lab in all_labs():
+        if name in ("", lab.spec.name):
+            try:
+                yield lab, lab.state
+            except LabError as error:
+                if name:
+                    raise
+                print(f"Warning: {error}", file=sys.stderr)
+
+
 def _list(words: Words) -> int:
-    labs = [lab for lab in all_labs() if words.name in ("", lab.spec.name)]
+    labs = list(_lab_states(words.name))
     if words.name and not labs:
         raise LabError(f"there is no lab '{words.name}'; 'paceline lab list' shows all labs")
     if words.output_format == "json":
-        print(json.dumps({"labs": [{"name": lab.spec.name, **asdict(lab.state)} for lab in labs]}))
+        print(
+            json.dumps({"labs": [{"name": lab.spec.name, **asdict(state)} for lab, state in labs]})
+        )
         return 0
     if not labs:
         print("No labs.")
-    for lab in labs:
-        state = lab.state
+    for lab, state in labs:
         kind = "machines" if lab.spec.has_machines else "nodes"
         print(f"{lab.spec.name}: {lab.spec.nodes} {kind}, token {lab.spec.token_ms} ms")
         for name, power in state.members:
