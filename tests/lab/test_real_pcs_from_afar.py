@@ -5,10 +5,11 @@ The tests are one story, in their order.
 
 import os
 from collections.abc import Iterator
+from functools import partial
 
 import pytest
 from lab_needs import need_lab
-from real_things import PCS_CODE, REAL_PCS, need_programs, run
+from real_things import PCS_CODE, REAL_PCS, need_programs, run, wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab
@@ -49,7 +50,9 @@ def test_host_auth_wants_the_right_password(lab: Lab) -> None:
 
 def test_setup_makes_a_cluster_whose_nodes_know_each_other(lab: Lab) -> None:
     pcs(lab, f"cluster setup afar {NODES} --enable --start --wait=120")
-    assert f"Online: [ {NODES} ]" in run(lab.node("worker2"), "pcs status")
+    # pcs asks each node only about itself, so one may not yet see all the others.
+    status = partial(run, lab.node("worker2"), "pcs status")
+    wait_until(lambda: f"Online: [ {NODES} ]" in status(), status)
     assert states(lab, "is-enabled") == ["enabled"] * 3
     assert run(lab.node("worker3"), "pcs status pcsd").count("Online") == 3
 

@@ -2,13 +2,17 @@
 
 import json
 import logging
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
 from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 
+from paceline.api.pcsd.cluster import show_node
 from paceline.api.pcsd.routes import LOGIN, ROUTES
 from paceline.api.server import OPEN_REQUEST_BYTES_MAX
+from paceline.model.status import ClusterStatus, NodeStatus
+from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import FILE_BYTES_MAX, FileName, FilesRead, GetFiles, Service
 
 Nodes = tuple[LoopbackNode, LoopbackNode]
@@ -121,6 +125,22 @@ def test_services_start_and_stop_in_their_order(one: LoopbackNode) -> None:
         "stop paceline", "stop corosync",
     ]  # fmt: skip
     assert "pacemaker_not_running" in call(one, "pacemaker_node_status")[1]
+
+
+@pytest.mark.parametrize(
+    ("is_quorate", "up_ms", "is_pending"),
+    [(True, 0, False), (False, 0, True), (False, 60_000, False)],
+)
+def test_node_without_quorum_is_joining_for_a_while(
+    is_quorate: bool, up_ms: int, is_pending: bool
+) -> None:
+    node = NodeStatus(name="one", is_online=True, online_since_ms=10**9)
+    status = ClusterStatus(
+        now_ms=10**9 + up_ms, is_quorate=is_quorate, local_node="one", nodes=(node,)
+    )
+    cib = SimpleNamespace(read=lambda: CibSnapshot(document=b"", version="", status=status))
+    answer = json.loads(show_node(SimpleNamespace(ports=SimpleNamespace(cib=cib))))
+    assert answer == {"name": "one", "online": True, "pending": is_pending}
 
 
 def test_corosync_counts_as_running_only_in_a_cluster(one: LoopbackNode) -> None:

@@ -17,6 +17,9 @@ from paceline.ports.node_calls import (
 
 COMPONENTS = {"pacemaker": Service.PACELINE, "corosync": Service.COROSYNC}
 """What pcs stops, in this order. A quorum device's end stops with Corosync."""
+SEEKING_MS = 20_000
+"""A node that has started without quorum counts as still joining for this long, so that the command
+after `--wait` does not meet a cluster whose nodes have not found each other yet."""
 
 
 def check_host(call: Call) -> str:
@@ -57,10 +60,12 @@ def show_node(call: Call) -> str:
     except UnreachableError:
         status = None
     own = [node for node in status.nodes if node.name == status.local_node] if status else []
-    if not own:
+    if status is None or not own:
         return as_json({"pacemaker_not_running": True})
     node = own[0]
-    return as_json({"name": node.name, "online": node.is_online, "pending": node.is_pending})
+    is_seeking = not status.is_quorate and status.now_ms - node.online_since_ms < SEEKING_MS
+    is_pending = node.is_pending or is_seeking
+    return as_json({"name": node.name, "online": node.is_online, "pending": is_pending})
 
 
 def show_quorum(call: Call) -> str:
