@@ -186,8 +186,11 @@ def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> 
     chief = json.loads(run(lab.nodes[0], "pcs status --json"))["coordinator"]
     (other,) = (node for node in lab.nodes if node.name != chief)
     run(other, ALLOW_CLIENT)
+    # The node stays off. If it came back at once, moving Shop back would be a second outage.
+    run(other, "pcs property set stonith-action=off --wait=60")
     lab.crash(chief)
-    becomes(lambda: [each["status"] for each in told(other)], ["firing", "resolved"])
+    becomes(lambda: told(other)[-1:] and told(other)[-1]["status"], "resolved")
+    assert [each["status"] for each in told(other)] == ["firing", "resolved"], told(other)
     assert f"{chief} was fenced." in told(other)[1]["lines"]
     # The figures come with the end of the episode, when the cluster is at rest.
     fencing = "paceline_last_failover_step_seconds cause=node-lost step=fence"
@@ -196,6 +199,8 @@ def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> 
     assert read[f"paceline_last_fencing_age_seconds node={chief}"] < 300
     board = re.findall(r"(?:paceline|ha_cluster)_\w+", (ROOT / "docs/grafana.json").read_text())
     assert set(board) <= {name.split()[0] for name in read}
+    run(other, "pcs property unset stonith-action")
+    lab.boot(chief)
     becomes(lambda: code(lab.client, f"https://{chief}:2224/health"), 200)
     settle(other)
 
