@@ -1,10 +1,13 @@
 // Doing something: first what the cluster would do, and only then the button that does it.
 
-import { ask, oneAtATime, session } from "./node.js";
-import { byId, command, make, prose, show, sign } from "./parts.js";
+import { byId, make, show } from "../core/dom.js";
+import { onOverview } from "../core/live.js";
+import { ask, mayChange, oneAtATime } from "../core/node.js";
+import { command, prose, sign } from "../core/parts.js";
 
 const ANSWER_MS_MAX = 30000;
-const UNKNOWN = "The node did not respond, so the command may or may not have taken effect. Check the status before you try again.";
+const UNKNOWN =
+  "The node did not respond, so the command may or may not have taken effect. Check the status before you try again.";
 
 let turn = 0; // An answer counts only while nothing else was asked since.
 let isDeciding = false;
@@ -12,11 +15,13 @@ let isDeciding = false;
 /** Return the button for an `Offer`; none for who only looks. */
 export function offerButton(offer, name) {
   const attributes = { click: () => open(offer, name), "aria-haspopup": "dialog" };
-  return session()?.may_act && make(offer.is_harsh ? "button.harsh" : "button", attributes, `${offer.label}…`);
+  return (
+    mayChange() && make(offer.is_harsh ? "button.harsh" : "button", attributes, `${offer.label}…`)
+  );
 }
 
 /** Ask what would happen; again whenever the cluster has changed. */
-export const renewAction = oneAtATime(async () => {
+const renewAction = oneAtATime(async () => {
   if (!byId("action").open || !isDeciding) return;
   const mine = turn;
   const told = await ask("foresee", { command: byId("choices").value }, ANSWER_MS_MAX);
@@ -26,12 +31,21 @@ export const renewAction = oneAtATime(async () => {
   byId("confirm").disabled = !told.is_ok;
 });
 
+onOverview(renewAction);
+
 function open(offer, name) {
   const choices = byId("choices");
-  choices.replaceChildren(...offer.choices.map((each) => make("option", { value: each.command }, each.label)));
+  choices.replaceChildren(
+    ...offer.choices.map((each) => make("option", { value: each.command }, each.label)),
+  );
   Object.assign(choices, { hidden: offer.choices.length < 2, disabled: false, onchange: foresee });
   const className = offer.is_harsh ? "primary harsh" : "primary";
-  Object.assign(byId("confirm"), { textContent: offer.label, className, hidden: false, onclick: act });
+  Object.assign(byId("confirm"), {
+    textContent: offer.label,
+    className,
+    hidden: false,
+    onclick: act,
+  });
   byId("action-title").textContent = `${offer.label}: ${name}`;
   byId("cancel").textContent = "Cancel";
   byId("action").showModal();
@@ -40,13 +54,16 @@ function open(offer, name) {
 }
 
 function tell(level, heading, lines = []) {
-  show("foreseen", [heading, lines], () => [make(`p.standing.${level}`, sign(level), heading), prose(lines)]);
+  show(byId("foreseen"), [heading, lines], () => [
+    make(`p.standing.${level}`, sign(level), heading),
+    prose(lines),
+  ]);
 }
 
 function foresee() {
   turn += 1;
   byId("confirm").disabled = true;
-  show("action-command", byId("choices").value, command);
+  show(byId("action-command"), byId("choices").value, command);
   tell("busy", "Calculating the preview …");
   renewAction();
 }

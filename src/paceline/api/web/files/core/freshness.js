@@ -1,0 +1,54 @@
+// Shows whether the view is live: the badge, the banner, and the title of the tab.
+
+import { byId, make, show } from "./dom.js";
+import { live } from "./live.js";
+import { pageOf } from "./node.js";
+import { address } from "./router.js";
+import { clock, updateAges } from "./time.js";
+
+const SILENCE_MS_MAX = 3000;
+const TUNNELS = ["localhost", "127.0.0.1", "[::1]"];
+
+export function showFreshness() {
+  const { overview, confirmedMs, error } = live;
+  const why = error || (Date.now() - confirmedMs > SILENCE_MS_MAX && "The node is not responding.");
+  const node = overview?.node || location.hostname;
+  const title = `${why ? "No connection" : viewTitle()} · ${overview?.cluster || node}`;
+  if (document.title !== title) document.title = title;
+  updateAges();
+  document.body.classList.toggle("old", Boolean(why));
+  document.querySelector("[data-live]")?.toggleAttribute("inert", Boolean(why));
+  show(byId("cluster"), overview?.cluster || "Paceline", (name) => name);
+  byId("link").className = `badge ${why ? "broken" : overview ? "well" : "busy"}`;
+  show(
+    byId("link"),
+    why ? ["not live"] : overview ? ["live", node] : ["connecting"],
+    ([text, from]) => [text, from && make("span.wide", ` from ${from}`)],
+  );
+  show(byId("lost"), why, () =>
+    make(
+      "div",
+      make("strong", `No updates from ${node} since ${clock(confirmedMs)}`),
+      make("p", why, overview && " The status below is out of date.", " Retrying …"),
+      // A browser asks about a new certificate only when a page is loaded.
+      make("p", otherNodes(), make("button", { click: () => location.reload() }, "Reload")),
+    ),
+  );
+}
+
+function viewTitle() {
+  if (!live.overview) return "Connecting";
+  return address().kind
+    ? (byId("view").querySelector("h1")?.textContent ?? "Loading")
+    : live.overview.headline;
+}
+
+/** Return links to this view on the other members. Through a tunnel, their names lead nowhere. */
+function otherNodes() {
+  const { overview } = live;
+  if (!overview || TUNNELS.includes(location.hostname)) return null;
+  const others = overview.columns.filter(
+    (each) => each.kind === "member" && each.name !== overview.node,
+  );
+  return others.map(({ name }) => make("a", { href: pageOf(name) }, `Connect to ${name}`));
+}

@@ -1,0 +1,76 @@
+// The types of the server's records. The originals are in display/overview/records.py and api/web/site.py.
+// Times are milliseconds since 1970, and 0 where unknown.
+
+/** @typedef {"broken" | "busy" | "warning" | "well" | "off"} Level */
+/** @typedef {{kind: string, name: string}} Subject */
+/** @typedef {{label: string, command: string}} Choice */
+/** @typedef {{label: string, choices: Choice[], is_harsh: boolean}} Offer */
+/** @typedef {{text: string, command: string, warning: string}} Remedy */
+
+/**
+ * The answer to a request. `status` is the HTTP status, or 0 if no answer came.
+ * @template [T=any]
+ * @typedef {{status: number, is_ok: boolean, lines: string[], record: T} & Record<string, any>} Told
+ */
+
+/**
+ * @typedef {object} Concern A problem.
+ * @property {string} id
+ * @property {Subject} subject
+ * @property {Level} level
+ * @property {string} what
+ * @property {string} why
+ * @property {string} impact
+ * @property {string} title
+ * @property {number} since_ms
+ * @property {number} down_since_ms
+ * @property {Offer | null} offer
+ * @property {string[]} evidence
+ * @property {Remedy[]} remedies
+ * @property {Concern[]} consequences
+ * @property {{until_ms: number, note: string} | null} acknowledged
+ */
+
+/**
+ * @typedef {object} Item A resource on one node, or on none.
+ * @property {string} name
+ * @property {string} state
+ * @property {Level} level
+ * @property {string} agent
+ * @property {string} parent Its group, clone or bundle.
+ * @property {number} fail_count
+ * @property {number} since_ms
+ */
+
+/**
+ * @typedef {object} Column A node and what runs there.
+ * @property {string} name
+ * @property {string} kind
+ * @property {string} state
+ * @property {Level} level
+ * @property {boolean} is_coordinator
+ * @property {number} until_ms
+ * @property {Item[]} items
+ */
+
+/** @typedef {{name: string, time_ms: number, level: Level, what: string, outcome: string}} Happening */
+
+/**
+ * @typedef {object} Overview
+ * @property {string} cluster
+ * @property {string} node The node that answered.
+ * @property {Level} level
+ * @property {string} headline
+ * @property {string[]} facts
+ * @property {Concern[]} concerns
+ * @property {Column[]} columns
+ * @property {Item[]} inactive
+ * @property {Happening[]} happenings
+ */
+
+/** @typedef {{time_ms: number, level: Level, what: string, took_ms: number, said: string}} Row */
+/** @typedef {{title: string, form: "prose" | "listing" | "rows" | "scale", lines: string[], rows: Row[]}} Section */
+/** @typedef {{title: string, state: string, level: Level, sections: Section[], offers: Offer[]}} Detail */
+/** @typedef {{address: string, port: number, overview: Overview}} Neighbour */
+
+export {};
