@@ -77,7 +77,7 @@ def config(request: Request, ports: Ports) -> Outcome:
     enabled = is_enabled(root)
     _warn_of_unenforceable(request, root)
     if wants_json(request):
-        return as_json({"is_enabled": enabled, **_record(root)})
+        return as_json(record(root))
     if enabled:
         lines = ["ACLs are enabled", ""]
     else:
@@ -101,7 +101,9 @@ def _warn_of_unenforceable(request: Request, root: Element) -> None:
             )
 
 
-def _record(root: Element) -> JsonRecord:
+def record(root: Element) -> JsonRecord:
+    """Return the users, groups and roles, for programs."""
+
     def holders(tag: str) -> list[Json]:
         return [
             {"id": one.get("id"), "roles": [role.get("id") for role in one.iterfind("role")]}
@@ -116,7 +118,12 @@ def _record(root: Element) -> JsonRecord:
         }
         for role in _elements(root, ROLE)
     ]
-    return {"users": holders(USER), "groups": holders(GROUP), "roles": roles}
+    return {
+        "is_enabled": is_enabled(root),
+        "users": holders(USER),
+        "groups": holders(GROUP),
+        "roles": roles,
+    }
 
 
 def _role_lines(role: Element) -> list[str]:

@@ -25,6 +25,7 @@ from paceline.display.configuration.commands import node_commands
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import set_lines
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.json import Json
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 
@@ -92,6 +93,22 @@ def _is_integer(text: str) -> bool:
     return text.removeprefix("-").isdecimal()
 
 
+def records(root: Element, now_ms: int) -> list[Json]:
+    """Return all nodes with their attributes and utilization, for programs."""
+    return [
+        {
+            "id": node.get("id"),
+            "uname": node.get("uname"),
+            "description": node.get("description"),
+            "score": node.get("score"),
+            "type": node.get("type"),
+            "instance_attributes": set_records(node, ATTRIBUTES, now_ms),
+            "utilization": set_records(node, UTILIZATION, now_ms),
+        }
+        for node in nodes(root)
+    ]
+
+
 def _other_format(request: Request, root: Element, tag: str, now_ms: int) -> Outcome | None:
     """Return the nodes as commands or JSON; None where text is wanted. Raises UsageError."""
     wanted = output_format(request)
@@ -101,19 +118,7 @@ def _other_format(request: Request, root: Element, tag: str, now_ms: int) -> Out
         case "cmd":
             return Outcome(text=";\n".join(node_commands(root, (tag,))))
         case "json":
-            record = [
-                {
-                    "id": node.get("id"),
-                    "uname": node.get("uname"),
-                    "description": node.get("description"),
-                    "score": node.get("score"),
-                    "type": node.get("type"),
-                    "instance_attributes": set_records(node, ATTRIBUTES, now_ms),
-                    "utilization": set_records(node, UTILIZATION, now_ms),
-                }
-                for node in nodes(root)
-            ]
-            return Outcome(text=json.dumps({"nodes": record}))
+            return Outcome(text=json.dumps({"nodes": records(root, now_ms)}))
         case _:
             return None
 

@@ -38,6 +38,11 @@ def is_secret_name(name: str) -> bool:
     return _SECRET_NAME.search(name) is not None
 
 
+def holds_secret(name: str) -> bool:
+    """Say whether a value of this name is the secret itself, unlike `password_script`."""
+    return is_secret_name(name) and not _ABOUT_SECRET.search(name)
+
+
 def is_password(name: str, value: str) -> bool:
     """Say whether a value is a password. A key or a token is secret too, but may name something."""
     is_named = is_secret_name(name) and _PASSWORD_NAME.search(name) is not None

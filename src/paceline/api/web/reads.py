@@ -6,7 +6,14 @@ from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import UsageError
 
 READS: Mapping[str, tuple[str, ...]] = {
+    "config show": (),
     "foresee": (),
+    "property describe": (),
+    "resource describe": (),
+    "resource list": ("nodesc",),
+    "resource options": (),
+    "stonith describe": (),
+    "stonith list": ("nodesc",),
     "why": (),
 }
 """Each command, and the options that it may have beside those that ask for JSON."""

@@ -1,9 +1,11 @@
-"""Find meta attributes whose values are invalid."""
+"""Describe the values that meta attributes can have, and find invalid ones."""
 
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
+from paceline.cib.agents.metadata import AgentParameter
 from paceline.cib.edit.operations import ON_FAIL, interval_ms_or_none
+from paceline.cib.options.known_option import KnownOption
 from paceline.cib.options.meta_attributes import CLONE_OPTIONS, GROUP_OPTIONS, RESOURCE_OPTIONS
 from paceline.cib.tree import Element
 from paceline.model.booleans import BOOLEANS
@@ -21,6 +23,20 @@ _COUNTS = (
     "clone-max", "clone-min", "clone-node-max", "master-max", "master-node-max", "promoted-max",
     "promoted-node-max",
 )  # fmt: skip
+_META_TYPES = {
+    "failure-timeout": "duration", "migration-threshold": "score", "priority": "score",
+    "remote-connect-timeout": "timeout", "remote-port": "port", "resource-stickiness": "score",
+}  # fmt: skip
+
+
+def as_parameter(option: KnownOption) -> AgentParameter:
+    """Describe a meta attribute in the way that an agent describes a parameter."""
+    choices = CHOICES.get(option.name, ())
+    plain = "boolean" if option.default in ("true", "false") else "string"
+    return AgentParameter(
+        name=option.name, type="select" if choices else _META_TYPES.get(option.name, plain),
+        default=option.default or None, shortdesc=option.text, choices=choices,
+    )  # fmt: skip
 
 
 class InvalidValue(NamedTuple):

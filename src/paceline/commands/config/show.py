@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from paceline.cib.edit.resources import is_stonith, iterate_resources, parent_resource
 from paceline.cib.tree import Element, get_section, nodes
-from paceline.commands import alert, property, tag
+from paceline.commands import acl, alert, node, property, tag
 from paceline.commands.peers.members import read_conf
 from paceline.commands.quorum.config import quorum_lines, quorum_settings
 from paceline.commands.request.contract import (
@@ -42,7 +42,7 @@ def show(request: Request, ports: Ports) -> Outcome:
         return as_json(
             {
                 "cluster_name": read_cluster_name(conf),
-                "corosync_nodes": [node.name for node in read_nodes(conf)],
+                "corosync_nodes": [one.name for one in read_nodes(conf)],
                 **configuration_record(root, ports.now_ms()),
                 "quorum": quorum_settings(conf),
             }
@@ -50,7 +50,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     lines = [
         f"Cluster Name: {read_cluster_name(conf)}",
         "Corosync Nodes:",
-        f" {' '.join(node.name for node in read_nodes(conf))}",
+        f" {' '.join(one.name for one in read_nodes(conf))}",
         *configuration_lines(root, is_classic=request.is_classic),
     ]
     if quorum := quorum_lines(conf):
@@ -65,7 +65,8 @@ def configuration_record(root: Element, now_ms: int) -> JsonRecord:
         return set_records(get_section(root, section), kind, now_ms)
 
     return {
-        "nodes": [node.get("uname") for node in nodes(root)],
+        "nodes": [one.get("uname") for one in nodes(root)],
+        "node_attributes": node.records(root, now_ms),
         "resources": resource_records(iterate_resources(root), now_ms),
         "fencing_levels": level_record(root),
         "constraints": constraint_record(root, now_ms),
@@ -74,6 +75,7 @@ def configuration_record(root: Element, now_ms: int) -> JsonRecord:
         "operation_defaults": sets("op_defaults", "meta_attributes"),
         "properties": sets("crm_config", "cluster_property_set"),
         "tags": tag.records(tag.all_tags(root)),
+        "acls": acl.record(root),
     }
 
 
@@ -94,7 +96,7 @@ def configuration_lines(root: Element, *, is_classic: bool) -> list[str]:
         ("", property.listing(root)),
         ("Tags:", _indented(tag.listing(tag.all_tags(root)), " ")),
     )
-    names = sorted(node.get("uname", "") for node in nodes(root) if node.get("type") != "remote")
+    names = sorted(one.get("uname", "") for one in nodes(root) if one.get("type") != "remote")
     lines = ["Pacemaker Nodes:", f" {' '.join(names)}"]
     for title, found in sections:
         if found:

@@ -82,6 +82,7 @@ MODULES: Mapping[str, str] = {
     "resource agents": "resource.agents",
     "resource describe": "resource.agents",
     "resource list": "resource.agents",
+    "resource options": "resource.agents",
     "resource providers": "resource.agents",
     "resource standards": "resource.agents",
     "resource defaults": "resource.defaults",

@@ -1,11 +1,21 @@
-"""`resource standards|providers|agents|list|describe`, `stonith list|describe`: what there is."""
+"""`resource standards|providers|agents|list|describe|options` and `stonith list|describe`."""
 
 from collections.abc import Sequence
 from dataclasses import asdict
 
 from paceline.cib.agents.metadata import AgentMetadata, AgentParameter
+from paceline.cib.edit.meta_values import as_parameter
 from paceline.cib.edit.operations import CHECK_LEVEL, default_operations
 from paceline.cib.edit.option_messages import quoted_sorted
+from paceline.cib.options.known_option import Effect
+from paceline.cib.options.meta_attributes import (
+    ALERT_OPTIONS,
+    CLONE_OPTIONS,
+    DEVICE_OPTIONS,
+    GROUP_OPTIONS,
+    OPERATION_OPTIONS,
+    RESOURCE_OPTIONS,
+)
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.resource.agent_lookup import (
@@ -20,7 +30,17 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError
 from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
+from paceline.model.secret_names import holds_secret
 from paceline.ports.agents import AgentMetadataError
+
+OPTIONS_OF_KIND = {
+    "resource": RESOURCE_OPTIONS,
+    "stonith": DEVICE_OPTIONS,
+    "group": GROUP_OPTIONS,
+    "clone": CLONE_OPTIONS,
+    "operation": OPERATION_OPTIONS,
+    "alert": ALERT_OPTIONS,
+}
 
 
 def standards(request: Request, ports: Ports) -> Outcome:
@@ -176,10 +196,33 @@ def _agent_record(agent: AgentMetadata) -> JsonRecord:
         "name": str(agent.name),
         "shortdesc": agent.shortdesc,
         "longdesc": agent.longdesc,
-        "parameters": [asdict(one) for one in agent.parameters],
+        "parameters": [_parameter_record(one) for one in agent.parameters],
         "actions": [asdict(one) for one in agent.actions],
         "default_operations": default_operations(agent, only_monitor=False)[0],
     }
+
+
+def _parameter_record(parameter: AgentParameter) -> JsonRecord:
+    return {**asdict(parameter), "is_secret": holds_secret(parameter.name)}
+
+
+def describe_options(request: Request, _ports: Ports) -> Outcome:
+    """Describe the meta attributes and operation options: `resource options [KIND]`."""
+    if len(request.arguments) > 1 or not OPTIONS_OF_KIND.keys() >= set(request.arguments):
+        raise UsageError
+    described = {
+        kind: [as_parameter(one) for one in OPTIONS_OF_KIND[kind] if one.effect is Effect.APPLIED]
+        for kind in request.arguments or OPTIONS_OF_KIND
+    }
+    if wants_json(request):
+        return as_json(
+            {kind: [_parameter_record(one) for one in found] for kind, found in described.items()}
+        )
+    lines: list[str] = []
+    for kind, found in described.items():
+        lines.append(f"{kind.capitalize()} options:")
+        lines += [line for one in found for line in _parameter_lines(one)]
+    return Outcome(text="\n".join(lines))
 
 
 def _one_line(text: str) -> str:
@@ -280,6 +323,16 @@ COMMANDS = (
         arguments="[<standard>:[<provider>:]]<type>",
         options=("full", JSON),
         help="Describe an agent, its parameters and its operations.",
+    ),
+    Command(
+        words="resource options",
+        handler=describe_options,
+        needs=Needs.NOTHING,
+        right=Right.NOTHING,
+        arguments=f"[{'|'.join(OPTIONS_OF_KIND)}]",
+        options=(JSON,),
+        help="Describe the meta attributes, and the options of operations.",
+        details="Fence devices, groups and clones also take the meta attributes of a resource.",
     ),
     Command(
         words="stonith describe",

@@ -6,8 +6,7 @@ from paceline import __version__
 from paceline.cib.agents.fence_parameters import FENCER_PARAMETERS
 from paceline.cib.agents.metadata import AgentParameter
 from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
-from paceline.cib.edit.meta_values import CHOICES
-from paceline.cib.options.known_option import KnownOption
+from paceline.cib.edit.meta_values import as_parameter
 from paceline.cib.options.meta_attributes import RESOURCE_OPTIONS
 from paceline.cib.tree import Element, add_element
 from paceline.commands.tools.answers import Answer
@@ -16,22 +15,7 @@ from paceline.commands.tools.exit_statuses import EXIT_USAGE
 from paceline.commands.tools.options import Given, ToolError
 from paceline.display.xml_answers import element_of
 
-_META_TYPES = {
-    "failure-timeout": "duration", "migration-threshold": "score", "priority": "score",
-    "remote-connect-timeout": "timeout", "remote-port": "port", "resource-stickiness": "score",
-}  # fmt: skip
-
-
-def _meta(option: KnownOption) -> AgentParameter:
-    choices = CHOICES.get(option.name, ())
-    plain = "boolean" if option.default in ("true", "false") else "string"
-    return AgentParameter(
-        name=option.name, type="select" if choices else _META_TYPES.get(option.name, plain),
-        default=option.default or None, shortdesc=option.text, choices=choices,
-    )  # fmt: skip
-
-
-PRIMITIVE_META = tuple(map(_meta, RESOURCE_OPTIONS))
+PRIMITIVE_META = tuple(map(as_parameter, RESOURCE_OPTIONS))
 
 
 def list_cluster_options(given: Given, _ports: ToolPorts) -> Answer:
