@@ -57,7 +57,7 @@ resource agents ocf:pacemaker          | agents                           | ["Du
 resource list apache                   | agents.0.name                    | "ocf:heartbeat:apache"
 stonith describe fence_lab             | parameters.0.is_required         | true
 resource options clone                 | clone.3.type                     | "boolean"
-resource options                       | operation.4.choices.0            | "block"
+resource options                       | operation.5.choices.0            | "block"
 cib element description Web            | description                      | null
 constraint ref Address                 | constraints.Address              | ["first"]
 property defaults no-quorum-policy     | defaults.no-quorum-policy        | "stop"
