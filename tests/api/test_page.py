@@ -17,7 +17,7 @@ from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 from paceline.adapters.auth.pam_login import FAILURES_MAX, PamLogin
 from paceline.adapters.clients.peer_https import client_context
 from paceline.api.web import sessions
-from paceline.api.web.site import AT_ONCE_MAX, PageSite
+from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
 from paceline.model.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import Onlooker, Said
@@ -40,7 +40,7 @@ class Served(LoopbackNode, Daemon):
         self.server.serve_site(PageSite(replace(self.node, login=login), self._onlooker))
 
     def _onlooker(self, user: str) -> Onlooker:
-        def run(words: Sequence[str]) -> Said:
+        def run(words: Sequence[str], *_: object) -> Said:
             self.ran.append(f"{user}: {' '.join(words)}")
             if "Slow" in words:
                 self.has_begun.release()
@@ -125,11 +125,11 @@ def test_only_offered_commands_are_run_and_in_the_users_name(node: Served) -> No
     for command in ("pcs cluster destroy", "pcs resource disable Web -f x", "pcs", "pcs node '"):
         assert node.post("act", token, {"command": command})[0] == 403
     assert node.post("act", token, [])[0] == 400
-    assert node.post("act", token, {"command": "x" * 9000})[0] == 413
+    assert node.post("act", token, {"command": "x" * CHANGE_BYTES_MAX})[0] == 413
     assert node.post("act", node.sign_in(may_act=False), STOP)[0] == 403
     node.post("foresee", token, STOP)
     node.post("act", token, STOP)
-    assert node.ran == ["admin: resource disable Web --dry-run", "admin: resource disable Web"]
+    assert node.ran == ["admin: --dry-run resource disable Web", "admin: resource disable Web"]
 
 
 def test_read_only_session_runs_only_commands_that_change_nothing(node: Served) -> None:

@@ -8,7 +8,7 @@ import pytest
 from tests.commands.command_line import NOW_MS, CommandLine
 from tests.commands.status_cib import CIB
 
-from paceline.api.web.commands import find_offered_words
+from paceline.api.web.commands import find_action
 from paceline.cib.tree import parse_cib
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.overview import text
@@ -127,7 +127,7 @@ def test_schedulers_cases_are_shown_and_all_offers_are_taken_by_the_page(step: i
         offers = [offer for each in details for offer in each.offers]
         offers += [each.offer for each in found.concerns if each.offer]
         for command in (choice.command for offer in offers for choice in offer.choices):
-            assert find_offered_words(command) == tuple(shlex.split(command)[1:])
+            assert find_action(shlex.split(command)[1:])
 
 
 def test_choice_stays_with_its_thing_and_passes_to_no_other() -> None:

@@ -9,6 +9,8 @@ from paceline.model.plain_text import one_line
 from paceline.model.problem import Remedy
 from paceline.model.secret_names import MASK
 
+_MARKS = {"added": "+", "removed": "-", "changed": "~"}
+
 
 def author_text(change: ConfigChange) -> str:
     """Return who made a change: `root (pcs on node1)`."""
@@ -23,6 +25,15 @@ def change_lines(change: ConfigChange) -> Iterator[str]:
             yield from (one_line(f"{_name(thing)} {_value_text(each)}") for each in thing.values)
         else:
             yield _thing_text(thing)
+
+
+def change_details(change: ConfigChange) -> Iterator[str]:
+    """Yield each thing, marked `+`, `-` or `~`, and below it the values that it gets."""
+    for thing in change.things:
+        yield one_line(f"{_MARKS[thing.change]} {_name(thing)}")
+        for value in thing.values if thing.change != "removed" else ():
+            text = f"{value.path}: {value.after}" if thing.change == "added" else _value_text(value)
+            yield f"      {one_line(text)}"
 
 
 def change_summary(change: ConfigChange) -> str:

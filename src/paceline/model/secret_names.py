@@ -12,7 +12,7 @@ Span = tuple[int, int]
 
 _SHORT_NAMES = r"(?<!by)(?<!com)pass|pwd|pw|psk|community|key"
 """These count only at the end of a name: `db_pass` and `bindpw`, but not `passive`."""
-_LONG_NAMES = r"passw|passphrase|passcode|secret|credential|token|webhook[_-]?ur[il]"
+_LONG_NAMES = r"passw|passphrase|passcode|secret|credential|token|webhook[_-]?ur[il]|hexadecimal.kg"
 _SECRET_NAME = re.compile(rf"{_LONG_NAMES}|(?:{_SHORT_NAMES})$", re.IGNORECASE)
 _PASSWORD_NAME = re.compile(r"passw|passphrase|passcode|(?:pass|pwd|pw)$", re.IGNORECASE)
 _ABOUT_SECRET = re.compile(r"(?:file|path|dir|script|method|type|timeout)$", re.IGNORECASE)

@@ -10,6 +10,8 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
+from typing import Protocol
 
 from msgspec import Struct
 
@@ -51,30 +53,60 @@ class Said(Struct, frozen=True, kw_only=True):
 
 
 Run = Callable[[Sequence[str]], Said]
+Listener = Callable[[str], None]
 
 
-def run_in_service(environment: Mapping[str, str], user: str, words: Sequence[str]) -> Said:
+class Converse(Protocol):
+    """Runs a command. `answers` are for its prompts, and `listener` gets its output as it comes."""
+
+    def __call__(
+        self, words: Sequence[str], answers: Sequence[str] = (), listener: Listener | None = None
+    ) -> Said:
+        """Return when it has ended."""
+        ...
+
+
+def run_in_service(
+    environment: Mapping[str, str],
+    user: str,
+    words: Sequence[str],
+    answers: Sequence[str] = (),
+    listener: Listener | None = None,
+) -> Said:
     """Have the node service run a command; root may name the `user` for whom, "" is oneself."""
+    out: list[str] = []
+    err: list[str] = []
+    unasked = iter(answers)
+
+    def keep(pieces: list[str], text: str) -> None:
+        pieces.append(text)
+        if listener is not None:
+            listener(text)
+
     try:
         link = connect(environment, COMMAND_S_MAX)
     except OSError as error:
         advice = "systemctl start paceline-api"
         if isinstance(error, PermissionError):
             advice = "only root and members of the group haclient can use it"
-        why = f"Error: cannot connect to the API service: {error.strerror}\n  {advice}"
-        return Said(is_ok=False, err=(why,))
-    out: list[str] = []
-    err: list[str] = []
+        keep(err, f"Error: cannot connect to the API service: {error.strerror}\n  {advice}")
+        return Said(is_ok=False, err=tuple(err))
     status = None
     try:
         request: dict[str, object] = {"words": list(words), "user": user}
-        status = run_command(link, request, out=out.append, err=err.append, ask=lambda *_: None)
+        status = run_command(
+            link,
+            request,
+            out=partial(keep, out),
+            err=partial(keep, err),
+            ask=lambda *_: next(unasked, None),
+        )
     except EOFError:
         pass
     except OSError as error:
-        err.append(f"{error}\n")
+        keep(err, f"{error}\n")
     if status is None:
-        err.append("Error: the API service closed the connection before the command finished")
+        keep(err, "Error: the API service closed the connection before the command finished")
     # Progress reports are out of date by the end.
     kept = tuple(each for each in err if each and not each.startswith(f"{PREFIX} ("))
     return Said(is_ok=status == 0, out=tuple(filter(None, out)), err=kept)
@@ -91,7 +123,7 @@ class Picture:
 class Onlooker:
     """Keeps one user's newest picture, for all of his windows."""
 
-    def __init__(self, run: Run, daemon: Daemon) -> None:
+    def __init__(self, run: Converse, daemon: Daemon) -> None:
         """Run his commands by `run`; `daemon` is only asked whether something has changed."""
         self.run, self._daemon = run, daemon
         self._lock = threading.Lock()
@@ -126,7 +158,7 @@ class Onlooker:
 
     def foresee(self, words: Sequence[str]) -> Said:
         """Return what the cluster would do after a command, and how long that takes."""
-        return self.run((*words, "--dry-run"))
+        return self.run(("--dry-run", *words))  # At the end, it could be taken for an argument.
 
 
 def watch(daemon: Daemon, seen: str, wait_ms: int) -> str:

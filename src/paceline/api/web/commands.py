@@ -1,21 +1,112 @@
-"""The commands that the page may run: those that `display.overview.offers` makes, no others."""
+"""The commands with which the web UI may change the cluster, and their options.
 
-import shlex
+No listed option names a local file, and no listed command runs in its user's own process.
+"""
 
-_VERBS = {
-    "resource": ("move", "move-with-constraint", "clear", "disable", "enable", "manage", "cleanup"),
-    "stonith": ("disable", "enable", "cleanup", "fence"),
-    "node": ("standby", "unstandby", "maintenance", "unmaintenance"),
+from collections.abc import Mapping, Sequence
+
+from paceline.commands.config.batch import is_edit
+from paceline.commands.dispatch.reading import own_options, read_words
+from paceline.commands.request.contract import Command, UsageError
+
+_EDITS = """
+    resource create, resource update, resource meta, resource delete, resource utilization,
+    resource enable, resource disable, resource manage, resource unmanage, resource ban,
+    resource clear, resource op, resource group, resource clone, resource promotable,
+    resource unclone, resource defaults, stonith create, stonith update, stonith meta,
+    stonith delete, stonith enable, stonith disable, stonith op, stonith level, stonith schedule,
+    constraint, property, node attribute, node utilization, alert, acl, tag, service check
+"""
+EDITS = tuple(each.split() for each in _EDITS.split(","))
+"""How the commands begin that may be staged."""
+EDIT_OPTIONS = frozenset({
+    "force", "disabled", "no-default-ops", "agent-validation", "group", "before", "after",
+    "autodelete", "monitor", "promoted", "interval", "timeout",
+})  # fmt: skip
+
+_RECIPE = ("*",)
+"""All options of the command: a service's recipe declares them."""
+ACTIONS: Mapping[str, tuple[str, ...]] = {
+    "resource move": ("promoted",),
+    "resource move-with-constraint": ("promoted",),
+    "resource clear": ("promoted",),
+    "resource disable": (),
+    "resource enable": (),
+    "resource manage": (),
+    "resource cleanup": (),
+    "resource restart": (),
+    "stonith disable": (),
+    "stonith enable": (),
+    "stonith cleanup": (),
+    "stonith fence": ("off",),
+    "stonith test": ("yes", "force", "cancel"),
+    "node standby": ("all",),
+    "node unstandby": ("all",),
+    "node maintenance": ("all",),
+    "node unmaintenance": ("all",),
+    "service add web": _RECIPE,
+    "service add unit": _RECIPE,
+    "service add nfs": _RECIPE,
+    "service add postgresql": _RECIPE,
+    "service remove": (),
+    "service switchover": ("accept-data-loss",),
+    "service rejoin": ("base-backup",),
+    "host auth": ("u",),
+    "cluster node add": ("start", "enable"),
+    "cluster node join": (
+        "user", "open-ports", "fencing", "fence-address", "fence-user", "fence-plug",
+        "fence-insecure", "fence-password-file=-",
+    ),
+    "cluster node remove": ("skip-offline", "force"),
+    "problem ack": ("for", "reason"),
+    "problem unack": (),
+    "alert test": (),
+    "config undo": (),
+    "config checkpoint restore": (),
+}  # fmt: skip
+"""Each command that may be run at once, and the options that it may have; `=` fixes a value."""
+
+DRAFT_READS: Mapping[str, tuple[str, ...]] = {
+    "config show": (),
+    "node attribute": (),
+    "node utilization": (),
+    "acl config": (),
 }
-_OPTIONS = ("--promoted", "--off", "--all")
+"""Commands that print secrets or can edit, and so are run only on a masked copy."""
 
 
-def find_offered_words(command: str) -> tuple[str, ...] | None:
-    """Return the words after `pcs`; None where it is no command of a kind that is offered."""
-    try:
-        program, area, verb, *rest = shlex.split(command)
-    except ValueError:
+def may_stage(words: Sequence[str]) -> bool:
+    """Say whether these arguments are a listed edit of the configuration."""
+    command, options = _parse(words)
+    if command is None or not is_edit(command) or not options.keys() <= EDIT_OPTIONS:
+        return False
+    return any(command.words.split()[: len(each)] == each for each in EDITS)
+
+
+def find_action(words: Sequence[str]) -> Command | None:
+    """Return the command if these arguments are a listed action with its listed options."""
+    command, options = _parse(words)
+    if command is None or command.words not in ACTIONS:
         return None
-    is_plain = command.isprintable() and all(w in _OPTIONS or not w.startswith("-") for w in rest)
-    is_offered = program == "pcs" and verb in _VERBS.get(area, ()) and is_plain
-    return (area, verb, *rest) if is_offered else None
+    allowed = set(ACTIONS[command.words])
+    if ACTIONS[command.words] is _RECIPE:
+        allowed = own_options(command).keys() - {"dry-run", "help", "version"}
+    is_allowed = all({name, f"{name}={value}"} & allowed for name, value in options.items())
+    return command if is_allowed else None
+
+
+def may_read_draft(words: Sequence[str]) -> bool:
+    """Say whether these arguments are a command that is listed for the masked copy."""
+    command, options = _parse(words)
+    if command is None or command.words not in DRAFT_READS:
+        return False
+    return options.keys() <= {*DRAFT_READS[command.words], "json", "output-format"}
+
+
+def _parse(words: Sequence[str]) -> tuple[Command | None, Mapping[str, str]]:
+    """Parse as the command line does, so that no argument can turn one command into another."""
+    try:
+        parsed, route = read_words(words)
+    except UsageError:
+        return None, {}
+    return route and route.command, parsed.options

@@ -3,7 +3,10 @@
 import hashlib
 import secrets
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+
+from paceline.api.web.draft import Draft
+from paceline.api.web.runs import Run
 
 TOKEN_BYTES = 32
 IDLE_S_MAX = 30 * 60
@@ -23,6 +26,8 @@ class Session:
     may_act: bool
     ends_s: float
     used_s: float
+    draft: Draft = field(default_factory=Draft)
+    runs: dict[int, Run] = field(default_factory=dict)
 
 
 class Sessions:

@@ -3,8 +3,11 @@
     sign-in    {user, password, may_act} -> {token}
     sign-out
     look       {seen} -> {id, now_ms, told}; nothing is told where the id is the one seen
-    detail     {subject}, history, others, foresee {command}, act {command} -> Told
+    detail     {subject}, history, others -> Told
     read       {words} -> Told, with a record if the arguments ask for JSON
+    read-draft {words} -> {epoch, told}: the same on a masked copy that has the pending edits
+
+`changing` has the requests that change the cluster.
 
 The token travels in a header that the page sets, never in a cookie: a browser would add that to the
 requests of foreign pages, and show it to every other port of the node.
@@ -28,9 +31,10 @@ from msgspec import Struct
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.api.places import source_of
 from paceline.api.sites import Visit
-from paceline.api.web.commands import find_offered_words
+from paceline.api.web.answers import NOT_LISTED, RefusedError, Told, as_lines, as_record
+from paceline.api.web.changing import REQUESTS, Asked, Changing
 from paceline.api.web.reads import is_read, wants_json
-from paceline.api.web.sessions import Session, Sessions
+from paceline.api.web.sessions import Sessions
 from paceline.display.overview.records import Kind, Subject
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
@@ -59,6 +63,8 @@ HEADERS = {
     "Cache-Control": "no-store",
 }
 REQUEST_BYTES_MAX = 8 * 1024
+CHANGE_BYTES_MAX = 128 * 1024
+"""An edit may have a key or a certificate as a parameter. Only a session can send so much."""
 AT_ONCE_MAX = {"sign-in": (2, 4), "look": (16, 32), "read": (4, 8), "afar": (3, 6), "act": (3, 6)}
 """Requests of a kind that are served at once: of one user (signing in: one address), and of all."""
 
@@ -68,7 +74,6 @@ ResultT = TypeVar("ResultT")
 class _Asked(Struct, frozen=True, kw_only=True):
     seen: str = ""
     subject: Subject = Subject(Kind.CLUSTER)
-    command: str = ""
     words: tuple[str, ...] = ()
 
 
@@ -79,22 +84,6 @@ class _Login(Struct, frozen=True, kw_only=True):
 
     def __repr__(self) -> str:
         return f"sign-in of {self.user!r}"
-
-
-class Told(Struct, frozen=True, kw_only=True):
-    """What a command said: the `record` of one that shows something, else its `lines`."""
-
-    is_ok: bool
-    lines: list[str] = []
-    record: msgspec.Raw = msgspec.Raw(b"null")
-
-
-class _RefusedError(Exception):
-    """The request is not served; the text is for the user."""
-
-    def __init__(self, status: HTTPStatus, message: str) -> None:
-        super().__init__(message)
-        self.status = status
 
 
 class PageSite:
@@ -125,7 +114,7 @@ class PageSite:
             return None
         try:
             status, record = HTTPStatus.OK, await self._serve(visit)
-        except _RefusedError as error:
+        except RefusedError as error:
             LOG.info("%s: web UI: refused: %r", request.remote, str(error))
             status, record = error.status, Told(is_ok=False, lines=[str(error)])
         body = msgspec.json.encode(record)
@@ -138,7 +127,7 @@ class PageSite:
         name, address = request.path.removeprefix(PREFIX), request.remote or ""
         own = f"https://{request.headers.get('Host')}"
         if request.headers.get("Origin", own) != own or request.content_type != "application/json":
-            raise _RefusedError(
+            raise RefusedError(
                 HTTPStatus.FORBIDDEN, "Requests are accepted only from this node's own web UI."
             )
         if name == "sign-in":
@@ -146,8 +135,13 @@ class PageSite:
         token = request.headers.get("Authorization", "").removeprefix("Bearer ")
         session = self._sessions.find(token)
         if session is None:
-            raise _RefusedError(HTTPStatus.UNAUTHORIZED, "The session has expired. Sign in again.")
+            raise RefusedError(HTTPStatus.UNAUTHORIZED, "The session has expired. Sign in again.")
         onlooker, user = self._onlookers[session.user], session.user
+        changing = Changing(
+            session, onlooker, lambda kind, work: self._do(kind, user, work), address
+        )
+        if name in REQUESTS:
+            return await changing.serve(name, await _read(visit, Asked, CHANGE_BYTES_MAX))
         asked = await _read(visit, _Asked)
         match name:
             case "sign-out":
@@ -164,14 +158,9 @@ class PageSite:
                 return _shown(await self._do("afar", user, lambda: onlooker.run(afar)))
             case "read":
                 return await self._do("read", user, lambda: _run_read(onlooker, asked.words))
-            case "foresee":
-                words = _offered(asked.command, session)
-                return _told(await self._do("read", user, lambda: onlooker.foresee(words)))
-            case "act":
-                words = _offered(asked.command, session)
-                LOG.info("%s: web UI: %r runs %r", address, user, asked.command)
-                return _told(await self._do("act", user, lambda: onlooker.run(words)))
-        raise _RefusedError(HTTPStatus.NOT_FOUND, "Unknown request.")
+            case "read-draft":
+                return await changing.read_draft(asked.words)
+        raise RefusedError(HTTPStatus.NOT_FOUND, "Unknown request.")
 
     async def _sign_in(self, login: _Login, address: str) -> object:
         def check() -> None:
@@ -181,10 +170,10 @@ class PageSite:
         try:
             await self._do("sign-in", source_of(address), check)
         except InvalidRequestError as error:
-            raise _RefusedError(HTTPStatus.FORBIDDEN, error.reports[0].message) from error
+            raise RefusedError(HTTPStatus.FORBIDDEN, error.reports[0].message) from error
         token = self._sessions.begin(login.user, may_act=login.may_act)
         if token is None:
-            raise _RefusedError(
+            raise RefusedError(
                 HTTPStatus.TOO_MANY_REQUESTS, "This node has too many web UI sessions."
             )
         self._onlookers = {
@@ -193,17 +182,20 @@ class PageSite:
         }
         return {"token": token}
 
-    async def _do(self, kind: str, who: str, work: Callable[[], ResultT]) -> ResultT:
+    def _do(self, kind: str, who: str, work: Callable[[], ResultT]) -> "asyncio.Future[ResultT]":
         """Let a thread do what blocks, to its end: also a move whose browser went away."""
         served, (of_one, of_all) = self._served[kind], AT_ONCE_MAX[kind]
         if served[who] >= of_one or served.total() >= of_all:
             words = "This node is handling too many web UI requests. Try again later."
-            raise _RefusedError(HTTPStatus.TOO_MANY_REQUESTS, words)
+            raise RefusedError(HTTPStatus.TOO_MANY_REQUESTS, words)
+
+        def release(_: object) -> None:
+            self._served[kind] -= Counter([who])
+
         served[who] += 1
-        try:
-            return await asyncio.get_running_loop().run_in_executor(self._threads, work)
-        finally:
-            served -= Counter([who])
+        running = asyncio.get_running_loop().run_in_executor(self._threads, work)
+        running.add_done_callback(release)
+        return running
 
 
 def make_page(node: Node, environment: Mapping[str, str]) -> PageSite:
@@ -212,43 +204,26 @@ def make_page(node: Node, environment: Mapping[str, str]) -> PageSite:
     return PageSite(node, lambda user: Onlooker(partial(run_in_service, environment, user), daemon))
 
 
-async def _read(visit: Visit, shape: type[ResultT]) -> ResultT:
-    body = await visit.read(REQUEST_BYTES_MAX)
+async def _read(visit: Visit, shape: type[ResultT], bytes_max: int = REQUEST_BYTES_MAX) -> ResultT:
+    body = await visit.read(bytes_max)
     if not isinstance(body, bytes):
-        raise _RefusedError(HTTPStatus(body.status), "The request is too large or timed out.")
+        raise RefusedError(HTTPStatus(body.status), "The request is too large or timed out.")
     visit.keep_place()
     try:
         return msgspec.json.decode(body, type=shape)
     except (msgspec.DecodeError, UnicodeError, RecursionError):
         # The decoder's own words may quote a password.
-        raise _RefusedError(HTTPStatus.BAD_REQUEST, "The request is malformed.") from None
-
-
-def _offered(command: str, session: Session) -> tuple[str, ...]:
-    if not session.may_act:
-        raise _RefusedError(
-            HTTPStatus.FORBIDDEN, "This session is read-only. Sign in again to make changes."
-        )
-    words = find_offered_words(command)
-    if words is None:
-        raise _RefusedError(HTTPStatus.FORBIDDEN, "The web UI cannot run this command.")
-    return words
+        raise RefusedError(HTTPStatus.BAD_REQUEST, "The request is malformed.") from None
 
 
 def _run_read(onlooker: Onlooker, words: tuple[str, ...]) -> Told:
-    """Run a command that changes nothing. A check that finds faults fails, but has a record."""
+    """Run a command that changes nothing."""
     if not is_read(words):
-        raise _RefusedError(HTTPStatus.FORBIDDEN, "The web UI cannot run this command.")
-    said = onlooker.run(words)
-    if not wants_json(words) or not said.out:
-        return _told(said)
-    notes = Said(is_ok=said.is_ok, err=said.err).lines
-    return Told(is_ok=said.is_ok, lines=notes, record=msgspec.Raw("".join(said.out)))
-
-
-def _told(said: Said) -> Told:
-    return Told(is_ok=said.is_ok, lines=said.lines)
+        raise RefusedError(HTTPStatus.FORBIDDEN, NOT_LISTED)
+    return (as_record if wants_json(words) else as_lines)(onlooker.run(words))
 
 
 def _shown(said: Said) -> Told:
-    return Told(is_ok=True, record=msgspec.Raw("".join(said.out))) if said.is_ok else _told(said)
+    if not said.is_ok:
+        return as_lines(said)
+    return Told(is_ok=True, record=msgspec.Raw("".join(said.out)))

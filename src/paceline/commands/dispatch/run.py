@@ -15,6 +15,7 @@ from paceline.commands.request.contract import (
     Command,
     Outcome,
     Ports,
+    Rehearsal,
     Request,
     Style,
     Terminal,
@@ -207,7 +208,11 @@ def _run_command(
     try:
         _check_options(route.command, given)
         ports = make_ports(_places(route.command, request, session))
-        ports = replace(ports, run_command=partial(_run_step, session, make_ports))
+        ports = replace(
+            ports,
+            run_command=partial(_run_step, session, make_ports),
+            rehearse=partial(_rehearse, request, session, make_ports),
+        )
         outcome = _carry_out(route.command, request, ports)
     except ErrorsHaveOccurredError:
         last_words = [CLOSING_LINE.format(program=session.program)]
@@ -252,6 +257,38 @@ def _run_step(
         return ports if cib is None else replace(ports, cib=cib)
 
     return run_words(words, session=session, terminal=terminal, make_ports=ports_for)
+
+
+def _rehearse(
+    outer: Request, session: Session, make_ports: PortsMaker, words: Sequence[str], copy: CibStore
+) -> Rehearsal:
+    """Play a command on a copy. It passes the same access check as if it were typed."""
+    printed: list[str] = []
+    findings = Findings(is_forced=False)
+    try:
+        parsed, route = read_words(words)
+        if route is None or route.command.is_in_place or {"f", "corosync_conf"} & {*parsed.options}:
+            raise UsageError("this command cannot be played on a copy of the configuration")
+        _check_options(route.command, parsed.options)
+        findings.is_forced = "force" in parsed.options
+        request = replace(
+            outer,
+            words=route.words,
+            arguments=route.arguments,
+            options=parsed.options,
+            findings=findings,
+            progress=printed.append,
+        )
+        ports = make_ports(replace(_places(route.command, request, session), limit_ms=None))
+        store = IgnoredWarning(copy, partial(findings.warn, "option-without-effect"))
+        printed.append(route.command.handler(request, replace(ports, cib=store)).text)
+    except InvalidRequestError as error:
+        for report in error.reports:
+            findings.keep(report)
+    except UsageError as error:
+        message = error.message or "the command has too few, too many or misplaced arguments"
+        findings.error("usage", message, advice=error.hint)
+    return Rehearsal(text="\n".join(filter(None, printed)), reports=findings.reports)
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:

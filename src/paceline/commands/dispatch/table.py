@@ -161,6 +161,8 @@ MODULES: Mapping[str, str] = {
     "status booth": "booth.running",
     "config": "config.show",
     "config checkpoint": "config.checkpoint",
+    "config batch": "config.batch",
+    "config undo": "config.undo",
     "config backup": "config.backup",
     "config restore": "config.backup",
     "pcsd": "host",

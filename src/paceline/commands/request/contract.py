@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NoReturn, Protocol
 
 from paceline.model.errors import InvariantError, PacelineError, refusal
 from paceline.model.findings import Findings
+from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.ports.agents import AgentLibrary
 from paceline.ports.cib_store import CibSnapshot, CibStore
@@ -141,11 +142,23 @@ class Outcome:
     """The text is a file's content or a script: it is escaped only on a terminal."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rehearsal:
+    """What a command printed and reported when it was played on a copy of the configuration."""
+
+    text: str
+    reports: tuple[Report, ...]
+
+
 def _no_machine() -> NoReturn:
     raise InvariantError("there is no machine behind these ports")
 
 
 def _no_commands(_words: Sequence[str], _terminal: Terminal, _cib: CibStore | None) -> int:
+    raise InvariantError("only the dispatcher can run commands")
+
+
+def _no_rehearsal(_words: Sequence[str], _copy: CibStore) -> Rehearsal:
     raise InvariantError("only the dispatcher can run commands")
 
 
@@ -199,6 +212,8 @@ class Ports:
     """Returns the warnings that a change of the running cluster to a document would cause."""
     run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands
     """Runs another command, optionally on another CIB, and returns its status. See `steps`."""
+    rehearse: Callable[[Sequence[str], CibStore], Rehearsal] = _no_rehearsal
+    """Plays another command on a copy, without what follows a push to the running cluster."""
     open_node: Callable[[], "Node"]
     open_peers: Callable[[], "Peers"]
     open_engine_tools: Callable[[], "EngineTools"]

@@ -69,7 +69,7 @@ def edit_cib(
             after = serialize(root)
         is_forced = _check_valid(request, before, root, stored) or request.is_forced
         if request.has("dry-run"):
-            _check_permitted(ports, snapshot, after)
+            check_may_push(ports, snapshot, after)
             request.progress(_difference(before, after))
             steps = [_edited(before, first), parse_cib(after), _edited(after, then)]
             _show_what_follows(request, ports, snapshot, [s for s in steps if s is not None])
@@ -101,11 +101,12 @@ def check_permitted(ports: Ports, change: Callable[[Element], object]) -> None:
     if ENABLE in snapshot.document:
         root = parse_cib(snapshot.document)
         change(root)
-        _check_permitted(ports, snapshot, serialize(root))
+        check_may_push(ports, snapshot, serialize(root))
 
 
-def _check_permitted(ports: Ports, snapshot: CibSnapshot, document: bytes) -> None:
-    if not ports.cib.is_live or ENABLE not in snapshot.document:
+def check_may_push(ports: Ports, snapshot: CibSnapshot, document: bytes) -> None:
+    """Raise InvalidRequestError if the user may not replace the configuration by this one."""
+    if not ports.cib.is_live or not (snapshot.is_partial or ENABLE in snapshot.document):
         return
     answer = ports.daemon.try_configure(document, based_on=snapshot.version)
     if answer.is_denied:

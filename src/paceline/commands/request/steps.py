@@ -6,7 +6,6 @@ process, so its arguments never appear in the process list. It must not be `is_i
 the composite command is too.
 """
 
-import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
@@ -14,14 +13,14 @@ from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import edit_cib
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.secret_names import MASK, is_password
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.masked_command import masked_command
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
 NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
 """The warning for a file. It is not shown for a step, whose nodes come from the cluster."""
 _CLOSING_LINE = "Error: Errors have occurred"
+command_line = masked_command
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -76,20 +75,6 @@ class _StepTerminal:
 
     def ask(self, prompt: str, *, is_secret: bool) -> str:
         return self.answers.pop(0) if self.answers else self.request.ask(prompt, is_secret)
-
-
-def command_line(words: Sequence[str], program: str = "pcs") -> str:
-    """Return a command as it can be typed, with the values of passwords masked."""
-
-    def shown(word: str) -> str:
-        name, _, value = word.partition("=")
-        return (
-            f"{name}={MASK}"
-            if is_password(name, value) and value != SECRET_WORD
-            else shlex.quote(word)
-        )
-
-    return " ".join((program, *map(shown, words)))
 
 
 class Steps:

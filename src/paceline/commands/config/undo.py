@@ -1,0 +1,64 @@
+"""`config undo`: revert one change of the configuration, and keep the later ones."""
+
+from collections.abc import Sequence
+from functools import partial
+
+from paceline.cib.diff.carry_over import carry_over
+from paceline.cib.tree import Element, nodes, serialize
+from paceline.cib.validate import new_errors
+from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
+from paceline.commands.config.proposal import OPTIONS, Proposal, carry_out, deleted_resources
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+from paceline.ports.cib_store import CibSnapshot
+
+
+def undo(request: Request, ports: Ports) -> Outcome:
+    """Revert changes: `config undo [EPOCH]...`."""
+    wanted = sorted({parse_epoch(each) for each in request.arguments}, reverse=True)
+    return carry_out(request, ports, partial(_revert, ports, wanted))
+
+
+def _revert(ports: Ports, newest_first: Sequence[int], read: CibSnapshot) -> Proposal:
+    epochs = Epochs(ports, read.document)
+    root = live = epochs.live.root
+    for epoch in newest_first or [epoch_of(live)]:
+        after, before = epochs.find(epoch), epochs.find(epoch - 1)
+        if after is None or before is None:
+            message = f"cannot undo change {epoch}: this node has no checkpoints of it"
+            raise refusal("checkpoint-unknown", message)
+        if _members(before.root) != _members(after.root):
+            message = f"cannot undo change {epoch}: it added or removed a node"
+            raise refusal("node-change", message, advice="  use 'pcs cluster node add|remove'")
+        root, blocking = carry_over(root, after.root, before.root)
+        if blocking:
+            names = ", ".join(sorted({" ".join(each.thing).strip() for each in blocking}))
+            moved = Conflict(message=f"A later change has moved or replaced {names}.")
+            conflicts = epochs.conflicts(epoch, blocking) or [moved]
+            return Proposal(document=read.document, conflicts=conflicts)
+    if errors := new_errors(live, root):
+        why = "; ".join(each.message for each in errors)
+        raise refusal("undo-invalid", f"cannot undo: a later change depends on this one ({why})")
+    return Proposal(document=serialize(root), deleted=deleted_resources(live, root))
+
+
+def _members(root: Element) -> set[str | None]:
+    return {each.get("uname") for each in nodes(root) if each.get("type") != "remote"}
+
+
+COMMANDS = (
+    Command(
+        words="config undo",
+        handler=undo,
+        needs=Needs.CIB_LIVE,
+        right=Right.WRITE,
+        arguments="[<epoch>]...",
+        options=OPTIONS,
+        help="Revert the last change of the configuration, or an earlier one, and keep all others.",
+        details="A change is named by the epoch that it made: 'config batch' prints it, and "
+        "'config checkpoint list --json' has it. The command is refused if a later change touched "
+        "the same settings or depends on them. Running resources that the undo deletes are stopped "
+        "first. With --if-epoch, nothing is applied unless the configuration still has that epoch.",
+    ),
+)
