@@ -15,6 +15,7 @@
     ./dev bench history                  what keeping the past costs in a fail-over
     ./dev bench crowd                    calls while others want all of a node
     ./dev bench monitoring               what 100 health checks a second cost a node
+    ./dev bench web                      the web UI with 500 resources, and ten browsers
     ./dev bench false_alarms             hours under load and loss, with each step of timers
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
@@ -54,6 +55,7 @@ PROGRAMS = (
     "crowd",
     "monitoring",
     "history",
+    "web",
     "false_alarms",
 )
 """Benchmarks of their own, each with its own words."""

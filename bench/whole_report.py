@@ -37,6 +37,7 @@ def report(folder: Path = HERE) -> str:
     import scale
     import simulation
     import small_files
+    import web
 
     import cli
     import machines
@@ -58,6 +59,7 @@ def report(folder: Path = HERE) -> str:
                 simulation,
                 foresee,
                 cli,
+                web,
                 agreement,
             )
         ),

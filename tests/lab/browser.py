@@ -45,10 +45,12 @@ def need_browser() -> str:
 class Browser:
     """One tab. `faults` are the page's exceptions, and what its security policy has refused."""
 
-    def __init__(self, folder: Path, options: Sequence[str] = OPTIONS) -> None:
+    def __init__(
+        self, folder: Path, options: Sequence[str] = OPTIONS, launcher: Sequence[str] = ()
+    ) -> None:
         self._process = subprocess.Popen(
-            ["sh", "-c", 'exec "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "-", need_browser(),
-             *options, f"--user-data-dir={folder}", "about:blank"],
+            ["sh", "-c", 'exec "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "-", *launcher,
+             need_browser(), *options, f"--user-data-dir={folder}", "about:blank"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
             env={"PATH": os.environ["PATH"], "HOME": str(folder)},
         )  # fmt: skip
