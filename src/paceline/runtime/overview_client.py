@@ -120,37 +120,60 @@ class Picture:
     said: Said
 
 
-class Onlooker:
-    """Keeps one user's newest picture, for all of his windows."""
+class Pictures:
+    """Keeps the newest picture for all windows that would be shown the same."""
 
-    def __init__(self, run: Converse, daemon: Daemon) -> None:
-        """Run his commands by `run`; `daemon` is only asked whether something has changed."""
-        self.run, self._daemon = run, daemon
+    def __init__(self) -> None:
+        """Begin with none."""
+        self.newest: Picture | None = None
+        self.mark = ""
         self._lock = threading.Lock()
-        self._picture: Picture | None = None
-        self._mark = ""
         self._begun_s = self._rested_s = self._stale_s = 0.0
+
+    def get(self, mark: str, run: Run) -> Picture:
+        """Return the picture for the daemon's `mark`; it is made by `run` if that is due."""
+        asked_s = time.monotonic()
+        with self._lock:
+            is_due = not mark or mark != self.mark or asked_s >= self._stale_s
+            if self.newest is None or (is_due and self._begun_s < asked_s):
+                self.newest = self._make(mark, run)
+            return self.newest
+
+    def _make(self, mark: str, run: Run) -> Picture:
+        time.sleep(max(0.0, self._rested_s - time.monotonic()))
+        self._begun_s = time.monotonic()
+        said = run(("overview", AS_JSON))
+        ended_s = time.monotonic()
+        self._rested_s = ended_s + min(max(PAUSE_S_MIN, ended_s - self._begun_s), PAUSE_S_MAX)
+        self._stale_s = ended_s + (FRESH_S if mark == self.mark and said.is_ok else SETTLE_S)
+        self.mark = mark
+        return Picture(id=hashlib.sha256("".join(said.lines).encode()).hexdigest(), said=said)
+
+
+class Onlooker:
+    """One user, for all of their windows."""
+
+    def __init__(
+        self, run: Run, daemon: Daemon, find_shared: Callable[[], Pictures | None] = lambda: None
+    ) -> None:
+        """Run the user's commands by `run`; `daemon` is only asked whether something has changed.
+
+        `find_shared` returns the pictures of all users with full rights, if this is one of them.
+        It is asked again whenever the cluster has changed, and every `FRESH_S`.
+        """
+        self.run, self._daemon, self._find_shared = run, daemon, find_shared
+        self._own = self._pictures = Pictures()
+        self._chosen_mark, self._chosen_until_s = "", 0.0
 
     def look(self, seen: str) -> Picture:
         """Return the picture of now: as soon as it is not the one `seen`, or after `WATCH_MS`."""
-        is_seen = self._picture is not None and self._picture.id == seen
-        mark = watch(self._daemon, self._mark, WATCH_MS if is_seen else 0)
-        asked_s = time.monotonic()
-        with self._lock:
-            is_due = not mark or mark != self._mark or asked_s >= self._stale_s
-            if self._picture is None or (is_due and self._begun_s < asked_s):
-                self._picture = self._make(mark)
-            return self._picture
-
-    def _make(self, mark: str) -> Picture:
-        time.sleep(max(0.0, self._rested_s - time.monotonic()))
-        self._begun_s = time.monotonic()
-        said = self.run(("overview", AS_JSON))
-        ended_s = time.monotonic()
-        self._rested_s = ended_s + min(max(PAUSE_S_MIN, ended_s - self._begun_s), PAUSE_S_MAX)
-        self._stale_s = ended_s + (FRESH_S if mark == self._mark and said.is_ok else SETTLE_S)
-        self._mark = mark
-        return Picture(id=hashlib.sha256("".join(said.lines).encode()).hexdigest(), said=said)
+        last = self._pictures
+        is_seen = last.newest is not None and last.newest.id == seen
+        mark = watch(self._daemon, last.mark, WATCH_MS if is_seen else 0)
+        if mark != self._chosen_mark or time.monotonic() >= self._chosen_until_s:
+            self._pictures = self._find_shared() or self._own
+            self._chosen_mark, self._chosen_until_s = mark, time.monotonic() + FRESH_S
+        return self._pictures.get(mark, self.run)
 
     def detail(self, subject: Subject) -> Said:
         """Return a `Detail` as JSON."""

@@ -29,6 +29,7 @@ from aiohttp import web
 from msgspec import Struct
 
 from paceline.adapters.clients.daemon import DaemonClient
+from paceline.api.asker import find_asker
 from paceline.api.places import source_of
 from paceline.api.sites import Visit
 from paceline.api.web.answers import NOT_LISTED, RefusedError, Told, as_lines, as_record
@@ -40,7 +41,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.ports.node import Node
 from paceline.runtime.node_actions import check_login
-from paceline.runtime.overview_client import AS_JSON, Onlooker, Said, run_in_service
+from paceline.runtime.overview_client import AS_JSON, Onlooker, Pictures, Said, run_in_service
 
 LOG = logging.getLogger("paceline.api")
 
@@ -200,8 +201,20 @@ class PageSite:
 
 def make_page(node: Node, environment: Mapping[str, str]) -> PageSite:
     """Return the page of this node."""
-    daemon = DaemonClient(environment)
-    return PageSite(node, lambda user: Onlooker(partial(run_in_service, environment, user), daemon))
+    daemon, shared = DaemonClient(environment), Pictures()
+
+    def find_shared(user: str) -> Pictures | None:
+        asker = find_asker(user)
+        is_allowed = asker is not None and asker.is_allowed
+        return (
+            shared if is_allowed and not node.rights.find_refusal(Right.EVERYTHING, user) else None
+        )
+
+    def make_onlooker(user: str) -> Onlooker:
+        run = partial(run_in_service, environment, user)
+        return Onlooker(run, daemon, partial(find_shared, user))
+
+    return PageSite(node, make_onlooker)
 
 
 async def _read(visit: Visit, shape: type[ResultT], bytes_max: int = REQUEST_BYTES_MAX) -> ResultT:
