@@ -170,7 +170,7 @@ def test_dissolved_group_is_not_stopped() -> None:
         ("resource meta A priority=1", "resource meta A target-role=Stopped"),
         ("resource defaults update priority=1", "resource defaults update is-managed=true"),
         ("node attribute worker1 a=1", "node attribute worker1 b=2"),
-        ("resource delete A", "resource create B Dummy"),
+        ("resource delete A --no-stop", "resource create B Dummy"),
         ("resource group add G A IP", "constraint location A prefers worker1"),
         ("resource update IP ip=10.0.0.2", "resource update IP cidr_netmask=24"),
         ("tag create one A", "tag create two IP"),

@@ -9,7 +9,8 @@
     start    {title, words, answers, epoch} -> {id}
     follow   {id, count}                  -> {lines, waiting, is_ok}: the output after `count` lines
 
-`epoch` is that of the configuration which the user saw.
+`epoch` is that of the configuration which the user saw. A `pcs` line as `command` can stand
+for `words`.
 """
 
 import asyncio
@@ -95,6 +96,8 @@ class Changing:
             raise RefusedError(HTTPStatus.FORBIDDEN, message)
         if name in ("stage", "unstage", "keep", "apply") and self._draft.is_applying:
             raise RefusedError(HTTPStatus.CONFLICT, "The pending edits are being applied.")
+        if asked.command:
+            asked = msgspec.structs.replace(asked, words=_words_of(asked.command))
         match name:
             case "stage":
                 return await self._stage(asked)
@@ -118,7 +121,7 @@ class Changing:
             case "follow":
                 return await self._follow(asked)
             case "foresee" | "act":
-                return await self._run_line(asked.command, is_preview=name == "foresee")
+                return await self._run_line(asked.words, is_preview=name == "foresee")
         return self._pending()
 
     async def read_draft(self, words: Sequence[str]) -> object:
@@ -213,10 +216,14 @@ class Changing:
             words = (f"--if-epoch={_epoch(asked)}", *whole)
         run, runs = Run(asked.title, asked.words, asked.answers), self._session.runs
 
+        applied = self._draft.applied
+
         def work() -> None:
             is_ok = False
             try:
                 is_ok = self._onlooker.run(words, asked.answers, run.add).is_ok
+                if is_ok and applied and asked.words == applied.undo_words():
+                    self._draft.applied = None
             finally:
                 run.end(is_ok=is_ok)
 
@@ -239,13 +246,9 @@ class Changing:
         is_ok = run.is_ok  # Read first: once it is set, no line is added.
         return {"lines": run.lines[asked.count :], "waiting": run.waiting, "is_ok": is_ok}
 
-    async def _run_line(self, line: str, *, is_preview: bool) -> Told:
+    async def _run_line(self, words: Sequence[str], *, is_preview: bool) -> Told:
         """Serve `foresee` and `act`, which take a `pcs` line and answer when it has ended."""
-        try:
-            program, *words = shlex.split(line)
-        except ValueError:
-            program, words = "", []
-        command = _action(words if program == "pcs" else ())
+        command = _action(words)
         if _as_one_change(command, words) or not _has_preview(command, words):
             raise RefusedError(HTTPStatus.FORBIDDEN, NOT_LISTED)
         if is_preview:
@@ -254,6 +257,15 @@ class Changing:
             self._log(words)
             said = await self._run("act", words)
         return Told(is_ok=said.is_ok, lines=Run("", words, ()).masked_lines(said))
+
+
+def _words_of(line: str) -> tuple[str, ...]:
+    """Return the arguments of a `pcs` line; none for anything else."""
+    try:
+        program, *words = shlex.split(line)
+    except ValueError:
+        return ()
+    return tuple(words) if program == "pcs" else ()
 
 
 def _action(words: Sequence[str]) -> Command:

@@ -37,6 +37,10 @@ class Applied:
     titles: tuple[str, ...]
     epochs: tuple[int, ...]
 
+    def undo_words(self) -> tuple[str, ...]:
+        """Return the command that reverts it."""
+        return ("config", "undo", *map(str, self.epochs))
+
 
 @dataclass(slots=True, kw_only=True)
 class Draft:

@@ -1,5 +1,6 @@
 """`config checkpoint`: older versions of the configuration, shown, compared and brought back."""
 
+from collections.abc import Sequence
 from contextlib import suppress
 from copy import deepcopy
 from datetime import UTC, datetime
@@ -8,9 +9,11 @@ from itertools import pairwise
 from msgspec import to_builtins
 
 from paceline.cib.access.acl import Access, new_unenforceable
+from paceline.cib.access.stashed_parameters import stashed_parameters
 from paceline.cib.diff.compare import difference_records, differences, things_of
-from paceline.cib.tree import Element, find_section, parse_cib, remove
+from paceline.cib.tree import Element, find_section, parse_cib, remove, serialize
 from paceline.commands.cluster.apply import difference_lines
+from paceline.commands.config.epochs import epoch_of
 from paceline.commands.config.show import configuration_lines, configuration_record
 from paceline.commands.request.contract import (
     Alias,
@@ -25,10 +28,11 @@ from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.recent_past import kept_versions
 from paceline.commands.request.waiting import check_wait, wait_if_asked
-from paceline.display.changes import author_text, change_summary
-from paceline.history.changes import changes_of
+from paceline.display.changes import author_text, change_details, change_summary
+from paceline.history.changes import ParsedVersion, change_between, changes_of
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.json import Json, JsonRecord
 from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
 
@@ -41,12 +45,18 @@ def listing(request: Request, ports: Ports) -> Outcome:
     """List what is kept: `config checkpoint [list]`."""
     if request.arguments:
         raise UsageError
-    kept, made_by = ports.open_checkpoints().all_kept(), _changes(ports)
+    kept, versions = ports.open_checkpoints().all_kept(), _newest_versions(ports)
+    made_by = _changes(versions)
     if wants_json(request):
-        records = [
-            {**one._asdict(), "change": to_builtins(made_by.get(one.number))} for one in kept
-        ]
-        return as_json({"checkpoints": records})
+        epochs: dict[int, int] = {}
+        with suppress(InvalidRequestError):
+            epochs.update((number, epoch_of(parse_cib(each))) for number, each in versions)
+
+        def origin(number: int) -> JsonRecord:
+            return {"change": to_builtins(made_by.get(number)), "epoch": epochs.get(number)}
+
+        records: list[Json] = [{**one._asdict(), **origin(one.number)} for one in kept]
+        return as_json({"checkpoints": records, "live": origin(0)})
     lines = []
     for one in kept:
         line = f"checkpoint {one.number}: date {_date(one.replaced_ms)}"
@@ -63,14 +73,19 @@ def _change_text(change: ConfigChange) -> str:
     return f"a change by {author_text(change)}: {change_summary(change)}"
 
 
-def _changes(ports: Ports) -> dict[int, ConfigChange]:
-    """Return the change that led to each checkpoint, and under 0 to the live configuration."""
+def _newest_versions(ports: Ports) -> list[tuple[int, bytes]]:
+    """Return the live configuration under 0, and then the checkpoints, newest first."""
     versions: list[tuple[int, bytes]] = []
     with suppress(UnreachableError, InvalidRequestError):
         versions.append((0, ports.cib.read().document))
-    found: dict[int, ConfigChange] = {}
     with suppress(InvalidRequestError):  # An older one is damaged, or not for this user.
         versions.extend(kept_versions(ports, COMPARED_BYTES_MAX))
+    return versions
+
+
+def _changes(versions: Sequence[tuple[int, bytes]]) -> dict[int, ConfigChange]:
+    """Return the change that led to each of these versions."""
+    found: dict[int, ConfigChange] = {}
     next_of = {older: newer for (newer, _), (older, _) in pairwise(versions)}
     with suppress(InvalidRequestError):
         found.update((next_of[each.checkpoint], each) for each in changes_of(versions))
@@ -112,11 +127,17 @@ def diff(request: Request, ports: Ports) -> Outcome:
     if first == second:
         raise UsageError("cannot diff a checkpoint against itself")
     before, after = _get(ports, first), _get(ports, second)
+    if request.has("mask-secrets"):
+        old, new = (ParsedVersion(serialize(each)) for each in (before, after))
+        change = change_between(old, new, stashed_parameters(read_cib(ports)))
+        records, lines = to_builtins(change.things), list(change_details(change))
+    else:
+        records = difference_records(things_of(before), things_of(after))
+        lines = difference_lines(differences(things_of(before), things_of(after)))
     if wants_json(request):
-        return as_json({"differences": difference_records(things_of(before), things_of(after))})
-    found = differences(things_of(before), things_of(after))
+        return as_json({"differences": records})
     head = f"Differences between {_name(first)} (-) and {_name(second)} (+):"
-    return Outcome(text="\n".join((head, *(difference_lines(found) or ["No differences."]))))
+    return Outcome(text="\n".join((head, *(lines or ["No differences."]))))
 
 
 def _name(wanted: str) -> str:
@@ -206,9 +227,9 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         arguments="<checkpoint number> <checkpoint number | live>",
-        options=(JSON,),
+        options=(JSON, "mask-secrets"),
         help="Show the differences between two checkpoints, or between a checkpoint and the live "
-        "configuration.",
+        "configuration. With --mask-secrets, passwords and other secrets are not shown.",
     ),
     Command(
         words="config checkpoint restore",

@@ -4,7 +4,7 @@ import { byId } from "./core/dom.js";
 import { showFreshness } from "./core/freshness.js";
 import { follow } from "./core/live.js";
 import { startNavigation } from "./core/navigation.js";
-import { session } from "./core/node.js";
+import { mayChange, session } from "./core/node.js";
 import { address, loadView, startRouter } from "./core/router.js";
 import { signedIn, signOut } from "./core/sign-in.js";
 
@@ -20,7 +20,10 @@ startNavigation();
 loadView(address().kind);
 let isStarted = false;
 follow(() => {
-  if (!isStarted) startRouter();
+  if (!isStarted) {
+    startRouter();
+    if (mayChange()) import("./change/bar.js").then((bar) => bar.startBar());
+  }
   isStarted = true;
   showFreshness();
 });

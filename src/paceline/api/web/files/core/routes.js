@@ -40,5 +40,7 @@ export const ROUTES = {
   node: { module: "status/detail.js", section: "Nodes", isLive: true },
 
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
+  checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
+  changes: { module: "change/review.js", section: "Configure" },
   episode: { module: "status/detail.js", section: "History" },
 };

@@ -1,0 +1,218 @@
+// The dialog of a command: first what the cluster would do, then the button that does it, then the output.
+
+import { byId, loadStyle, make, show } from "../core/dom.js";
+import { onOverview } from "../core/live.js";
+import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
+import { command, prose, sign } from "../core/parts.js";
+import { conflictNotice, preview, reportNotices } from "./difference.js";
+import { refreshPending } from "./pending.js";
+
+/** @import { Child } from "../core/dom.js" */
+/** @import { Level, Told } from "../core/records.js" */
+/** @import { Result, Running } from "./records.js" */
+/** @typedef {{is_ok: boolean, lines: string[]}} Ended */
+/** @typedef {{label: string, request: {command: string} | {words: string[], answers: string[]}}} Choice */
+
+const UNKNOWN =
+  "The node did not respond, so the command may or may not have taken effect. Check the status before you try again.";
+const FOLLOW_MS_MAX = 15000;
+const SILENT_TRIES_MAX = 20;
+const RETRY_MS = 1000;
+
+const dialog = /** @type {HTMLDialogElement} */ (byId("action"));
+const select = /** @type {HTMLSelectElement} */ (byId("choices"));
+const confirm = /** @type {HTMLButtonElement} */ (byId("confirm"));
+const cancel = byId("cancel");
+
+/** Aborts when the dialog is taken for another command. */
+let use = new AbortController();
+
+await loadStyle("change");
+
+/** @param {string} title */
+function open(title) {
+  use.abort();
+  use = new AbortController();
+  byId("action-title").textContent = title;
+  if (!dialog.open) dialog.showModal();
+  return use.signal;
+}
+
+/**
+ * @param {Level} level
+ * @param {string} heading
+ * @param {unknown} [shown] What `draw` shows.
+ * @param {() => Child} [draw]
+ */
+function tell(level, heading, shown = null, draw = () => null) {
+  show(byId("foreseen"), [heading, shown], () => [
+    make(`p.standing.${level}`, sign(level), heading),
+    draw(),
+  ]);
+}
+
+/** @param {Told<Result | null> | null} told null if the command has no preview. */
+function tellPreview(told) {
+  if (!told) return tell("off", "Nothing has been changed yet. This command has no preview.");
+  const { is_ok, record, lines } = told;
+  const draw = () =>
+    record
+      ? [
+          record.conflicts.map((each) => conflictNotice(each)),
+          reportNotices(record.commands.flatMap((each) => each.reports)),
+          is_ok ? preview(record, "h3") : reportNotices(record.reports),
+        ]
+      : prose(lines);
+  if (is_ok) tell("off", "Preview: nothing has been changed yet", told, draw);
+  else tell("broken", "This action is not possible", told, draw);
+}
+
+/**
+ * Ask the user whether to run a command, and run it.
+ * @param {{title: string, verb: string, isHarsh: boolean, choices: Choice[]}} wanted
+ * @returns {Promise<Ended | null>}
+ */
+export function decide({ title, verb, isHarsh, choices }) {
+  const signal = open(title);
+  const deciding = new AbortController();
+  const until = { signal: AbortSignal.any([signal, deciding.signal]) };
+  const chosen = () => choices[select.selectedIndex].request;
+  let line = "";
+  /** @type {Result | null} What the user was shown of an undo or a restore. */
+  let seen = null;
+
+  const renew = oneAtATime(async () => {
+    if (until.signal.aborted) return;
+    const request = chosen();
+    const answer = await askPatiently("preview", request);
+    if (until.signal.aborted || request !== chosen()) return;
+    const told = answer.line ? answer.told : answer;
+    line = answer.line ?? "";
+    show(byId("action-command"), line, command);
+    const differences = JSON.stringify(told?.record?.differences);
+    if (seen && told?.is_ok && differences !== JSON.stringify(seen.differences)) return tellMoved();
+    seen = told?.is_ok ? told.record : null;
+    tellPreview(told);
+    confirm.disabled = Boolean(told && (!told.is_ok || seen?.differences.length === 0));
+  });
+
+  function tellMoved() {
+    confirm.disabled = true;
+    tell("warning", "Someone changed the configuration after this preview", null, () =>
+      make("p.offers", make("button", { click: begin }, "Show the new preview")),
+    );
+  }
+
+  function begin() {
+    if (byId("foreseen").contains(document.activeElement)) cancel.focus();
+    seen = null;
+    confirm.disabled = true;
+    show(byId("action-command"), null, command);
+    tell("busy", "Calculating the preview …");
+    renew();
+  }
+
+  select.replaceChildren(...choices.map((each) => make("option", each.label)));
+  Object.assign(select, { hidden: choices.length < 2, disabled: false });
+  const className = isHarsh ? "primary harsh" : "primary";
+  Object.assign(confirm, { textContent: verb, className, hidden: false });
+  cancel.textContent = "Cancel";
+  select.addEventListener("change", begin, until);
+  // Other previews examine the nodes or log in to them, which is not repeated at every change.
+  onOverview(() => line && (seen || "command" in chosen()) && renew(), until.signal);
+  begin();
+
+  return new Promise((resolve) => {
+    let isConfirmed = false;
+    async function run() {
+      confirm.disabled = true;
+      if (seen) {
+        // The overview does not show every change of the configuration.
+        const fresh = await askPatiently("preview", chosen());
+        const result = fresh.told?.is_ok ? fresh.told.record : null;
+        if (until.signal.aborted) return;
+        if (JSON.stringify(result?.differences) !== JSON.stringify(seen?.differences))
+          return tellMoved();
+        seen = result;
+      }
+      isConfirmed = true;
+      deciding.abort();
+      showRunning();
+      const started = await ask("start", { ...chosen(), title, epoch: seen?.epoch });
+      resolve(started.id ? await follow(started.id, signal) : tellEnd(started, signal));
+    }
+    confirm.addEventListener("click", run, until);
+    // The event comes late, when the dialog may be open again for another command.
+    dialog.addEventListener("close", () => dialog.open || deciding.abort(), until);
+    until.signal.addEventListener("abort", () => isConfirmed || resolve(null));
+  });
+}
+
+/**
+ * Show the output of a command that runs.
+ * @param {Running} run
+ */
+export function watch(run) {
+  const signal = open(run.title);
+  select.hidden = true;
+  show(byId("action-command"), run.line, command);
+  showRunning();
+  return follow(run.id, signal);
+}
+
+function showRunning() {
+  confirm.hidden = select.disabled = true;
+  cancel.textContent = "Close";
+  cancel.focus();
+  tell("busy", "In progress");
+}
+
+/**
+ * @param {number} id
+ * @param {AbortSignal} signal After it, the dialog shows something else.
+ * @returns {Promise<Ended>}
+ */
+async function follow(id, signal) {
+  refreshPending();
+  /** @type {string[]} */
+  const lines = [];
+  for (let silent = 0; ; ) {
+    const told = await ask("follow", { id, count: lines.length }, FOLLOW_MS_MAX);
+    silent = told.status === 0 ? silent + 1 : 0;
+    if (silent > 0 && silent < SILENT_TRIES_MAX) {
+      await pause(RETRY_MS);
+      continue;
+    }
+    if (told.status !== 200) return tellEnd({ status: 0, is_ok: false, lines }, signal);
+    lines.push(...told.lines);
+    if (told.is_ok !== null) return tellEnd({ ...told, lines }, signal);
+    if (signal.aborted) continue;
+    const note = told.waiting || "The command continues if you close this dialog or the browser.";
+    keepAtEnd(() =>
+      tell("busy", "In progress", [lines, note], () => [prose(lines), make("p.quiet", note)]),
+    );
+  }
+}
+
+/** @param {() => void} draw Adds output, which is followed unless the user has scrolled up. */
+function keepAtEnd(draw) {
+  const place = byId("foreseen");
+  const isAtEnd = place.scrollHeight - place.scrollTop - place.clientHeight < 2;
+  draw();
+  if (isAtEnd) place.scrollTop = place.scrollHeight;
+}
+
+/**
+ * @param {Ended & {status: number}} told
+ * @param {AbortSignal} signal
+ */
+function tellEnd({ status, is_ok, lines }, signal) {
+  refreshPending();
+  if (signal.aborted) return { is_ok, lines };
+  if (is_ok) tell("well", "Done", lines, () => prose(lines));
+  else if (status === 0) tell("warning", "Result unknown", lines, () => prose([UNKNOWN, ...lines]));
+  else tell("broken", "Failed", lines, () => prose(lines));
+  byId("foreseen").scrollTop = 0;
+  if (!is_ok && !dialog.open) dialog.showModal();
+  return { is_ok, lines };
+}

@@ -1,0 +1,102 @@
+// Drawing a change of the configuration: its differences, its forecast, and what speaks against it.
+
+import { make } from "../core/dom.js";
+import { prose, sign } from "../core/parts.js";
+import { moment } from "../core/time.js";
+
+/** @import { Child } from "../core/dom.js" */
+/** @import { ChangedThing, ChangedValue, ConfigChange, Conflict, Report, Result } from "./records.js" */
+
+const LEVELS = { added: "well", removed: "broken", changed: "busy" };
+
+/** @param {ChangedThing} thing */
+export const nameOf = (thing) => `${thing.kind} ${thing.name}`.trim();
+
+/** @param {ConfigChange} change */
+export const authorOf = (change) => change.user || "An unknown user";
+
+/** @param {ChangedValue} value */
+function valueRow({ path, before, after }) {
+  return make(
+    "li",
+    make("span.path", path),
+    make(
+      "span",
+      before !== null && make("del", before || '""'),
+      before !== null && after !== null && " → ",
+      after !== null && make("ins", after || '""'),
+      before === after && make("small", " (the secret is changed)"),
+    ),
+  );
+}
+
+/** @param {ChangedThing[]} things */
+export function differences(things) {
+  if (things.length === 0) return make("p.card.empty", "No differences.");
+  const row = (/** @type {ChangedThing} */ thing) =>
+    make(
+      "li",
+      make(
+        "p",
+        make(`span.badge.${LEVELS[thing.change]}`, thing.change),
+        ` ${thing.kind} `,
+        make("strong", thing.name),
+      ),
+      thing.values.length > 0 && make("ul.values", thing.values.map(valueRow)),
+    );
+  return make("div.card.list.differences", make("ul", things.map(row)));
+}
+
+/** @param {Report[]} reports Only errors and warnings are shown. */
+export function reportNotices(reports) {
+  return reports
+    .filter((each) => each.severity !== "info")
+    .map(({ severity, message, advice }) => {
+      const level = severity === "error" ? "broken" : "warning";
+      const lines = `${message[0].toUpperCase()}${message.slice(1)}\n${advice}`
+        .trimEnd()
+        .split("\n");
+      return make(`div.notice.${level}`, sign(level), prose(lines));
+    });
+}
+
+/**
+ * @param {Conflict} conflict
+ * @param {Child} [choices]
+ */
+export function conflictNotice({ change, message }, choices) {
+  const text = change
+    ? [
+        make(
+          "p",
+          make("strong", authorOf(change)),
+          " changed the same settings at ",
+          moment(change.time_ms),
+          ":",
+        ),
+        differences(change.things),
+      ]
+    : make("p", message);
+  return make("div.notice.warning.conflict", sign("warning"), make("div", text, choices));
+}
+
+/**
+ * @param {Result} result
+ * @param {"h2" | "h3"} level Of its headings.
+ */
+export function preview(result, level) {
+  const stopped = result.stopped_first.join(", ");
+  return [
+    make(level, "Differences"),
+    differences(result.differences),
+    result.forecast.length > 0 && [
+      make(level, "Forecast"),
+      make(
+        "div.card.padded.forecast",
+        stopped && make("p", `Stopped first, and deleted when they have stopped: ${stopped}.`),
+        prose(result.forecast),
+      ),
+    ],
+    reportNotices(result.reports),
+  ];
+}
