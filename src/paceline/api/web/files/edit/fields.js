@@ -32,7 +32,7 @@ import { MASK } from "./values.js";
  */
 
 let idCount = 0;
-export const newId = () => `field-${++idCount}`;
+const newId = () => `field-${++idCount}`;
 
 /**
  * Return a labelled control.
@@ -114,7 +114,11 @@ function selectFor(spec, choices) {
 function suggestionsFor(control, suggestions) {
   const id = `${control.id}-list`;
   control.setAttribute("list", id);
-  return make("datalist", { id }, suggestions.map((value) => make("option", { value })));
+  return make(
+    "datalist",
+    { id },
+    suggestions.map((value) => make("option", { value })),
+  );
 }
 
 /**
@@ -142,20 +146,25 @@ export function controlsOf(form) {
   return all.filter((control) => !control.closest("[hidden]"));
 }
 
+/** @param {Element} form */
+const visibleControlsOf = (form) => controlsOf(form).filter(({ type }) => type !== "hidden");
+
 /**
  * Return what the form holds, by field name. A secret that was left alone is MASK.
  * @param {Element} form
  * @returns {Values}
  */
 export function valuesOf(form) {
-  return Object.fromEntries(controlsOf(form).map((control) => [control.name, valueOf(control)]));
+  return Object.fromEntries(
+    controlsOf(form).map((control) => [control.name, currentValue(control)]),
+  );
 }
 
 /** @param {Control} control */
-function valueOf(control) {
+function currentValue(control) {
   if (control.type === "checkbox") return control.matches(":checked") ? "true" : "";
   if (control.type === "password") return control.value || (control.dataset.unchanged ?? "");
-  return control.value;
+  return control.dataset.chosen ?? control.value;
 }
 
 /**
@@ -163,7 +172,7 @@ function valueOf(control) {
  * @param {Element} form
  */
 export function checkRequired(form) {
-  const missing = controlsOf(form).filter((one) => one.required && !one.value.trim());
+  const missing = controlsOf(form).filter((one) => one.required && !currentValue(one).trim());
   markErrors(form, new Map(missing.map((one) => [one, "This field is required."])));
   return missing.length === 0;
 }
@@ -176,12 +185,13 @@ export function checkRequired(form) {
  * @param {T[]} reports
  */
 export function showErrors(form, reports) {
-  const controls = controlsOf(form);
+  const controls = visibleControlsOf(form);
   /** @type {Map<Control, string>} */
   const errors = new Map();
   const others = reports.filter((report) => {
     const subjects = subjectsOf(report, controls);
-    for (const one of subjects) errors.set(one, `${errors.get(one) ?? ""} ${report.message}`.trim());
+    for (const one of subjects)
+      errors.set(one, `${errors.get(one) ?? ""} ${report.message}`.trim());
     return subjects.length === 0;
   });
   markErrors(form, errors);
@@ -210,7 +220,7 @@ function subjectsOf({ facts = [], message }, controls) {
  * @param {Map<Control, string>} errors
  */
 export function markErrors(form, errors) {
-  const controls = controlsOf(form);
+  const controls = visibleControlsOf(form);
   for (const control of controls) {
     control.setAttribute("aria-invalid", String(errors.has(control)));
     form.querySelector(`#${control.id}-error`)?.replaceChildren(errors.get(control) ?? "");

@@ -1,0 +1,216 @@
+// Draws a form (kind.js), shows its commands as the user types, and adds them to the changes.
+
+import { stage } from "../change/pending.js";
+import { runNow } from "../change/run.js";
+import { make, show } from "../core/dom.js";
+import { command, failure, sentence } from "../core/parts.js";
+import { go, linkTo } from "../core/router.js";
+import { checkRequired, controlsOf, field, showErrors, valuesOf } from "./fields.js";
+import { idList, rowTable } from "./lists.js";
+import { isApplied } from "./records.js";
+import { argumentsOf, MASK, shellLine } from "./values.js";
+
+/** @import { Form, Part, Removal, Section } from "./kind.js" */
+/** @import { Command, Values } from "./values.js" */
+
+const HIDDEN = "[hidden]";
+
+/** @param {Part} part */
+function partElement(part) {
+  if ("columns" in part) return rowTable(part);
+  return "chosen" in part ? idList(part) : field(part);
+}
+
+/**
+ * @param {Section} section
+ * @param {HTMLElement[]} parts
+ */
+function sectionElement({ title, help, isFolded }, parts) {
+  const body = [help && make("p.quiet", help), make("div.fields", parts)];
+  return isFolded
+    ? make("details.card.padded", make("summary", make("h2", title)), body)
+    : make("section.card.padded", make("h2", title), body);
+}
+
+/**
+ * Return the values to show in command lines: without the secrets that were typed.
+ * @param {Element} element
+ * @returns {Values}
+ */
+function shownValues(element) {
+  const typed = controlsOf(element).filter((one) => one.type === "password" && one.value);
+  return { ...valuesOf(element), ...Object.fromEntries(typed.map(({ name }) => [name, HIDDEN])) };
+}
+
+/** One open form. */
+class Editor {
+  #lines = make("div.lines");
+  #problems = make("div", { tabindex: -1 });
+  #force = make("input", { type: "checkbox" });
+  #override = make("label.check", { hidden: true }, this.#force, "Do it anyway (--force)");
+  /** @type {Map<Part, HTMLElement>} */
+  #parts = new Map();
+  #isBusy = false;
+
+  /**
+   * @param {Form} form
+   * @param {{verb: string, subject: string, section: string}} about
+   * @param {AbortSignal} signal
+   */
+  constructor(form, about, signal) {
+    this.form = form;
+    this.about = about;
+    this.signal = signal;
+    const sections = form.sections.filter(({ parts }) => parts.length);
+    this.element = make(
+      "form.editor",
+      {
+        novalidate: true,
+        input: () => this.#update(),
+        submit: (/** @type {SubmitEvent} */ event) => this.#submit(event),
+      },
+      make(
+        "div.sections",
+        sections.map((section) => this.#section(section)),
+      ),
+      this.#summary(sections.length > 0),
+    );
+    this.#hideUnusedParts();
+    this.before = valuesOf(this.element);
+    this.#update();
+  }
+
+  /** @param {Section} section */
+  #section(section) {
+    const parts = section.parts.map((part) => {
+      const element = partElement(part);
+      this.#parts.set(part, element);
+      return element;
+    });
+    return sectionElement(section, parts);
+  }
+
+  /** @param {boolean} hasFields */
+  #summary(hasFields) {
+    const removals = (this.form.removals ?? []).map((one) =>
+      make("button.harsh", { type: "button", click: () => this.#remove(one) }, one.label),
+    );
+    return make(
+      "section.card.padded.summary",
+      hasFields && [make("h2", "Commands"), this.#lines],
+      this.#problems,
+      this.#override,
+      make(
+        "div.toolbar",
+        hasFields && make("button.primary", { value: "review" }, "Review and apply"),
+        hasFields && make("button", { value: "add" }, "Add to changes"),
+        make("a.button", { href: linkTo("configure", this.about.section) }, "Cancel"),
+      ),
+      make("div.toolbar.removals", removals),
+    );
+  }
+
+  #hideUnusedParts() {
+    const values = valuesOf(this.element);
+    for (const [part, element] of this.#parts) element.hidden = part.when?.(values) === false;
+  }
+
+  /** @param {Command[]} commands */
+  #argumentsOf = (commands) => commands.map((one) => argumentsOf(one, this.#force.checked));
+
+  #update() {
+    this.#hideUnusedParts();
+    const commands = this.form.commands(shownValues(this.element), this.before);
+    show(this.#lines, this.#argumentsOf(commands).map(shellLine), (lines) =>
+      lines.length ? lines.map(command) : make("p.quiet", "Nothing has been changed yet."),
+    );
+  }
+
+  /** @param {SubmitEvent} event */
+  #submit(event) {
+    event.preventDefault();
+    this.#problems.replaceChildren();
+    if (!checkRequired(this.element)) return;
+    const values = valuesOf(this.element);
+    const { verb, subject } = this.about;
+    const title = `${verb} ${subject} ${this.form.subject?.(values) ?? ""}`.trim();
+    const isReviewed = event.submitter?.getAttribute("value") === "review";
+    this.#whileBusy(() => this.#stage(title, this.form.commands(values, this.before), isReviewed));
+  }
+
+  /** @param {Removal} removal */
+  #remove({ label, command: words, stops }) {
+    const title = `${label.split(" ")[0]} ${this.about.subject}`;
+    this.#whileBusy(async () => {
+      // Only this command stops a resource, and what depends on it, in order before it deletes it.
+      if (!stops || !(await isApplied(stops))) return this.#stage(title, [words], false);
+      const result = await runNow({ title, words: argumentsOf(words), isHarsh: true });
+      if (result?.is_ok) this.#leave(false);
+    });
+  }
+
+  /** @param {() => Promise<void>} work */
+  async #whileBusy(work) {
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    this.element.ariaBusy = "true";
+    try {
+      await work();
+    } finally {
+      this.#isBusy = false;
+      this.element.ariaBusy = "false";
+    }
+  }
+
+  /**
+   * @param {string} title
+   * @param {Command[]} wanted
+   * @param {boolean} isReviewed
+   */
+  async #stage(title, wanted, isReviewed) {
+    const commands = this.#argumentsOf(wanted);
+    if (!commands.length) return this.#refuse(["Nothing has been changed yet."]);
+    if (commands.flat().some((word) => word.includes(MASK))) {
+      return this.#refuse([`${MASK} stands for a hidden secret. Type the whole value again.`]);
+    }
+    const { is_ok, reports } = await stage({ title, commands });
+    if (is_ok) return this.#leave(isReviewed);
+    const errors = reports.filter(({ severity }) => severity === "error");
+    if (errors.some((one) => one.is_forceable)) this.#override.hidden = false;
+    const others = showErrors(this.element, errors);
+    if (others.length)
+      this.#refuse(
+        others.map(({ message }) => message),
+        others.length === errors.length,
+      );
+  }
+
+  /** @param {string[]} messages */
+  #refuse(messages, takesFocus = true) {
+    this.#problems.replaceChildren(failure(messages.flatMap((one) => one.split("\n"))));
+    if (takesFocus) this.#problems.focus();
+  }
+
+  /** @param {boolean} isReviewed */
+  #leave(isReviewed) {
+    if (this.signal.aborted) return;
+    if (isReviewed) go("changes");
+    else go("configure", this.about.section);
+  }
+}
+
+/**
+ * Return a form with its introduction.
+ * @param {ConstructorParameters<typeof Editor>} parameters
+ */
+export function formElements(...parameters) {
+  const [{ intro, details }] = parameters;
+  return [
+    make(
+      "div.intro",
+      intro && make("p", sentence(intro)),
+      details && make("details.field-help", make("summary", "More"), make("p", details)),
+    ),
+    new Editor(...parameters).element,
+  ];
+}
