@@ -115,8 +115,8 @@ def error_at_focus(page: Browser, name: str) -> str:
 def apply(page: Browser) -> None:
     if page.value("location.hash") != "#changes":
         page.click('#pending a[href="#changes"]')
-    page.click("#view button", "^Apply")
-    page.sees("#view button", "^Undo")
+    page.click("#apply")
+    page.sees("#change-message", "edits were applied")
 
 
 def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page: Browser) -> None:
@@ -169,9 +169,8 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page:
     assert not re.search("fake=|App-reload", shown)
 
     open_form(page, "Resources", "App")
-    page.click(".editor button", "^Delete$")
-    page.click("dialog button.primary")
-    page.sees('[data-view="configure"]', "no resources")
+    add_to_changes(page, "Delete")
+    apply(page)
     assert "App" not in configured(lab)
 
 
@@ -392,8 +391,8 @@ def test_roles_and_users_by_keyboard_alone(lab: Lab, page: Browser) -> None:
     type_into("roles", "wat")
     page.press("Enter")
     enter(".editor button", "^Review and apply$")
-    enter("#view button:enabled", "^Apply")
-    page.sees("#view button", "^Undo")
+    enter("#apply:enabled", "^Apply")
+    page.sees("#change-message", "edits were applied")
     shown = configured(lab, "acl")
     assert "User: anna Roles: watcher" in shown
     assert re.search(r"read xpath /cib .* write xpath //nvpair\[@name='target-role'\]", shown)
@@ -418,7 +417,8 @@ def test_roles_and_groups_are_changed(lab: Lab, page: Browser) -> None:
     add_to_changes(page)
     apply(page)
     assert configured(lab, "acl") == (
-        "ACLs are enabled Group: staff Roles: new Role: new Permission: write xpath //op (new-write)"
+        "ACLs are enabled Group: staff Roles: new "
+        "Role: new Permission: write xpath //op (new-write)"
     )
 
 

@@ -39,6 +39,10 @@ export const ROUTES = {
   nodes: { module: "status/nodes.js", section: "Nodes", tab: "Nodes", isLive: true },
   node: { module: "status/detail.js", section: "Nodes", isLive: true },
 
+  configure: { module: "edit/configure.js", section: "Configure", tab: "Configure" },
+  create: { module: "edit/create.js", section: "Configure" },
+  edit: { module: "edit/edit.js", section: "Configure" },
+
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
   changes: { module: "change/review.js", section: "Configure" },

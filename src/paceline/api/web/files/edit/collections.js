@@ -118,7 +118,7 @@ export const group = {
       ],
       removals: [
         { label: "Ungroup", command: ["resource", "ungroup", id] },
-        { label: "Delete with its members", command: ["resource", "delete", id], stops: id },
+        { label: "Delete with its members", command: ["resource", "delete", id] },
       ],
     };
   },
@@ -180,7 +180,7 @@ export const clone = {
         ifAny(["resource", "meta", id], changesOf(values, before, "meta")),
       removals: [
         { label: "Unclone", command: ["resource", "unclone", id] },
-        { label: "Delete with its resource", command: ["resource", "delete", id], stops: id },
+        { label: "Delete with its resource", command: ["resource", "delete", id] },
       ],
     };
   },
@@ -195,7 +195,7 @@ export const bundle = {
     intro: "Bundles have no form. To change this one, use `pcs resource bundle update`.",
     sections: [],
     commands: () => [],
-    removals: [{ label: "Delete", command: ["resource", "delete", id], stops: id }],
+    removals: [{ label: "Delete", command: ["resource", "delete", id] }],
   }),
 };
 

@@ -39,7 +39,8 @@ function adders({ kinds, links = [] }) {
 /** @param {Row} row */
 function rowElement({ kind, id, name = id, type, text, test }) {
   const href = linkTo("edit", `${kind}/${id}`);
-  const click = () => test && runNow({ title: `Test ${name}`, words: argumentsOf(test) });
+  const click = () =>
+    test && runNow({ title: `Test ${name}`, verb: "Send a test", words: argumentsOf(test) });
   return make(
     "li.configured",
     mayChange() ? make("a.what", { href }, name) : make("span.what", name),
@@ -77,6 +78,8 @@ export async function open(place, { name }, signal) {
     const element = await orFailure(content);
     if (element !== body.firstChild) body.replaceChildren(element);
   });
+  let isOpen = false;
+  onPending(() => isOpen && refresh(), signal);
+  isOpen = true;
   await refresh();
-  onPending(refresh, signal);
 }

@@ -1,13 +1,11 @@
 // Draws a form (kind.js), shows its commands as the user types, and adds them to the changes.
 
 import { stage } from "../change/pending.js";
-import { runNow } from "../change/run.js";
 import { make, show } from "../core/dom.js";
 import { command, failure, sentence } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { checkRequired, controlsOf, field, showErrors, valuesOf } from "./fields.js";
 import { idList, rowTable } from "./lists.js";
-import { isApplied } from "./records.js";
 import { argumentsOf, MASK, shellLine } from "./values.js";
 
 /** @import { Form, Part, Removal, Section } from "./kind.js" */
@@ -50,7 +48,6 @@ class Editor {
   #override = make("label.check", { hidden: true }, this.#force, "Do it anyway (--force)");
   /** @type {Map<Part, HTMLElement>} */
   #parts = new Map();
-  #isBusy = false;
 
   /**
    * @param {Form} form
@@ -135,31 +132,12 @@ class Editor {
     const { verb, subject } = this.about;
     const title = `${verb} ${subject} ${this.form.subject?.(values) ?? ""}`.trim();
     const isReviewed = event.submitter?.getAttribute("value") === "review";
-    this.#whileBusy(() => this.#stage(title, this.form.commands(values, this.before), isReviewed));
+    this.#stage(title, this.form.commands(values, this.before), isReviewed);
   }
 
   /** @param {Removal} removal */
-  #remove({ label, command: words, stops }) {
-    const title = `${label.split(" ")[0]} ${this.about.subject}`;
-    this.#whileBusy(async () => {
-      // Only this command stops a resource, and what depends on it, in order before it deletes it.
-      if (!stops || !(await isApplied(stops))) return this.#stage(title, [words], false);
-      const result = await runNow({ title, words: argumentsOf(words), isHarsh: true });
-      if (result?.is_ok) this.#leave(false);
-    });
-  }
-
-  /** @param {() => Promise<void>} work */
-  async #whileBusy(work) {
-    if (this.#isBusy) return;
-    this.#isBusy = true;
-    this.element.ariaBusy = "true";
-    try {
-      await work();
-    } finally {
-      this.#isBusy = false;
-      this.element.ariaBusy = "false";
-    }
+  #remove({ label, command: words }) {
+    this.#stage(`${label.split(" ")[0]} ${this.about.subject}`, [words], false);
   }
 
   /**
@@ -168,13 +146,17 @@ class Editor {
    * @param {boolean} isReviewed
    */
   async #stage(title, wanted, isReviewed) {
+    if (this.element.ariaBusy === "true") return;
     const commands = this.#argumentsOf(wanted);
     if (!commands.length) return this.#refuse(["Nothing has been changed yet."]);
     if (commands.flat().some((word) => word.includes(MASK))) {
       return this.#refuse([`${MASK} stands for a hidden secret. Type the whole value again.`]);
     }
+    this.element.ariaBusy = "true";
     const { is_ok, reports } = await stage({ title, commands });
-    if (is_ok) return this.#leave(isReviewed);
+    this.element.ariaBusy = "false";
+    if (this.signal.aborted) return;
+    if (is_ok) return isReviewed ? go("changes") : go("configure", this.about.section);
     const errors = reports.filter(({ severity }) => severity === "error");
     if (errors.some((one) => one.is_forceable)) this.#override.hidden = false;
     const others = showErrors(this.element, errors);
@@ -189,13 +171,6 @@ class Editor {
   #refuse(messages, takesFocus = true) {
     this.#problems.replaceChildren(failure(messages.flatMap((one) => one.split("\n"))));
     if (takesFocus) this.#problems.focus();
-  }
-
-  /** @param {boolean} isReviewed */
-  #leave(isReviewed) {
-    if (this.signal.aborted) return;
-    if (isReviewed) go("changes");
-    else go("configure", this.about.section);
   }
 }
 

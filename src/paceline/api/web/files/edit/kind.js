@@ -26,10 +26,7 @@ import { assignments, othersOf } from "./values.js";
 /** @typedef {(Field | List | Table) & {when?: (values: Values) => boolean}} Part */
 /** @typedef {{title: string, help?: string, isFolded?: boolean, parts: Part[]}} Section */
 
-/**
- * A button beside the form. If it `stops` a resource of the running cluster, it is run at once.
- * @typedef {{label: string, command: Command, stops?: string}} Removal
- */
+/** @typedef {{label: string, command: Command}} Removal A button beside the form. */
 
 /**
  * @typedef {object} Form

@@ -96,16 +96,6 @@ async function recordOf(request) {
 export const readConfiguration = () => recordOf(readDraft("config", "--json"));
 
 /**
- * Say whether the running cluster has a resource, and not only the pending edits.
- * @param {string} id
- */
-export async function isApplied(id) {
-  /** @type {Configuration} */
-  const { resources } = await recordOf(read("config", "--json"));
-  return Object.values(resources).some((list) => list.some((one) => one.id === id));
-}
-
-/**
  * @param {string} area `resource` or `stonith`
  * @param {string} name
  * @returns {Promise<Agent>}

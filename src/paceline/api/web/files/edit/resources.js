@@ -146,7 +146,7 @@ async function editForm(area, old) {
       ...ifAny([area, "meta", id], changesOf(values, before, "meta")),
       ...ifAny([area, "utilization", id], changesOf(values, before, "utilization")),
     ],
-    removals: [{ label: "Delete", command: [area, "delete", id], stops: id }],
+    removals: [{ label: "Delete", command: [area, "delete", id] }],
   };
 }
 
