@@ -136,9 +136,9 @@ def test_read_only_session_runs_only_commands_that_change_nothing(node: Served) 
     token = node.sign_in(may_act=False)
     for words in ("resource disable Web", "foresee -f /etc/shadow", "why --no-such", "", "nothing"):
         assert node.post("read", token, {"words": words.split()})[0] == 403
-    assert node.post("read", token, {"words": ["foresee", "--json"]})[1]["record"] == ["admin", "1"]
+    assert node.post("read", token, {"words": ["doctor", "--json"]})[1]["record"] == ["admin", "1"]
     assert node.post("read", token, {"words": ["why", "Web"]})[1]["record"] is None
-    assert node.ran == ["admin: foresee --json", "admin: why Web"]
+    assert node.ran == ["admin: doctor --json", "admin: why Web"]
 
 
 def test_picture_is_the_users_own_and_sent_only_when_it_is_new(node: Served) -> None:

@@ -24,6 +24,7 @@ from paceline.model.findings import Findings
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.ports.daemon import Daemon
+from paceline.ports.log_calls import LogsRead
 from paceline.ports.node import (
     LoginAnswer,
     LoginVerdict,
@@ -471,6 +472,7 @@ class MemoryNetwork:
         found = self.nodes[name]
         return Node(
             past=HistoryFileReader(Path("/nonexistent")),
+            read_logs=lambda _asked: LogsRead(),
             services=found,
             files=found,
             login=found,

@@ -4,7 +4,7 @@ Most are where their name suggests: `pcs constraint order` is in `constraint/ord
 
     resource constraint stonith cluster quorum status config booth doctor history tune     folders
     acl alert client completion description dr host node property qdevice storage tag     files
-    agent_log foresee overview release upgrade why
+    agent_log foresee logs overview release upgrade why
     init service  commands that are made of other commands
     problems    the input of `paceline.problems`, and acknowledgements
     monitoring  what programs read of a node, and who may

@@ -9,7 +9,7 @@ from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.design import design_of
-from paceline.commands.request.output_format import as_json, output_format
+from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
 from paceline.foresight.survey.faults import RACK_ATTRIBUTES, all_faults, find_racks
@@ -17,6 +17,7 @@ from paceline.foresight.survey.report import survey_page, survey_record, survey_
 from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
 from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
 from paceline.foresight.survey.survey import survey
+from paceline.foresight.survey.table import table_record, table_text
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import Timings
 from paceline.model.identifiers import base_name
@@ -60,6 +61,21 @@ def foresee(request: Request, ports: Ports) -> Outcome:
     if wanted == "html":
         return Outcome(text=survey_page(found), status=status)
     return Outcome(text=survey_text(found, is_full=request.has("full")), status=status)
+
+
+def foresee_table(request: Request, ports: Ports) -> Outcome:
+    """Show each single failure's outcome for each service. The web UI runs this."""
+    if request.arguments:
+        raise UsageError()
+    is_json = wants_json(request)
+    _, steady = read_steady(ports, None, has_conf=False, times=None)
+    racks = _racks(steady, None)
+    with request.waits.saying("Simulating failures."):
+        found = survey(steady, racks, lambda _what, do, items: map(do, items), has_doubles=False)
+    if not is_json:
+        return Outcome(text=table_text(found))
+    found = msgspec.structs.replace(found, design=design_of(steady.snapshot, ports.agents))
+    return as_json({**survey_record(found), **table_record(found)})
 
 
 def read_steady(
@@ -178,5 +194,15 @@ COMMANDS = (
         "--times reads measured times from a file written "
         "by `history times --output-format=json`. The exit status is 1 if a configuration "
         "mistake is found.",
+    ),
+    Command(
+        words="foresee table",
+        handler=foresee_table,
+        needs=Needs.CIB_LIVE,
+        right=Right.READ,
+        options=(JSON,),
+        help="List every single failure with the downtime that it would cause for each service.",
+        details="The cluster is not changed. The JSON output also has the reasons, and the result "
+        "of the design check.",
     ),
 )

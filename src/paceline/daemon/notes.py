@@ -20,6 +20,7 @@ from typing import NamedTuple
 
 from paceline.daemon.settings import LEVELS, Settings
 from paceline.model.plain_text import as_plain_text
+from paceline.model.resource_log import DAEMON_LOG_FILE
 from paceline.ports.clock import Clock
 from paceline.replica.effects import Note
 
@@ -35,7 +36,6 @@ SUBSCRIBER_NOTES_MAX = 1000
 SUBSCRIBERS_MAX = 32
 NOTICE = 25
 """Between info and warning, as syslog has it."""
-LOG_FILE = "paceline.log"
 FILE_MODE = 0o640
 
 _NUMBERS = {
@@ -117,7 +117,7 @@ class NoteLog:
         """Begin to write. Raises OSError where the folder cannot be used."""
         settings.log_dir.mkdir(mode=0o755, parents=True, exist_ok=True)
         self._file = _LogFile(
-            settings.log_dir / LOG_FILE,
+            settings.log_dir / DAEMON_LOG_FILE,
             maxBytes=settings.log_bytes_max,
             backupCount=settings.log_files_max,
             encoding="utf-8",

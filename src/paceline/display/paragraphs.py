@@ -1,7 +1,8 @@
-"""Sentences as a paragraph for a terminal."""
+"""Paragraphs and columns for a terminal."""
 
 import re
 import textwrap
+from collections.abc import Sequence
 
 COMMAND = re.compile(r"`([^`]*)`")
 
@@ -13,3 +14,9 @@ def paragraph(lead: str, text: str, width: int) -> str:
         joined, width, initial_indent=lead, subsequent_indent=" " * len(lead),
         break_long_words=False, break_on_hyphens=False,
     ).replace("\0", " ")  # fmt: skip
+
+
+def columns(rows: Sequence[Sequence[str]]) -> list[str]:
+    """Return rows of equal length as lines, with their cells aligned."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]

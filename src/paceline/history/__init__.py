@@ -8,5 +8,6 @@ There is no I/O here; `adapters.history` runs it in a worker process and stores 
     services    which services are up where, and since when one is down
     client_outages   downtime as the end-to-end checks saw it
     episode     the steps and outages from a cause until the cluster has settled
+    availability, service_availability   uptime and downtime, computed from what was stored
     secrets     removes a value from a stored configuration
 """

@@ -11,6 +11,7 @@ from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
 from paceline.ports.history import HistoryStore
 from paceline.ports.host_calls import HostSystem
+from paceline.ports.log_calls import LogsRead, ReadLogs
 from paceline.ports.node_calls import (
     DatagramsTried,
     FileName,
@@ -285,5 +286,6 @@ class Node:
     booth: BoothTools
     rights: Rights
     past: HistoryStore
+    read_logs: Callable[[ReadLogs], LogsRead]
     open_setup: Callable[[], MachineSetup]
     system: HostSystem

@@ -12,6 +12,7 @@ from msgspec import Struct
 from paceline.model.rights import Right
 from paceline.model.ring_record import Seen
 from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
+from paceline.ports.log_calls import LogsRead, ReadLogs
 from paceline.ports.setup_calls import (
     DisksRead,
     MachineRead,
@@ -551,6 +552,7 @@ NodeRequest = (
     | RevokeTokens
     | ReadFacts
     | ReadPast
+    | ReadLogs
     | PutFiles
     | GetFiles
     | RemoveFiles
@@ -580,6 +582,7 @@ NodeAnswer = (
     | Done
     | NodeFacts
     | PastRead
+    | LogsRead
     | FilesRead
     | CertificateRequested
     | ServicesRead
@@ -613,6 +616,7 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("revoke-tokens", RevokeTokens, Done, Right.EVERYTHING),
     ("facts", ReadFacts, NodeFacts, Right.READ),
     ("past", ReadPast, PastRead, Right.MEMBER),
+    ("logs", ReadLogs, LogsRead, Right.MEMBER),
     ("put-files", PutFiles, Done, Right.EVERYTHING),
     ("get-files", GetFiles, FilesRead, Right.READ),
     ("remove-files", RemoveFiles, Done, Right.EVERYTHING),
@@ -662,5 +666,5 @@ def user_right_of(request: NodeRequest) -> Right:
     choose the files and programs, if their user has the right to everything.
     """
     right = right_of(request)
-    is_host_call = isinstance(request, InspectHost | ChangeHost)
+    is_host_call = isinstance(request, InspectHost | ChangeHost | ReadLogs)
     return Right.EVERYTHING if is_host_call and right is Right.MEMBER else right

@@ -12,6 +12,7 @@ from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
 from paceline.model.sbd_devices import devices_in, parse
 from paceline.ports.host_calls import ChangeHost, InspectHost
+from paceline.ports.log_calls import ReadLogs
 from paceline.ports.node import LoginVerdict, Node
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -100,6 +101,9 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return msgspec.structs.replace(node.look.facts(request.names), drives=hosts)
         case ReadPast():
             return answer_peer(request, node.past)
+        case ReadLogs():
+            _check_count(len(request.resources))
+            return node.read_logs(request)
         case PutFiles():
             return _put_files(request, node)
         case GetFiles():

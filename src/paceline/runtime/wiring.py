@@ -85,6 +85,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
     from paceline.adapters.auth.token_store import FileTokenBook
     from paceline.adapters.host.facts import LocalHostLook
     from paceline.adapters.host.node_files import LocalNodeFiles
+    from paceline.adapters.host.report_files import LocalReportFiles
     from paceline.adapters.host.status_text import StatusProgram
     from paceline.adapters.host.system import LocalSystem
     from paceline.adapters.host.systemctl import SystemctlServices
@@ -110,6 +111,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         cluster_text=StatusProgram(environment),
         booth=BoothProgram(environment, waits),
         past=make_history(environment),
+        read_logs=LocalReportFiles(environment).read_logs,
         open_setup=lambda: make_setup(environment),
         system=LocalSystem(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),

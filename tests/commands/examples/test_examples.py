@@ -85,6 +85,7 @@ SBD = ("stonith sbd device setup", "stonith sbd enable")
 BEFORE: Mapping[str, tuple[Step, ...]] = {
     "init": (bmcs,),
     "init node1": (ExampleCluster.forget_cluster, bmcs),
+    "cluster node join": (bmcs,),
     "cluster start": (STOP,),
     "cluster cib-push": (
         "cluster cib original.xml", "cluster cib new.xml", "-f new.xml resource disable web",

@@ -1,14 +1,16 @@
-"""Logs and configuration of this node, for a report."""
+"""Logs and configuration of this node, for a report or for `logs`."""
 
 import errno
 import os
 import re
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
 from lxml import etree
+from msgspec.structs import replace
 
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.storage.cib_mirror import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLDER
@@ -17,8 +19,10 @@ from paceline.adapters.storage.local_files import read_bytes
 from paceline.cib.access.masking import find_secrets, secrets_of_document
 from paceline.cib.tree import Element, parse_cib
 from paceline.model.agent_output import AGENT_LOG_FILES
-from paceline.model.errors import InvalidRequestError
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.masking import Secrets
+from paceline.model.resource_log import DAEMON_LOG_FILE, find_lines, find_runs
+from paceline.ports.log_calls import LINES_MAX, RUNS_MAX, LogsRead, ReadLogs
 
 FILE_BYTES_MAX = 20 * 1024 * 1024
 """Of each file its last bytes: what happened last is what people ask about."""
@@ -78,6 +82,31 @@ class LocalReportFiles:
             with suppress(FileNotFoundError):
                 parts.append((self._folders[0] / name).read_bytes())
         return b"".join(parts)
+
+    def read_logs(self, asked: ReadLogs) -> LogsRead:
+        """Return what the two logs have about some resources. Raises InvalidRequestError."""
+        try:
+            agents = self.read_agent_log().decode(errors="replace")
+        except OSError as problem:
+            text = f"unable to read {problem.filename}: {problem.strerror}"
+            raise refusal("log-unreadable", text) from problem
+        paths = (self._folders[0] / f"{DAEMON_LOG_FILE}{suffix}" for suffix in (".1", ""))
+        daemon = b"".join(_read(each)[1] for each in paths if each.exists()).decode(
+            errors="replace"
+        )
+        wanted = range(asked.since_ms, (asked.until_ms or sys.maxsize) + 1)
+        runs = [each for each in find_runs(agents, asked.resources) if each.time_ms in wanted]
+        lines = [each for each in find_lines(daemon, asked.resources) if each.time_ms in wanted]
+        secrets = self._known_secrets() if runs or lines else Secrets()
+
+        def masked(text: str) -> str:
+            return secrets.mask_all(text.encode()).decode()
+
+        return LogsRead(
+            runs=tuple(replace(each, output=masked(each.output)) for each in runs[-RUNS_MAX:]),
+            lines=tuple(replace(each, text=masked(each.text)) for each in lines[-LINES_MAX:]),
+            is_cut=len(runs) > RUNS_MAX or len(lines) > LINES_MAX,
+        )
 
     def write(self, path: str, content: bytes, *, replaces: bool = False) -> None:
         """Write the report. Raises OSError where it exists already, unless it `replaces` it."""

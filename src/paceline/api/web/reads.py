@@ -6,11 +6,18 @@ from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import UsageError
 
 READS: Mapping[str, tuple[str, ...]] = {
-    "foresee": (),
+    "config show": (),
+    "doctor": (),
+    "foresee table": (),
+    "logs": ("node", "since", "until"),
     "property describe": (),
     "resource describe": (),
     "resource list": ("nodesc",),
     "resource options": (),
+    "service availability": ("since",),
+    "service kinds": (),
+    "service show": (),
+    "stonith coverage": (),
     "stonith describe": (),
     "stonith list": ("nodesc",),
     "why": (),

@@ -11,5 +11,6 @@ out from the machines what is already done.
     quorum_device  the third vote
     fencing        choose, check, configure and test fencing
     summary        the web UI's address, and the remaining risks
+    join           `cluster node join`: `init --add` in the API service, with a password
     replace        `cluster node replace`: the same way in, for a reinstalled member
 """

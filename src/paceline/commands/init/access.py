@@ -53,8 +53,10 @@ _HOLDER_BYTES = 4
 class Access:
     """The way to each machine."""
 
-    def __init__(self, request: Request, ports: Ports, steps: Steps) -> None:
-        """Begin with none. Raises UsageError."""
+    def __init__(
+        self, request: Request, ports: Ports, steps: Steps, *, password: str | None = None
+    ) -> None:
+        """Begin with none. With a `password`, ssh is not tried. Raises UsageError."""
         if request.has("ssh-user") and (request.has("user") or request.has("password-file")):
             raise UsageError("--ssh-user cannot be used with --user or --password-file")
         self._request, self._ports, self._steps = request, ports, steps
@@ -65,7 +67,9 @@ class Access:
         self._borrowed: dict[str, KnownHost] = {}
         # A holder of its own, so that revoking it can never hit the token of a real node.
         self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
-        self._password = ""
+        self._password = password
+        has_login = request.has("user") or request.has("password-file")
+        self._tries_ssh = password is None and not has_login
         self.local = ""
         """This machine's name among the nodes."""
 
@@ -92,7 +96,7 @@ class Access:
         """
         self._places |= {place.name: place for place in places}
         missing = self._without_token([at for at in places if at.name != self.local], reinstalled)
-        if not (self._request.has("user") or self._request.has("password-file")):
+        if self._tries_ssh:
             missing = [place for place in missing if not self._try_ssh(place)]
         if missing:
             self._log_in(missing)
@@ -214,9 +218,9 @@ class Access:
         request, user = self._request, self._request.value("user") or "hacluster"
         greetings = [self._greet(place) for place in places]
         names = ", ".join(place.name for place in places)
-        self._password = self._password or ask_secret(
-            request, self._ports, "password-file", f"Password of {user} on {names}"
-        )
+        if self._password is None:
+            question = f"Password of {user} on {names}"
+            self._password = ask_secret(request, self._ports, "password-file", question)
         answers = self._peers.authenticate(
             greetings, user=user, password=self._password, holder=self._holder
         )

@@ -52,10 +52,7 @@ def init(request: Request, ports: Ports) -> Outcome:
         raise UsageError("name at least two nodes", shows_usage=True)
     if added is not None and (len(nodes) > 1 or request.has("name") or request.has("qdevice")):
         raise UsageError("--add takes one node, and neither --name nor --qdevice")
-    choice.check_options(request)
-    for option in _YES_OR_NO:
-        if request.has(option):  # A typing error must not show only when the cluster is there.
-            ask_yes_no(request, option, "", default=False)
+    check_answers(request)
     check_root(request)
     steps = Steps(request, ports)
     access = Access(request, ports, steps)
@@ -65,10 +62,18 @@ def init(request: Request, ports: Ports) -> Outcome:
         is_adding=added is not None,
     )  # fmt: skip
     try:
-        return Outcome(text=_add(site, nodes[0]) if site.is_adding else _create(site, nodes))
+        return Outcome(text=add_node(site, nodes[0]) if site.is_adding else _create(site, nodes))
     finally:
         with ports.interrupts.deferred():
             access.release()
+
+
+def check_answers(request: Request) -> None:
+    """Refuse invalid answers now: a typing error must not show only when the cluster is there."""
+    choice.check_options(request)
+    for option in _YES_OR_NO:
+        if request.has(option):
+            ask_yes_no(request, option, "", default=False)
 
 
 def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
@@ -110,7 +115,8 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     return _finish(site, plan, more, site.nodes, is_enabled=is_enabled)
 
 
-def _add(site: Site, node: NamedNode) -> str:
+def add_node(site: Site, node: NamedNode) -> str:
+    """Add a node to the running cluster, and return the closing text."""
     request, steps = site.request, site.steps
     members = cluster_names(site.ports)
     site.ports.cib.read()  # Refuse at once if the cluster is not running.

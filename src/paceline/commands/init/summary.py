@@ -18,7 +18,8 @@ def summary(site: Site, untested: Sequence[str]) -> str:
     """Return the closing text for a running cluster."""
     local = site.access.local
     host = f"[{local}]" if ":" in local else local
-    risks = [*_problems(site), *_foreseen(site), *_untested(site, untested)]
+    foreseen = _foreseen(site) if site.is_in_place else ()
+    risks = [*_problems(site), *foreseen, *_untested(site, untested)]
     lines = [
         "",
         f"The cluster of {', '.join(site.nodes)} is running, and starts at boot.",

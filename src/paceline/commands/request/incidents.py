@@ -27,7 +27,7 @@ def all_episodes(
         new = [e for e in episodes if not source.node or _has_news(e, known.get(e.key), seen)]
         keys = {each.key for each in new}
         found = [pair for pair in found if pair[1].key not in keys] + [(source, e) for e in new]
-        seen += _with_quorum(spans, episodes)
+        seen += with_quorum(spans, episodes)
         if not source.node and len(episodes) == limit:
             since_ms = episodes[0].began_ms
         if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
@@ -65,7 +65,7 @@ def _is_missed(episode: Episode, seen: Sequence[Span]) -> bool:
     return not all(is_within(each, seen) for each in times_ms)
 
 
-def _with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:
+def with_quorum(spans: Sequence[Span], episodes: Sequence[Episode]) -> Iterator[Span]:
     """Yield the parts of a node's times in which it knew what the cluster did."""
     for span in spans:
         since_ms: int | None = span.began_ms

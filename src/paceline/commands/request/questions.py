@@ -10,6 +10,8 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.model.errors import InvalidRequestError, refusal
 
 ATTEMPTS_MAX = 3
+ASK = "-"
+"""In place of a password file: ask, also without a terminal."""
 _YES, _NO = ("yes", "y"), ("no", "n")
 
 
@@ -75,6 +77,7 @@ def ask_secret(request: Request, ports: Ports, option: str, question: str) -> st
     path = request.value(option)
     if path is None and not request.is_terminal:
         raise _unanswered(question, f"--{option} FILE")
+    path = None if path == ASK else path
     secret = request.ask(f"{question}: ", True) if path is None else ports.files.read(path)
     if not (line := secret.partition("\n")[0].removesuffix("\r")):
         raise refusal("invalid-answer", f"{path or question}: the password is empty")
@@ -87,7 +90,7 @@ def ask_secrets(request: Request, ports: Ports, option: str, questions: Sequence
     The file has one line for all, or one for each. On a terminal, Enter repeats the last one.
     """
     path = request.value(option)
-    if path is None:
+    if path is None or path == ASK:
         secrets = [ask_secret(request, ports, option, questions[0])]
         for question in questions[1:]:
             secrets.append(request.ask(f"{question} [the same]: ", True) or secrets[-1])

@@ -1,6 +1,6 @@
 """`service list`, `service show` and `service kinds`."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass
 
 from paceline.cib.features.services import primitives_in, read_checks, read_services, with_inner
@@ -19,29 +19,34 @@ from paceline.commands.service.answers import NODES
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job, unknown_service
 from paceline.display.dates import length_text
+from paceline.display.paragraphs import columns
 from paceline.display.services import check_text, is_disabled, serving_nodes
-from paceline.display.status.view import view_of
+from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.model.check_result import CheckResult
 from paceline.model.json import Json
 from paceline.model.plan import Agent
 from paceline.model.rights import Right
 from paceline.model.service_checks import ServiceCheck, results_of, verdict_of
 from paceline.model.services import Service
+from paceline.model.snapshot import Snapshot
+from paceline.model.state import ResourceState
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Shown:
-    """A service, or a resource made by hand that has a check: its kind is ""."""
+class Shown:
+    """A service, or a resource made by hand: its kind is ""."""
 
     service: Service
     state: str
     nodes: tuple[str, ...]
+    states: tuple[ResourceState, ...]
     primitives: tuple[tuple[str, str], ...]
     check: ServiceCheck | None
     results: Sequence[CheckResult]
 
     @property
     def check_state(self) -> str:
+        """One word for the end-to-end check."""
         if self.check is None:
             return "none"
         if self.check.fault:
@@ -50,22 +55,29 @@ class _Shown:
         return "waiting" if verdict is None else "failing" if verdict.problem else "passing"
 
 
-def _read(ports: Ports) -> dict[str, _Shown]:
+def _read(ports: Ports) -> dict[str, Shown]:
     cluster = cluster_of(ports.cib.read(), ports.now_ms())
-    view, configuration = view_of(cluster, updated_ms=ports.now_ms()), cluster.configuration
+    return read_shown(cluster, view_of(cluster, updated_ms=ports.now_ms()), ())
+
+
+def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict[str, Shown]:
+    """Return the services by name: those of recipes, resources with a check, and `more`."""
+    configuration = cluster.configuration
     services, checks = read_services(configuration), read_checks(configuration)
     taken = {*services, *(each.resources[0] for each in services.values())}
-    for name in checks.keys() - taken:
+    parts = {part for each in services.values() for part in each.resources}
+    for name in (checks.keys() | (set(more) - parts)) - taken:
         services[name] = Service(name=name, kind="", resources=(name,), answers={})
-    found = {}
+    found, configured = {}, list(with_inner(configuration.resources))
     for name, service in sorted(services.items()):
         main, nodes = service.resources[0], serving_nodes(view, service.resources)
-        own = (each for each in with_inner(configuration.resources) if each.id in service.resources)
+        own = (each for each in configured if each.id in service.resources)
         check = checks.get(main)
-        found[name] = _Shown(
+        found[name] = Shown(
             service=service,
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
             nodes=nodes,
+            states=tuple(s for r in service.resources for s in find_resources(view.resources, r)),
             primitives=tuple((each.id, _agent_name(each.agent)) for each in primitives_in(own)),
             check=check,
             results=results_of(cluster.status, check) if check else (),
@@ -77,7 +89,8 @@ def _agent_name(agent: Agent) -> str:
     return ":".join(filter(None, (agent.agent_class, agent.provider, agent.agent_type)))
 
 
-def _record(shown: _Shown) -> dict[str, Json]:
+def service_record(shown: Shown) -> dict[str, Json]:
+    """Return a service as JSON."""
     service, check = shown.service, shown.check
     results: list[Json] = [
         {
@@ -107,7 +120,7 @@ def list_services(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     found = _read(ports).values()
     if wants_json(request):
-        return as_json({"services": [_record(each) for each in found]})
+        return as_json({"services": [service_record(each) for each in found]})
     if not found:
         return Outcome(
             text=f"No services. To see what you can add: {request.program} service kinds"
@@ -118,8 +131,7 @@ def list_services(request: Request, ports: Ports) -> Outcome:
          each.check_state, each.check.url if each.check else "")
         for each in found
     ]  # fmt: skip
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return Outcome(text="\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows))
+    return Outcome(text="\n".join(columns(rows)))
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -134,7 +146,7 @@ def show(request: Request, ports: Ports) -> Outcome:
         job = make_job(request, ports, service.name, service.answers, is_configured=True)
         details = recipe.details(job, service)
     if is_json:
-        return as_json({**_record(shown), **(details.json if details else {})})
+        return as_json({**service_record(shown), **(details.json if details else {})})
     state = f"running on {', '.join(shown.nodes)}" if shown.nodes else shown.state
     if shown.state == "down":
         state += f" (to see why: {request.program} why {service.resources[0]})"
@@ -147,7 +159,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     return Outcome(text="\n".join((*lines, *(details.lines if details else ()))))
 
 
-def _check_lines(shown: _Shown, now_ms: int) -> list[str]:
+def _check_lines(shown: Shown, now_ms: int) -> list[str]:
     check = shown.check
     if check is None or check.fault:
         return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]

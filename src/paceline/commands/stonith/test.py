@@ -69,6 +69,8 @@ def run_test(request: Request, ports: Ports) -> Outcome:
     )
     if node is None:
         return Outcome()
+    if request.has("cancel") and request.has("dry-run"):
+        return Outcome(text=f"Would clear the test of {node.name}, and end its standby.")
     if request.has("cancel"):
         _end_standby(request, ports, node.name, problem="")
         return Outcome()

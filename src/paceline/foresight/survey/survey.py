@@ -103,10 +103,15 @@ class Survey(Struct, frozen=True, kw_only=True):
     steady: Steady
     placements: Placements
     racks: tuple[str, ...]
-    singles: int
+    single_cases: tuple[Case, ...]
     doubles: int
     findings: tuple[Finding, ...]
     design: DesignCheck = DesignCheck()
+
+    @property
+    def singles(self) -> int:
+        """How many single faults were simulated from the present placement."""
+        return len(self.single_cases)
 
     @property
     def mistakes(self) -> int:
@@ -147,7 +152,7 @@ def survey(
         steady=steady,
         placements=placements,
         racks=tuple(racks),
-        singles=len(singles),
+        single_cases=tuple(singles),
         doubles=len(pairs),
         findings=tuple(_with_typical_time(placements.found, each) for each in findings),
     )

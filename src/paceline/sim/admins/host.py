@@ -76,6 +76,7 @@ class Host:
             booth=absent,
             rights=absent,
             past=absent,
+            read_logs=absent,
             open_setup=absent,
             system=absent,
         )

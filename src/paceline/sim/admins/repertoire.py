@@ -292,7 +292,7 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "only reports, or changes what is reported": (
         "alert", "cib element description", "config backup", "dr", "overview others", "agent-log",
-        "problem", "service check",
+        "problem", "service check", "logs",
     ),
     "drives software that is not simulated (booth, qnetd, sbd, SCSI, DLM, containers)": (
         "booth create", "booth delete", "booth restart", "booth enable", "booth disable",
@@ -312,7 +312,7 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "runs commands of the repertoire, and prepares machines, which are not simulated": (
         "init", "cluster patch", "cluster node replace", "service add", "service remove",
-        "service rejoin", "service switchover",
+        "service rejoin", "service switchover", "cluster node join",
     ),
     "is played by the fault `release`, with a made-up next release": ("upgrade",),
 }  # fmt: skip

@@ -32,6 +32,8 @@ class Site:
     targets: tuple[str, ...]
     has_quorum_device: bool
     is_adding: bool = False
+    is_in_place: bool = True
+    """The command runs in its user's own process, and so can run `foresee`."""
     devices: tuple[FenceDevice, ...] = ()
     used_ids: frozenset[str] = frozenset()
     watchdog_fencing_ms: int = 0
