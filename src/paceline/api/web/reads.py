@@ -20,6 +20,7 @@ READS: Mapping[str, tuple[str, ...]] = {
     "stonith coverage": (),
     "stonith describe": (),
     "stonith list": ("nodesc",),
+    "graph": (),
     "why": (),
 }
 """Each command, and the options that it may have beside those that ask for JSON."""

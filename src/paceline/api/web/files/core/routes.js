@@ -43,6 +43,8 @@ export const ROUTES = {
   create: { module: "edit/create.js", section: "Configure" },
   edit: { module: "edit/edit.js", section: "Configure" },
 
+  graph: { module: "graph/view.js", section: "Graph", tab: "Graph", isLive: true },
+
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
   changes: { module: "change/review.js", section: "Configure" },
