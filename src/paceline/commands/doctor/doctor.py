@@ -101,7 +101,8 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
 
 def _record(check: Check) -> dict[str, Json]:
     state = check.state.name.lower()
-    return {"what": check.what, "state": state, "detail": check.detail, "fix": check.fix}
+    names = {"what": check.what, "label": _LABELS.get(check.what, check.what)}
+    return {**names, "state": state, "detail": check.detail, "fix": check.fix}
 
 
 def _check_cluster(ports: Ports) -> tuple[tuple[Problem, ...], tuple[Check, ...]]:

@@ -66,6 +66,7 @@ def survey_record(survey: Survey) -> JsonRecord:
         "findings": [
             {
                 "level": each.level.value,
+                "title": _case_text(survey, each.cases[0], each.typical_ms),
                 "code": str(each.reason.code),
                 "why": each.reason.why,
                 "change": each.reason.advice,

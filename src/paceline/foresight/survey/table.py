@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
 from paceline.foresight.survey.faults import HIDDEN
-from paceline.foresight.survey.survey import Case, Level, Survey
+from paceline.foresight.survey.survey import Case, Survey
 from paceline.model.json import Json, JsonRecord
 
 
@@ -19,7 +19,6 @@ def table_record(survey: Survey) -> JsonRecord:
             {
                 "kind": fault.kind.value,
                 "fault": fault.text,
-                "level": (finding.level if finding else Level.RECOVERED).value,
                 "why": case.reason.why if case.reason else _harmless(case),
                 "change": finding.reason.advice if finding else "",
                 "cells": {
@@ -27,8 +26,17 @@ def table_record(survey: Survey) -> JsonRecord:
                 },
             }
         )
-    services = sorted(set(map(survey.steady.service_of, survey.steady.copies)))
-    return {"services": list(services), "rows": rows}
+    return {"services": _services(survey), "rows": rows}
+
+
+def _services(survey: Survey) -> list[str]:
+    """Return first those that may not come back, then those with the longest downtime."""
+    harm = dict.fromkeys(sorted(map(survey.steady.service_of, survey.steady.copies)), (False, 0))
+    for case in survey.single_cases:
+        for name, outcome, _ in _cells(case):
+            found = (outcome != "down", case.effect.away_ms.get(name, 0))
+            harm[name] = max(found, harm.get(name, found))
+    return sorted(harm, key=harm.__getitem__, reverse=True)
 
 
 def table_text(survey: Survey) -> str:

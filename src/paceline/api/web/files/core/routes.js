@@ -45,6 +45,17 @@ export const ROUTES = {
 
   graph: { module: "graph/view.js", section: "Graph", tab: "Graph", isLive: true },
 
+  "add-node": { module: "setup/add-node.js", section: "Nodes" },
+  "remove-node": { module: "setup/remove-node.js", section: "Nodes" },
+
+  services: { module: "checks/services.js", section: "Services", tab: "Services", isLive: true },
+  "add-service": { module: "setup/add-service.js", section: "Services" },
+
+  doctor: { module: "checks/doctor.js", section: "Checks", tab: "Doctor" },
+  foresee: { module: "checks/foresee.js", section: "Checks", tab: "What if" },
+  fencing: { module: "checks/fencing.js", section: "Checks", tab: "Fencing", isLive: true },
+  logs: { module: "checks/logs.js", section: "Resources" },
+
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
   changes: { module: "change/review.js", section: "Configure" },

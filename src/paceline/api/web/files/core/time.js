@@ -4,6 +4,8 @@ import { make } from "./dom.js";
 
 let nodeAheadMs = 0;
 
+export const nodeTime = () => Date.now() + nodeAheadMs;
+
 /** @param {number} ms */
 export function duration(ms) {
   const seconds = ms / 1000;
@@ -30,7 +32,7 @@ export function clock(ms) {
 /** @param {HTMLElement} element */
 function writeAge(element) {
   const ms = Number(element.dataset.ms);
-  const nowMs = Date.now() + nodeAheadMs;
+  const nowMs = nodeTime();
   const age = duration(Math.max(1, Math.round(Math.abs(nowMs - ms) / 1000)) * 1000);
   const text =
     "bare" in element.dataset

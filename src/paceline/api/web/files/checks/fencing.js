@@ -1,0 +1,162 @@
+// #fencing: which device fences which node, the last results, and the fencing test.
+
+import { runNow } from "../change/run.js";
+import { make } from "../core/dom.js";
+import { mayChange, pageOf } from "../core/node.js";
+import { heading, sign } from "../core/parts.js";
+import { linkTo } from "../core/router.js";
+import { moment } from "../core/time.js";
+import { notice, table } from "./parts.js";
+import { keepFresh, showRecord, withValues } from "./reading.js";
+
+/** @import { Child } from "../core/dom.js" */
+/** @import { Level } from "../core/records.js" */
+/** @typedef {{id: string, agent: string, state: string, monitored_on: string[], targets: string[], is_asked: boolean}} Device */
+/** @typedef {{name: string, is_member: boolean, levels: string[][], problem: string, last_fenced_ms: number | null, is_overdue: boolean, test_problem: string}} Target */
+/** @typedef {{target: string, action: string, state: string, device: string, client: string, completed_ms: number, exit_reason: string}} Fencing */
+/**
+ * @typedef {object} Coverage See display/status/fence_coverage.py.
+ * @property {string} local_node
+ * @property {boolean} is_enabled
+ * @property {boolean} has_watchdogs
+ * @property {string} schedule
+ * @property {Device[]} devices
+ * @property {Target[]} nodes
+ * @property {Fencing[]} history Oldest first.
+ */
+
+const HISTORY_MAX = 20;
+/** @type {Record<string, Level>} */
+const LEVELS = {
+  working: "well",
+  done: "well",
+  failed: "broken",
+  pending: "busy",
+  disabled: "off",
+};
+
+/** @type {import("../core/router.js").Open} */
+export function open(place, _address, signal) {
+  const result = make("div");
+  const add = make("a.button", { href: linkTo("create", "fence-device") }, "Add a fence device");
+  place.append(heading("Fencing", mayChange() && add), result);
+  keepFresh(() => showRecord(result, ["stonith", "coverage", "--json"], draw), signal);
+}
+
+/** @param {Coverage} coverage */
+function draw(coverage) {
+  const { nodes, devices, history, schedule } = coverage;
+  return [
+    !coverage.is_enabled &&
+      notice(
+        "broken",
+        "Fencing is disabled. A node that stops responding can corrupt shared data.",
+      ),
+    make("h2", "Nodes"),
+    table(
+      "Nodes",
+      ["Node", "Fenced by", "Last fenced", ...(mayChange() ? ["Test"] : [])],
+      nodes.map((node) => [
+        make("a", { href: linkTo("node", node.name) }, node.name),
+        fencedBy(node, coverage.has_watchdogs),
+        lastResult(node),
+        ...(mayChange() ? [node.is_member && testControls(node, coverage)] : []),
+      ]),
+    ),
+    make(
+      "p.quiet.aside",
+      mayChange() &&
+        "A test first shows its safety checks and its forecast, which change nothing. If you confirm, it moves the node's resources away and really reboots it. ",
+      schedule ? ["Scheduled tests: ", make("code", schedule)] : "No tests are scheduled.",
+    ),
+    make("h2", "Devices"),
+    devices.length
+      ? table("Devices", ["Device", "Agent", "Last check", "Fences"], devices.map(deviceRow))
+      : make("p.card.empty", "There are no fence devices."),
+    history.length > 0 && [
+      make("h2", "Recent fencing"),
+      table(
+        "Recent fencing",
+        ["Node", "Result", "When", "Requested by"],
+        history.slice(-HISTORY_MAX).reverse().map(historyRow),
+      ),
+    ],
+  ];
+}
+
+/** @type {(level: Level, ...text: Child[]) => HTMLElement} */
+const signed = (level, ...text) => make("p.signed", sign(level), make("span", text));
+
+/** @type {(node: Target, hasWatchdogs: boolean) => Child} */
+function fencedBy({ levels, problem }, hasWatchdogs) {
+  if (problem) return signed("broken", `Cannot be fenced: ${problem}`);
+  const ways = [...levels.map((each) => each.join(" and ")), hasWatchdogs && "its watchdog"];
+  return ways.filter(Boolean).join(", then ");
+}
+
+/** @param {Target} node */
+const lastResult = ({ last_fenced_ms: ms, is_overdue, test_problem }) => [
+  signed(
+    is_overdue ? "warning" : ms ? "well" : "off",
+    ms ? moment(ms) : "Never",
+    is_overdue && ", a test is due",
+  ),
+  test_problem && signed("warning", `Last test: ${test_problem}`),
+];
+
+/** @type {(node: Target, coverage: Coverage) => Child} */
+function testControls({ name, test_problem }, { local_node, nodes }) {
+  /** @type {(label: string, title: string, option: string, isHarsh: boolean) => HTMLElement} */
+  const button = (label, title, option, isHarsh) => {
+    const verb = isHarsh ? `Reboot ${name}` : "Clear";
+    const click = () =>
+      runNow({ title, words: withValues(["stonith", "test", option], name), isHarsh, verb });
+    const attributes = { click, "aria-haspopup": "dialog", "aria-label": `${label} ${name}` };
+    return make(isHarsh ? "button.harsh" : "button", attributes, `${label}…`);
+  };
+  const other = nodes.find((each) => each.is_member && each.name !== local_node)?.name;
+  const elsewhere = other
+    ? [
+        "This node serves the page. Test it from ",
+        make("a", { href: pageOf(other) + linkTo("fencing") }, other),
+        ".",
+      ]
+    : "A test needs a second node.";
+  return make(
+    "div.toolbar",
+    name === local_node
+      ? make("span.quiet", elsewhere)
+      : button("Check and test", `Reboot ${name} to test its fencing`, "--yes", true),
+    test_problem &&
+      button("Clear the test", `Clear the fencing test of ${name}`, "--cancel", false),
+  );
+}
+
+/** @param {Device} device */
+const deviceRow = ({ id, agent, state, monitored_on, targets, is_asked }) => [
+  make("a", { href: linkTo("resource", id) }, id),
+  agent,
+  signed(
+    LEVELS[state] ?? "warning",
+    state,
+    monitored_on.length > 0 && ` from ${monitored_on.join(", ")}`,
+    state === "failed" && [": ", make("a", { href: linkTo("logs", id) }, "logs")],
+  ),
+  [
+    targets.join(", ") || "No node",
+    is_asked && targets.length > 0 && make("p.quiet", "If the device itself lists them."),
+  ],
+];
+
+/** @param {Fencing} fencing */
+const historyRow = ({ target, action, state, device, client, completed_ms, exit_reason }) => [
+  target,
+  signed(
+    LEVELS[state] ?? "warning",
+    `${action} ${state}`,
+    device && ` by ${device}`,
+    exit_reason && `: ${exit_reason}`,
+  ),
+  completed_ms && moment(completed_ms),
+  client,
+];

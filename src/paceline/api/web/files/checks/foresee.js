@@ -1,0 +1,143 @@
+// #foresee: what each single failure would do to each service, and the design check.
+
+import { make, show } from "../core/dom.js";
+import { command, fold, heading, sentence } from "../core/parts.js";
+import { clock } from "../core/time.js";
+import { counted, finding, list, notice, table } from "./parts.js";
+import { onRequest, showRecord } from "./reading.js";
+
+/** @import { Level } from "../core/records.js" */
+/** @typedef {{outcome: "twice" | "lost" | "at-risk" | "down", text: string}} Cell */
+/** @typedef {{fault: string, why: string, change: string, cells: Record<string, Cell>}} Row */
+/** @typedef {{title: string, why: string, change: string, commands: string[]}} Mistake */
+/** @typedef {{level: string, title: string, why: string, change: string}} Finding */
+/**
+ * @typedef {object} Survey See foresight/survey/table.py and report.py.
+ * @property {string[]} services Worst first.
+ * @property {Row[]} rows Worst first.
+ * @property {number} mistakes
+ * @property {Finding[]} findings
+ * @property {{mistakes: Mistake[], checked: string[], unchecked: string[]}} design
+ * @property {string[]} assumptions
+ */
+
+const COLUMNS_MAX = 6;
+const FINDINGS_MAX = 5;
+/** @type {Record<Cell["outcome"], Level>} */
+const LEVELS = { twice: "broken", lost: "broken", "at-risk": "warning", down: "busy" };
+
+/** @type {import("../core/router.js").Open} */
+export function open(place) {
+  const again = make("button", "Simulate again");
+  const status = make("p.quiet", { role: "status" });
+  const result = make("div");
+  place.append(heading("What if something fails?", again), status, result);
+  onRequest(again, status, "Simulating failures. The cluster is not changed.", async () => {
+    await showRecord(result, ["foresee", "table", "--json"], draw);
+    return `As of ${clock(Date.now())}. This page does not follow later changes.`;
+  });
+}
+
+/** @param {Survey} survey */
+function draw(survey) {
+  const { mistakes, design, rows } = survey;
+  const verdict = `Simulated ${counted(rows.length, "single failure")}: ${
+    mistakes ? counted(mistakes, "configuration mistake") : "no configuration mistakes"
+  }.`;
+  const weak = [
+    ...design.mistakes.map((each) =>
+      finding("broken", each.title, reasons(each), each.commands.map(command)),
+    ),
+    ...survey.findings
+      .filter((each) => each.level !== "recovered")
+      .map((each) =>
+        finding(each.level === "mistake" ? "broken" : "warning", each.title, reasons(each)),
+      ),
+  ];
+  const more = weak.splice(FINDINGS_MAX);
+  return [
+    notice(mistakes ? "broken" : weak.length ? "warning" : "well", make("p.what", verdict)),
+    weak.length > 0 && [make("h2", "Weak points"), list(weak)],
+    more.length > 0 && fold("aside", "weak", `${more.length} more`, () => list(more)),
+    make("h2", "Failures and services"),
+    survey.services.length
+      ? matrix(survey)
+      : make("p.card.empty", "No service is running, so none can be lost."),
+    make("h2", "What was checked"),
+    make(
+      "ul.card.padded.notes",
+      design.checked.length > 0 && make("li", `Design check: ${design.checked.join("; ")}.`),
+      design.unchecked.length > 0 && make("li", `Not checked: ${design.unchecked.join("; ")}.`),
+      survey.assumptions.map((each) => make("li", sentence(each))),
+      make("li", sentence("`paceline foresee` also simulates every pair of failures.")),
+    ),
+  ];
+}
+
+/** @param {{why: string, change: string}} each */
+const reasons = ({ why, change }) => [
+  why && make("p.why", sentence(why)),
+  change && make("p.fix", make("strong", "Fix: "), sentence(change)),
+];
+
+/**
+ * Return the table, a few services at a time, with the controls that choose them.
+ * @param {Survey} survey
+ */
+function matrix({ services, rows }) {
+  const body = make("div");
+  const position = make("span.quiet", { role: "status" });
+  const filter = make("input", {
+    type: "search",
+    placeholder: "Filter services",
+    "aria-label": "Filter services",
+    input: () => turnTo(0),
+  });
+  const previous = make("button", { click: () => turnTo(first - COLUMNS_MAX) }, "Previous");
+  const next = make("button", { click: () => turnTo(first + COLUMNS_MAX) }, "Next");
+  let first = 0;
+  /** @param {number} wanted */
+  function turnTo(wanted) {
+    const text = filter.value.trim().toLowerCase();
+    const found = services.filter((each) => each.toLowerCase().includes(text));
+    if (wanted >= 0 && wanted < Math.max(1, found.length)) first = wanted;
+    const names = found.slice(first, first + COLUMNS_MAX);
+    const last = first + names.length;
+    position.textContent = last ? `${first + 1} to ${last} of ${found.length}, worst first` : "";
+    previous.ariaDisabled = String(first === 0);
+    next.ariaDisabled = String(last === found.length);
+    show(body, names, () =>
+      last ? page(names, rows) : make("p.card.empty", "No service matches."),
+    );
+  }
+  turnTo(0);
+  const controls = make("div.toolbar.filters", filter, previous, next, position);
+  return [services.length > COLUMNS_MAX && controls, body];
+}
+
+/** @type {(names: string[], rows: Row[]) => import("../core/dom.js").Child} */
+function page(names, rows) {
+  const cellOf = (/** @type {Row} */ row, /** @type {string} */ name) =>
+    Object.hasOwn(row.cells, name) &&
+    make(`span.badge.${LEVELS[row.cells[name].outcome]}`, row.cells[name].text);
+  const harmful = rows.filter((row) => names.some((name) => Object.hasOwn(row.cells, name)));
+  const harmless = rows.filter((row) => Object.keys(row.cells).length === 0);
+  return [
+    table(
+      "Failures and services",
+      ["If", ...names],
+      harmful.map((row) => [
+        fold("reasons", row.fault, row.fault, () => reasons(row)),
+        ...names.map((name) => cellOf(row, name)),
+      ]),
+    ),
+    make("p.quiet.aside", "Open a failure to see why. Services without an entry keep running."),
+    harmless.length > 0 &&
+      fold("aside", "harmless", `${counted(harmless.length, "failure")} without downtime`, () =>
+        make(
+          "ul.notes",
+          harmless.map((row) => make("li", `${row.fault}: `, sentence(row.why))),
+        ),
+      ),
+  ];
+}

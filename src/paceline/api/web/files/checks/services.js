@@ -1,0 +1,219 @@
+// #services[/NAME]?range=30d: the services with their availability, or one with its outages.
+
+import { make, show } from "../core/dom.js";
+import { mayChange } from "../core/node.js";
+import { heading, sign } from "../core/parts.js";
+import { linkTo } from "../core/router.js";
+import { clock, duration } from "../core/time.js";
+import { removeButton, replication } from "../setup/service-actions.js";
+import { axis, chart, isOutage, legend, STATES } from "./chart.js";
+import { counted, list, table, warnings } from "./parts.js";
+import { keepFresh, showRecord, withValues } from "./reading.js";
+
+/** @import { Child } from "../core/dom.js" */
+/** @import { Level } from "../core/records.js" */
+/** @import { Period, State, Window } from "./chart.js" */
+/**
+ * @typedef {object} Service See commands/service/availability.py.
+ * @property {string} name
+ * @property {string | null} kind null for one that was made by hand.
+ * @property {"running" | "disabled" | "down"} state
+ * @property {string[]} nodes
+ * @property {string[]} resources
+ * @property {Record<string, string>} options
+ * @property {{url: string, state: string, results: {node: string, problem: string}[]} | null} check
+ * @property {string} seen_by
+ * @property {string | null} availability
+ * @property {Record<State, number>} totals_ms
+ * @property {Period[]} periods
+ */
+/** @typedef {Window & {basis: string, services: Service[]}} Report */
+
+const RANGES = { "30d": "30 days", "7d": "7 days", "24h": "24 hours", "1h": "1 hour" };
+const LISTED_MAX = 50;
+const ORDER = ["broken", "well", "off"];
+
+/** @type {import("../core/router.js").Open} */
+export function open(place, { name, query }, signal) {
+  const range = Object.keys(RANGES).find((each) => each === query.get("range")) ?? "30d";
+  const words = withValues(["service", "availability", "--json", `--since=${range} ago`], name);
+  const tabs = make(
+    "nav.tabs",
+    { "aria-label": "Time range" },
+    Object.entries(RANGES).map(([each, label]) =>
+      make(
+        "a",
+        {
+          href: linkTo("services", name, { range: each }),
+          "aria-current": each === range ? "true" : null,
+        },
+        label,
+      ),
+    ),
+  );
+  keepFresh(name ? openOne(place, name, words, tabs) : openAll(place, range, words, tabs), signal);
+}
+
+/** @type {(service: Service) => Level} */
+const levelOf = ({ state, check }) =>
+  state === "disabled" ? "off" : state === "down" || check?.state === "failing" ? "broken" : "well";
+
+/** @param {Service} service */
+const stateText = ({ state, nodes }) => (nodes.length ? `running on ${nodes.join(", ")}` : state);
+
+/** @param {Service} service */
+const summary = ({ availability, periods }) =>
+  `${availability ? `${availability} available` : "No uptime recorded"}, ${counted(periods.filter(isOutage).length, "outage")}`;
+
+/** @type {(place: HTMLElement, range: string, words: string[], tabs: Element) => () => Promise<void>} */
+function openAll(place, range, words, tabs) {
+  const add = make("a.button.primary", { href: linkTo("add-service") }, "Add a service");
+  const [result, rows] = [make("div"), make("div")];
+  const filter = make("input", {
+    type: "search",
+    placeholder: "Filter services",
+    "aria-label": "Filter services",
+    hidden: true,
+    input: () => drawRows(),
+  });
+  let drawRows = () => {};
+  place.append(
+    heading("Services", mayChange() && add),
+    make("div.toolbar.filters", tabs, filter),
+    result,
+  );
+
+  /** @type {(report: Report, notes: string[]) => Child} */
+  function draw(report, notes) {
+    const { services } = report;
+    if (!services.length) return make("p.card.empty", "There are no services yet.");
+    const rank = (/** @type {Service} */ each) => ORDER.indexOf(levelOf(each));
+    services.sort((a, b) => rank(a) - rank(b) || b.totals_ms.unplanned - a.totals_ms.unplanned);
+    filter.hidden = services.length < 10;
+    drawRows = () => {
+      const text = filter.value.trim().toLowerCase();
+      const found = services.filter((each) => each.name.toLowerCase().includes(text));
+      const shown = found.slice(0, LISTED_MAX);
+      const more = `${found.length - shown.length} more are not shown. Use the filter to find them.`;
+      show(rows, [report.until_ms, text], () => [
+        shown.length
+          ? list([
+              shown.map((each) => row(each, report, range)),
+              make("li.service", make("div.timeline", axis(report))),
+            ])
+          : make("p.card.empty", "No service matches."),
+        found.length > shown.length && make("p.quiet.aside", more),
+      ]);
+    };
+    drawRows();
+    return [warnings(notes), rows, legend(), make("p.quiet.aside", report.basis)];
+  }
+  return () => showRecord(result, words, draw);
+}
+
+/** @type {(service: Service, window: Window, range: string) => HTMLElement} */
+function row(service, window, range) {
+  const { name, kind, check, availability } = service;
+  return make(
+    "li.service",
+    sign(levelOf(service)),
+    make(
+      "div",
+      make("a.what", { href: linkTo("services", name, { range }) }, name),
+      make("p.quiet", kind && `${kind} · `, stateText(service), check && ` · check ${check.state}`),
+    ),
+    make("div.timeline", chart(service.periods, window, summary(service))),
+    make("p.share", { "aria-hidden": true }, availability ?? "–"),
+  );
+}
+
+/** @type {(place: HTMLElement, name: string, words: string[], tabs: Element) => () => Promise<void>} */
+function openOne(place, name, words, tabs) {
+  const [actions, facts, database, past] = [make("div"), make("div"), make("div"), make("div")];
+  const title = make("h2", { hidden: true }, "Availability");
+  const refreshDatabase = () =>
+    showRecord(database, withValues(["service", "show", "--json"], name), replication);
+  let isDatabase = false;
+  tabs.toggleAttribute("hidden", true);
+  place.append(heading(name, actions), facts, database, title, tabs, past);
+
+  /** @type {(report: Report, notes: string[]) => Child} */
+  function draw(report, notes) {
+    const [service] = report.services;
+    isDatabase = service.kind === "postgresql";
+    title.hidden = false;
+    tabs.toggleAttribute("hidden", false);
+    show(actions, service.kind, () => removeButton(name));
+    show(facts, report.until_ms, () => factsOf(service));
+    return [warnings(notes), availabilityOf(service, report)];
+  }
+  return async () => {
+    await showRecord(past, words, draw);
+    if (isDatabase) await refreshDatabase();
+  };
+}
+
+/** @param {Service} service */
+function factsOf(service) {
+  const { kind, check, resources, options } = service;
+  const level = levelOf(service);
+  const given = Object.entries(options).map(([name, value]) => `${name}=${value}`);
+  /** @type {(term: string, ...value: Child[]) => Child} */
+  const fact = (term, ...value) => [make("dt", term), make("dd", value)];
+  return make(
+    "dl.card.padded.facts",
+    fact("State", make(`p.standing.${level}`, sign(level), stateText(service))),
+    fact(
+      "End-to-end check",
+      check ? [`${check.state}: `, make("code", check.url)] : "none",
+      check?.results.map(
+        ({ node, problem }) => problem && make("p.why", `From ${node}: ${problem}`),
+      ),
+    ),
+    fact("Kind", kind ?? "made by hand", given.length > 0 && make("p.why", given.join(", "))),
+    fact(
+      "Resources",
+      resources.map((id) =>
+        make(
+          "p",
+          make("a", { href: linkTo("resource", id) }, id),
+          " · ",
+          make("a.quiet", { href: linkTo("logs", id), "aria-label": `Logs of ${id}` }, "logs"),
+        ),
+      ),
+    ),
+  );
+}
+
+/** @type {(service: Service, report: Report) => Child} */
+function availabilityOf(service, report) {
+  const outages = service.periods.filter(isOutage).reverse();
+  const seenBy =
+    service.seen_by === "cluster"
+      ? "As the cluster saw it. Without an end-to-end check, clients may have seen more downtime."
+      : "As the cluster saw it, and as clients did while the end-to-end check existed.";
+  return [
+    make(
+      "div.card.padded.availability",
+      make("p.figure", summary(service)),
+      make("p.why", seenBy),
+      chart(service.periods, report, "The table of outages follows."),
+      axis(report),
+      legend(service.totals_ms),
+    ),
+    make("p.quiet.aside", report.basis, " Short outages are drawn wider than they were."),
+    make("h2", "Outages"),
+    outages.length
+      ? table(
+          "Outages",
+          ["Down since", "For", "Kind", "Incident"],
+          outages.map(({ began_ms, ended_ms, state, incident }) => [
+            clock(began_ms),
+            [duration(ended_ms - began_ms), ended_ms === report.until_ms && " so far"],
+            STATES[state],
+            incident && make("a", { href: linkTo("episode", incident) }, `Incident ${incident}`),
+          ]),
+        )
+      : make("p.card.empty", "No outage was recorded in this time."),
+  ];
+}

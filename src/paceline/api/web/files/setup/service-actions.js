@@ -1,0 +1,78 @@
+// What can be done with a service that a recipe has made: remove it, and manage PostgreSQL's roles.
+
+import { runNow } from "../change/run.js";
+import { table, warnings } from "../checks/parts.js";
+import { withValues } from "../checks/reading.js";
+import { make } from "../core/dom.js";
+import { mayChange } from "../core/node.js";
+import { redirect } from "../core/router.js";
+import { duration } from "../core/time.js";
+
+/** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string}} Member */
+/**
+ * @typedef {object} Database See commands/service/postgresql/replication.py.
+ * @property {string} name
+ * @property {string | null} primary
+ * @property {boolean} synchronous
+ * @property {Member[]} members
+ * @property {string[]} warnings
+ */
+
+/** @param {string} name */
+export function removeButton(name) {
+  const button = make("button.harsh", { click, "aria-haspopup": "dialog" }, "Remove…");
+  async function click() {
+    const title = `Stop and remove ${name}. Its data is kept`;
+    const done = await runNow({
+      title,
+      words: withValues(["service", "remove"], name),
+      isHarsh: true,
+      verb: "Remove",
+    });
+    if (done?.is_ok && button.isConnected) redirect("services");
+  }
+  return mayChange() && button;
+}
+
+/** @param {Database} database */
+export function replication(database) {
+  const kind = database.synchronous ? "synchronous" : "asynchronous";
+  return [
+    make("h2", `Replication (${kind})`),
+    warnings(database.warnings),
+    table(
+      "Replication",
+      ["Node", "Role", "State", ...(mayChange() ? ["Actions"] : [])],
+      database.members.map((member) => {
+        const { node, role, state, lag_bytes, lag_ms, problem } = member;
+        const lag = lag_bytes !== null && `lag ${lag_bytes} bytes, ${duration(lag_ms ?? 0)}`;
+        const facts = [state, lag, problem].filter(Boolean).join("; ");
+        return [node, role, facts, ...(mayChange() ? [roleButton(database, member)] : [])];
+      }),
+    ),
+  ];
+}
+
+/** @type {(database: Database, member: Member) => import("../core/dom.js").Child} */
+function roleButton({ name, primary }, { node, role, state }) {
+  /** @type {(label: string, title: string, ...words: string[]) => HTMLElement} */
+  const button = (label, title, ...words) => {
+    const click = () =>
+      runNow({
+        title,
+        words: withValues(["service", ...words], name, node),
+        isHarsh: true,
+        verb: label,
+      });
+    const attributes = { click, "aria-haspopup": "dialog", "aria-label": `${label}: ${node}` };
+    return make("button", attributes, `${label}…`);
+  };
+  if (role === "primary" || role === "offline") return null;
+  if (!primary) {
+    const title = `Promote ${node}, and lose the commits that only other nodes have`;
+    return button("Force promotion", title, "switchover", "--accept-data-loss");
+  }
+  return state === "streaming"
+    ? button("Make primary", `Switch ${name} over to ${node}`, "switchover")
+    : button("Rejoin", `Rebuild ${node} as a standby of ${name}`, "rejoin");
+}
