@@ -6,7 +6,6 @@ from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import UsageError
 
 READS: Mapping[str, tuple[str, ...]] = {
-    "config show": (),
     "doctor": (),
     "foresee table": (),
     "logs": ("node", "since", "until"),
