@@ -20,7 +20,7 @@ from paceline.adapters.alerts.agents import read_recipients
 from paceline.adapters.alerts.sender import LocalAlerts
 from paceline.adapters.alerts.worker import deliver
 from paceline.api.monitoring.watch import Outbox
-from paceline.cib.features.builtin_alerts import Receiver, read_receivers
+from paceline.cib.features.builtin_alerts import CHOICES, Receiver, read_receivers
 from paceline.cib.tree import parse_cib
 from paceline.model.alert_message import AlertMessage
 
@@ -123,6 +123,25 @@ def test_mail_has_no_control_character() -> None:
         assert not deliver(receiver(f"mail ops from=ha server={host}"), HOSTILE)
     mail = email.message_from_bytes(got[-2], policy=email.policy.default)
     assert mail.get_content().strip().isprintable()
+
+
+LINKED = replace(ALARM, lines=("x" * 400,) * 30, link="#problem/service-down:my_db?at=5")
+
+
+@pytest.mark.parametrize("form", CHOICES["format"])
+def test_link_arrives_whole_in_a_long_message(form: str) -> None:
+    with serving(Hook) as (host, got):
+        assert not deliver(receiver(f"webhook http://{host}/ format={form} key=K"), LINKED)
+    assert f"https://a:2224/{LINKED.link}" in got[0][2]
+
+
+def test_mail_links_to_the_address_that_was_configured() -> None:
+    with serving(Smtp) as (host, got):
+        to = receiver(f"mail ops from=ha server={host} web-ui=https://ha.example.org/")
+        assert not deliver(to, LINKED)
+    mail = email.message_from_bytes(got[-2], policy=email.policy.default)
+    assert mail.get_content().splitlines()[-1] == f"Details: https://ha.example.org/{LINKED.link}"
+    assert "web-ui must have the form" in CommandLine()("alert mail ops web-ui=ha/#x")[2]
 
 
 def test_proxy_is_used() -> None:

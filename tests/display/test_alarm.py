@@ -109,6 +109,24 @@ def test_what_is_said_when(quiet_s: int, looks: str, expected: list[str]) -> Non
     assert [f"{each.title.split()[1].rstrip(':')} {second}" for second, each in said] == expected
 
 
+@pytest.mark.parametrize(
+    ("looks", "link"),
+    [
+        ("..NNFF~......", "#problem/node-lost:n1?at=1800000002"),
+        (".mmmmmmmmm", "#episode?at=1800000001"),
+        ("w" * 9 + "." * 20, "#problem/link-down:1"),
+    ],
+)
+def test_alarm_and_its_end_link_to_the_same_page(looks: str, link: str) -> None:
+    assert [each.link for _, each in sent([LOOKS[letter] for letter in looks])] == [link, link]
+
+
+def test_link_of_an_old_problem_has_the_time_when_it_began() -> None:
+    old = replace(A, key="<a> @b", since_ms=START_MS - 3_600_000)
+    ((_, alarm),) = sent([Troubles(problems=(old,))])
+    assert alarm.link == "#problem/resource-failed:%3Ca%3E%20%40b?at=1799996400"
+
+
 def test_outage_that_began_with_a_hanging_start_is_measured_from_there() -> None:
     failed = replace(LOST, affected=(Impact(service="shop", since_ms=START_MS),))
     measured = Downtime(service="shop", began_ms=START_MS, ended_ms=START_MS + 51_000)

@@ -7,7 +7,8 @@ from tests.history.kept_cluster import NOTICE_MS, KeptCluster
 
 from paceline.commands.request.history import Source
 from paceline.commands.request.recent_past import find_last_fencing
-from paceline.history.lookup import find_down_since_ms
+from paceline.history.lookup import find_down_since_ms, find_episode_at
+from paceline.model.history import Episode, HistoryEvent
 from paceline.replica.requests import FenceNode
 
 
@@ -60,3 +61,22 @@ def test_new_resource_does_not_inherit_the_downtime_of_a_deleted_one(cluster: Ke
     cluster.pcs.ok("resource create web ocf:pacemaker:Dummy --disabled")
     cluster.rest()
     assert find_down_since_ms(cluster.past().episodes(), ("web",)) == 0
+
+
+@pytest.mark.parametrize(
+    ("at_s", "number"), [(50, None), (101, 1), (199, 2), (212, 2), (230, 3), (300, None), (900, 4)]
+)
+def test_time_finds_the_episode_near_it_and_prefers_a_fault(at_s: int, number: int | None) -> None:
+    def episode(number: int, kind: str, began_s: int, ended_s: int) -> Episode:
+        causes = (HistoryEvent(time_ms=began_s * 1000, kind=kind, text=""),)
+        times = {"began_ms": began_s * 1000, "ended_ms": ended_s * 1000}
+        return Episode(number=number, kind=kind, causes=causes, **times)
+
+    episodes = (
+        episode(1, "configured", 100, 100),
+        episode(2, "node-lost", 200, 210),
+        episode(3, "node-joined", 211, 225),
+        episode(4, "resource-failed", 400, 0),
+    )
+    found = find_episode_at(episodes, at_s * 1000, now_ms=1_000_000)
+    assert (found and found.number) == number

@@ -94,6 +94,7 @@ def _try(ports: Ports, root: Element, alert: Element) -> Iterator[tuple[str, str
             is_over=is_over,
             title=f"[{cluster}] {title}",
             lines=(f"This is a test, sent by 'pcs alert test' on {node}.",),
+            link="#history",
         )
         for is_over, title in ((False, "TEST: alerts are delivered here"), (True, "TEST: resolved"))
     )
@@ -107,10 +108,11 @@ def _try(ports: Ports, root: Element, alert: Element) -> Iterator[tuple[str, str
         yield whom, sender.send(one, alarm) or sender.send(one, end)
 
 
-_BOTH = "[quiet=<time>] [ca-file=<path>] [id=<alert id>]"
+_BOTH = "[quiet=<time>] [ca-file=<path>] [web-ui=<url>] [id=<alert id>]"
 _WHEN = (
     "One message is sent when something fails, and another when it recovers. With quiet=, "
-    "nothing is sent for a problem that is resolved within that time."
+    "nothing is sent for a problem that is resolved within that time. Each message links to the "
+    "web UI of the node that sends it, or to the address in web-ui=."
 )
 
 COMMANDS = (

@@ -5,10 +5,12 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from paceline.display.reasons.fencing import FENCING_REASONS, LOST
-from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
+from paceline.model.history import FAULT_KINDS, FENCE, Episode, Fencing, HistoryEvent, Step
 from paceline.model.identifiers import base_name
 
 _VAGUE = ("", "unclean", "node is known to be unclean")
+NEAR_MS = 15_000
+"""An alert may notice a fault this long after the cluster has dealt with it."""
 
 
 def has_fencing(episode: Episode, node: str) -> bool:
@@ -51,6 +53,20 @@ def _reason(step: Step, causes: Sequence[HistoryEvent]) -> tuple[str, str]:
     if step.why.startswith("stonith test on "):
         return f"a fencing test was run on {step.why.split()[3]}", ""
     return FENCING_REASONS.get(step.why, step.why or "its state was unknown"), ""
+
+
+def find_episode_at(episodes: Sequence[Episode], at_ms: int, now_ms: int) -> Episode | None:
+    """Return the episode that was under way at about that time; one with a fault is preferred."""
+
+    def distance_ms(episode: Episode) -> int:
+        ended_ms = episode.ended_ms or (episode.began_ms if episode.is_cut else now_ms)
+        return max(0, episode.began_ms - at_ms, at_ms - ended_ms)
+
+    def rank(episode: Episode) -> tuple[bool, int, int]:
+        has_fault = any(cause.kind in FAULT_KINDS for cause in episode.causes)
+        return not has_fault, distance_ms(episode), -episode.began_ms
+
+    return min((each for each in episodes if distance_ms(each) <= NEAR_MS), key=rank, default=None)
 
 
 def with_later_ends(named: Sequence[tuple[str, Episode]]) -> list[Episode]:

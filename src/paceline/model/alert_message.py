@@ -14,8 +14,15 @@ class AlertMessage(Struct, frozen=True, kw_only=True):
     lines: tuple[str, ...]
     severity: str = "critical"
     """Or `warning`, for lost redundancy."""
+    link: str = ""
+    """Its page in the web UI. It is only the `#fragment` until the sender adds the address."""
 
     @property
     def text(self) -> str:
         """All of it, for people."""
-        return "\n".join((self.title, *self.lines))
+        return "\n".join((self.title, *self.body))
+
+    @property
+    def body(self) -> tuple[str, ...]:
+        """The lines below the title, with the link."""
+        return (*self.lines, f"Details: {self.link}") if self.link else self.lines

@@ -20,6 +20,7 @@ from urllib.error import URLError
 from urllib.parse import urlsplit
 
 import msgspec
+from msgspec.structs import replace
 
 from paceline.cib.features.builtin_alerts import MAIL, Receiver
 from paceline.display.alerts.forms import plain_message, post_of
@@ -28,6 +29,7 @@ from paceline.model.masking import Secrets
 from paceline.model.numbers import clamped_int
 from paceline.model.secret_names import secret_values, webhook_secrets
 from paceline.ports.alerts import EXIT_REFUSED, Refused, refused
+from paceline.ports.peers import PORT
 
 SILENCE_S_MAX = 15
 SMTP_PERMANENT = 500
@@ -37,6 +39,9 @@ PASSING_STATUSES = (408, 409, 423, 425, 429)
 
 def deliver(receiver: Receiver, message: AlertMessage) -> str:
     """Return why the message was not taken; "" where it was."""
+    if message.link:
+        address = receiver.options.get("web-ui") or f"https://{message.node}:{PORT}"
+        message = replace(message, link=f"{address.rstrip('/')}/{message.link}")
     is_mail = receiver.path == MAIL
     host = "{}:{}".format(*receiver.server) if is_mail else urlsplit(receiver.url).netloc
     try:
@@ -77,7 +82,7 @@ def _mail(receiver: Receiver, message: AlertMessage, trust: ssl.SSLContext) -> N
     mail["Date"] = formatdate(localtime=True)
     mail["Message-ID"] = make_msgid(domain=own)
     mail["Auto-Submitted"] = "auto-generated"
-    mail.set_content("\n".join(message.lines), cte="quoted-printable")
+    mail.set_content("\n".join(message.body), cte="quoted-printable")
     # Strict servers refuse a short name; without a name smtplib greets with the address.
     name = own if "." in own else None
     if receiver.tls == "implicit":

@@ -15,8 +15,8 @@ MAIL, WEBHOOK = "paceline:mail", "paceline:webhook"
 URL = "secret-url"
 """A webhook's address is its password: by this name a report masks it."""
 OPTIONS: Mapping[str, tuple[str, ...]] = {
-    MAIL: ("ca-file", "from", "password", "quiet", "server", "tls", "user"),
-    WEBHOOK: ("ca-file", "format", "key", "proxy", "quiet", URL),
+    MAIL: ("ca-file", "from", "password", "quiet", "server", "tls", "user", "web-ui"),
+    WEBHOOK: ("ca-file", "format", "key", "proxy", "quiet", URL, "web-ui"),
 }
 CHOICES = {
     "format": ("discord", "json", "opsgenie", "pagerduty", "slack", "teams", "text"),
@@ -36,6 +36,7 @@ JIRA_OPERATIONS = "api.atlassian.com/jsm/ops/integration/"
 """Opsgenie's successor, which takes the same calls; its host serves other products too."""
 SMTP_PORT, SMTPS_PORT = 25, 465
 _ADDRESS = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]+(@[\w.-]+)?", re.ASCII)
+_WEB_UI = re.compile(r"https://([\w.-]+|\[[\da-fA-F:]+\])(:\d{1,5})?/?", re.ASCII)
 _VISIBLE = re.compile("[!-~]*")
 
 
@@ -135,6 +136,8 @@ def find_fault(receiver: Receiver) -> str:
         _ = receiver.quiet_ms
     except ValueError:
         return f"'{options['quiet']}' is not a valid quiet value, use a time such as 90s or 2min"
+    if "web-ui" in options and not _WEB_UI.fullmatch(options["web-ui"]):
+        return "web-ui must have the form https://HOST[:PORT]"
     return _mail_fault(receiver) if receiver.path == MAIL else _webhook_fault(receiver)
 
 

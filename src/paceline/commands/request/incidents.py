@@ -4,13 +4,17 @@ from collections.abc import Iterator, Sequence
 
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.history import Source, is_within, sources
-from paceline.history.lookup import with_later_ends
+from paceline.display.history import time_text
+from paceline.history.lookup import find_episode_at, with_later_ends
+from paceline.model.errors import refusal
 from paceline.model.history import Episode, Span
 
 COMINGS = ("began", "node-joined", "quorum-gained")
 """Causes at the very edge of the time that a node has."""
 CLOCK_SKEW_MS = 60_000
 """Another node's record of the same incident is looked for from this much earlier."""
+EPISODE_MS_MAX = 3_600_000
+"""The episode of a time is looked for among those that began at most this long before it."""
 SEARCHED_MAX = 1000
 
 
@@ -35,6 +39,19 @@ def all_episodes(
     found = sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
     linked = with_later_ends([(source.name_of(each), each) for source, each in found])
     return [(source, each) for (source, _), each in zip(found, linked, strict=True)]
+
+
+def get_episode_at(request: Request, ports: Ports, at_ms: int) -> tuple[Source, Episode]:
+    """Return the episode of a time, with its steps. Unlike a number, a time is valid on any node.
+
+    Raises InvalidRequestError.
+    """
+    heads = all_episodes(request, ports, since_ms=max(0, at_ms - EPISODE_MS_MAX))
+    found = find_episode_at([head for _, head in heads], at_ms, ports.now_ms())
+    for source, head in heads:
+        if head is found and (whole := source.past.episode(head.number)):
+            return source, whole
+    raise refusal("no-such-episode", f"the history has no incident at {time_text(at_ms)}")
 
 
 def whole_episode(

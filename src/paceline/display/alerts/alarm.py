@@ -16,12 +16,13 @@ from paceline.display.alerts.troubles import Troubles, critical_of, warnings_of
 from paceline.display.alerts.wording import (
     LINES_MAX,
     downtime_text,
+    link_to,
     message_of,
     problem_lines,
     seconds_text,
     some,
 )
-from paceline.display.problems import problem_line
+from paceline.display.problems import down_since_ms, problem_line
 from paceline.model.alert_message import AlertMessage
 from paceline.model.problem import Impact, Kind, Problem, ServiceState, Severity, flattened
 
@@ -44,7 +45,8 @@ class _Incident:
     `began_ms`, `troubled_ms` and `told_ms` are monotonic; dates are by the looks' clock.
     """
 
-    def __init__(self, now_ms: int, date_ms: int) -> None:
+    def __init__(self, now_ms: int, date_ms: int, fault_date_ms: int) -> None:
+        self._fault_date_ms = fault_date_ms or date_ms
         self.began_ms = self.troubled_ms = self.down_ms = now_ms
         self.seen_date_ms = self.first_date_ms = self.last_date_ms = date_ms
         self.told_ms: int | None = None
@@ -99,6 +101,10 @@ class _Incident:
             *(each for each in self.problems.values() if each.subject.name in failed),
         ]
         return min(suspects, key=lambda each: each.code == "service-down", default=None)
+
+    def link(self, problems: Iterable[Problem]) -> str:
+        """Return the page of the first of these problems, and of this incident."""
+        return link_to(next((each.id for each in problems), ""), self._fault_date_ms)
 
     def length_ms(self) -> int:
         """Return the time from the first fault to the end of the last problem or outage."""
@@ -165,9 +171,13 @@ class Alarm:
         known, self._on_record = self._on_record, frozenset(look.mishaps)
         new = {k: text for k, text in look.mishaps.items() if known is not None and k not in known}
         critical = critical_of(look.problems)
-        if self._incident is None and not (new or critical):
-            return None
-        incident = self._incident = self._incident or _Incident(now_ms, look.time_ms)
+        if self._incident is None:
+            if not (new or critical):
+                return None
+            # Without a new mishap, the problem may be much older than this look.
+            since_ms = 0 if new else down_since_ms(critical[0]) or critical[0].since_ms
+            self._incident = _Incident(now_ms, look.time_ms, since_ms)
+        incident = self._incident
         incident.story = dict([*(incident.story | new).items()][-LINES_MAX:])
         incident.measure(look, critical, now_ms)
         if new or critical or look.is_busy:
@@ -207,7 +217,7 @@ def _raise(
         title = f"UPDATE: up again: {downtime_text(incident.downtimes_ms())}. Not resolved: {first}"
     incident.told_ms, incident.owes_update = now_ms, is_down
     incident.told |= facts - {"down again"}
-    return message_of(look, title, lines, is_over=False)
+    return message_of(look, title, lines, link=incident.link(shown), is_over=False)
 
 
 def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
@@ -233,4 +243,5 @@ def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
         *(("Not resolved:", *problem_lines(remaining, look.time_ms)) if remaining else ()),
         "For the timeline, run: paceline history",
     ]
-    return message_of(look, title, lines, is_over=True)
+    link = incident.link(incident.problems.values())
+    return message_of(look, title, lines, link=link, is_over=True)

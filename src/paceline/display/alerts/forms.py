@@ -24,6 +24,7 @@ TEXT_BYTES_MAX = 3900
 """ntfy refuses 4096 bytes and more, and Google Chat and Rocket.Chat take little more."""
 DISCORD_NO_PREVIEWS = 1 << 2
 """The message flag SUPPRESS_EMBEDS."""
+LINK_TITLE = "Open in the web UI"
 GOOGLE_CHAT = "chat.googleapis.com"
 _DISCORD_MARKUP = re.compile(r"[\\*_~`|\[\]<>#]|^-", re.MULTILINE)
 _MENTION = re.compile(r"(?<![^\W_])@(?=\w)")
@@ -81,14 +82,22 @@ def _slack_body(text: str, url: str) -> JsonRecord:
     return {"text": text, "mrkdwn": False}
 
 
+def _discord_text(message: AlertMessage) -> str:
+    """Return the text with its markup escaped. That would break the link, so it is added after."""
+    link = message.link and f"\n<{message.link}>"
+    text = _DISCORD_MARKUP.sub(r"\\\g<0>", replace(message, link="").text)
+    return text[: DISCORD_TEXT_MAX - len(link)] + link
+
+
 def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
     """Return the JSON. Text from agents and the configuration must not be rendered as markup."""
+    links = [message.link] if message.link else []
     match receiver.format:
         case "slack":
             return _slack_body(message.text, receiver.address)
         case "discord":
             return {
-                "content": _DISCORD_MARKUP.sub(r"\\\g<0>", message.text)[:DISCORD_TEXT_MAX],
+                "content": _discord_text(message),
                 "allowed_mentions": {"parse": []},
                 "flags": DISCORD_NO_PREVIEWS,
             }
@@ -98,7 +107,10 @@ def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
                 {"type": "RichTextBlock", "inlines": [{"type": "TextRun", "text": line}]}
                 for line in (message.title, *message.lines)
             ]
-            card = {"type": "AdaptiveCard", "version": "1.2", "body": blocks}
+            actions: Json = [
+                {"type": "Action.OpenUrl", "title": LINK_TITLE, "url": each} for each in links
+            ]
+            card = {"type": "AdaptiveCard", "version": "1.2", "body": blocks, "actions": actions}
             kind = "application/vnd.microsoft.card.adaptive"
             return {"type": "message", "attachments": [{"contentType": kind, "content": card}]}
         case "pagerduty":
@@ -106,6 +118,7 @@ def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
                 "routing_key": receiver.options.get("key", ""),
                 "dedup_key": message.key,
                 "event_action": "resolve" if message.is_over else "trigger",
+                "links": [{"href": each, "text": LINK_TITLE} for each in links],
                 "payload": {
                     "summary": message.title[:PAGERDUTY_TITLE_MAX],
                     "source": message.node,
@@ -132,4 +145,5 @@ def _body(receiver: Receiver, message: AlertMessage) -> JsonRecord:
                 "title": message.title,
                 "lines": message.lines,
                 "text": message.text,
+                "url": message.link,
             }

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from paceline.display.alerts.alarm import AGAIN_MS
 from paceline.display.alerts.troubles import Troubles, warnings_of
-from paceline.display.alerts.wording import message_of, problem_lines, seconds_text
+from paceline.display.alerts.wording import link_to, message_of, problem_lines, seconds_text
 from paceline.display.dates import date_text
 from paceline.model.alert_message import AlertMessage
 from paceline.model.problem import Problem, flattened
@@ -98,7 +98,8 @@ class RedundancyAlarm:
                 self._told_ms[each.id] = now_ms
                 if look.is_sender:
                     title, lines = f"WARNING: {each.title}", problem_lines((each,), look.time_ms)
-                    yield message_of(look, title, lines, is_over=False, warning=each.id)
+                    link = link_to(each.id)
+                    yield message_of(look, title, lines, link=link, is_over=False, warning=each.id)
 
 
 def _end(look: Troubles, warning: _Warning, now: Problem | None) -> AlertMessage:
@@ -107,4 +108,6 @@ def _end(look: Troubles, warning: _Warning, now: Problem | None) -> AlertMessage
     if now is not None and (one := now.acknowledged):
         title = f"ACKNOWLEDGED: {problem.title}"
         lines = [f"By {one.user}, until {date_text(one.until_ms)}: {one.note}"]
-    return message_of(look, title, lines, is_over=True, warning=problem.id)
+    return message_of(
+        look, title, lines, link=link_to(problem.id), is_over=True, warning=problem.id
+    )

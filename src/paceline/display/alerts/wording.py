@@ -1,6 +1,7 @@
 """The text of alert messages."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from urllib.parse import quote
 
 from paceline.display.alerts.troubles import Troubles
 from paceline.display.dates import date_text
@@ -56,8 +57,17 @@ def downtime_text(down_ms: dict[str, int]) -> str:
     return f"{names} {'was down for' if len(down_ms) == 1 else 'were down for up to'} {longest}"
 
 
+def link_to(problem_id: str, at_ms: int = 0) -> str:
+    """Return the web UI's page of a problem. `at_ms` leads to its incident, also once it is over.
+
+    Chats take nothing in the result for markup or a mention.
+    """
+    page = f"#problem/{quote(problem_id, safe=':')}" if problem_id else "#episode"
+    return f"{page}?at={at_ms // 1000}" if at_ms else page
+
+
 def message_of(
-    look: Troubles, title: str, lines: Iterable[str], *, is_over: bool, warning: str = ""
+    look: Troubles, title: str, lines: Iterable[str], *, link: str, is_over: bool, warning: str = ""
 ) -> AlertMessage:
     """Return a message about the cluster's critical incident, or about the warning with this id.
 
@@ -73,4 +83,5 @@ def message_of(
         title=f"[{look.cluster}] {title[:LINE_LENGTH_MAX]}",
         lines=(*(line[:LINE_LENGTH_MAX] for line in lines), seen),
         severity=Severity.WARNING.value if warning else "critical",
+        link=link,
     )
