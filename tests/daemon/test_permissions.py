@@ -82,6 +82,13 @@ def test_reader_gets_what_he_may_read() -> None:
     assert readable_by("nobody-here", CIB).configuration is None
 
 
+def test_user_without_any_write_permission_is_read_only() -> None:
+    assert not readable_by("ann", CIB).is_read_only
+    running = CIB.replace(b'kind="write"', b'kind="read"')
+    assert readable_by("ann", running).is_read_only
+    assert not readable_by("ann", running.replace(b'"true"', b'"false"')).is_read_only
+
+
 def test_every_request_says_what_right_it_needs() -> None:
     assert set(RIGHTS) == set(get_args(Ask))
 

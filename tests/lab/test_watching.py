@@ -81,7 +81,7 @@ def column(node: str) -> str:
 
 def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
     """Open a thing, choose an action, read what would follow, do it; return its command."""
-    page.click(f"#picture [data-name={thing}]")
+    page.click(f"#picture a[href$='/{thing}']")
     page.click("#detail button", f"^{action}")
     page.sees("#foreseen", f"Preview: nothing has been changed yet.*{foreseen}")
     page.picture(f"action-{action}")
@@ -89,7 +89,7 @@ def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
     page.click("#confirm")
     page.sees("#foreseen", "^Done")
     page.click("#cancel")
-    page.click("#detail button", "Close")
+    page.click("#sections a", "Overview")
     return command
 
 
@@ -138,10 +138,10 @@ def confirm(top: Terminal) -> None:
 @pytest.mark.long
 def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     page.picture("well")
-    page.click(f"{column('worker2')} h3 button")
+    page.click(f"{column('worker2')} h3 a")
     page.sees("#detail", r"IF WORKER2 FAILED NOW.*Fence.*worker2.*Move\s+Web")
     page.picture("if-it-died")
-    page.click("#detail button", "Close")
+    page.click("#sections a", "Overview")
     shop.break_power("worker2")
     shop.crash("worker2")
     page.sees(
@@ -201,11 +201,11 @@ def test_agents_words_are_shown_and_stay_text(shop: Lab, page: Browser) -> None:
     run(shop, f"pcs resource create Odd ocf:heartbeat:IPaddr2 'ip={HOSTILE}' passwd=hush --force")
     page.sees("#picture", f"Odd is DOWN.*{re.escape(HOSTILE)}.*pcs resource update Odd")
     page.picture("failed")
-    page.click(".concern button", "^Odd")
+    page.click(".concern a", "^Odd")
     shown = page.sees("#detail", f"OPERATIONS.*Odd on worker.*SETTINGS.*{re.escape(HOSTILE)}")
     page.picture("resource")
     assert "hush" not in shown
-    assert page.value("document.querySelectorAll('#picture img, dialog img').length") == 0
+    assert page.value("document.querySelectorAll('#view img').length") == 0
     run(shop, "pcs resource delete Odd")
     page.sees("#detail", "there is no resource 'Odd'")
 
@@ -218,39 +218,13 @@ def test_page_works_by_keyboard_and_names_all_for_a_screen_reader(page: Browser)
             break
     nodes = page.call("Accessibility.getFullAXTree")["nodes"]
     told = [(n["role"]["value"], n["name"]["value"]) for n in nodes if not n["ignored"]]
-    assert ("button", "OK Web Dummy started") in told
+    assert ("link", "OK Web Dummy started") in told
     assert {"main", "status", "heading"} <= {role for role, _ in told}
     assert all(name for role, name in told if role in ("button", "image", "link", "region"))
     page.press("Enter")
     page.sees("#detail", "Web is started on worker2 and will stay there")
-    page.press("Escape")
-    page.wait("document.activeElement.dataset.name === 'Web'")
-
-
-@pytest.mark.long
-def test_page_has_links_and_folds_and_searches_many_resources(shop: Lab, page: Browser) -> None:
-    page.click("#nodes [data-name=Web]")
-    page.wait("location.hash === '#resource/Web'")
     page.value("history.back()")
-    page.wait("!document.getElementById('detail').open")
-    page.value("location.hash = '#node/worker2'")
-    page.sees("#detail", "IF WORKER2 FAILED NOW")
-    members = "".join(
-        f'<primitive id="part{n}" class="ocf" provider="heartbeat" type="Dummy"/>'
-        for n in range(25)
-    )
-    stopped = '<nvpair id="Many-t" name="target-role" value="Stopped"/>'
-    group = f'<group id="Many"><meta_attributes id="m">{stopped}</meta_attributes>{members}</group>'
-    run(shop, f"cibadmin -C -o resources -X '{group}' && pcs node standby worker1")
-    page.sees("#verdict", "worker1 is in standby")
-    page.value("location.hash = '#problem/node-standby:worker1'")
-    page.wait("document.activeElement.dataset.problem === 'node-standby:worker1'")
-    assert "part24" not in page.sees("#inactive", "Many.*25 resources")
-    search = "(s => { s.value = '%s'; s.dispatchEvent(new Event('input')) })(window.search)"
-    page.value(search % "PART24")
-    assert "part23" not in page.sees("#inactive", "part24")
-    page.value(search % "")
-    run(shop, "pcs node unstandby worker1 && pcs resource delete Many")
+    page.wait("document.activeElement.dataset.name === 'Web'")
 
 
 @pytest.mark.long
@@ -263,9 +237,7 @@ def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
     page.picture("sign-in")
     page.sign_in("reader", "words")
     page.click("#nodes [data-name=Web]")
-    page.click("#detail button", "^Stop")
-    page.sees("#foreseen", "'reader' has no permission")
-    assert "Stopped" not in run(shop, "pcs resource config Web")
+    assert "Stop" not in page.sees("#detail", "will stay there")
     run(shop, "useradd -G haclient viewer && pcs acl role create v read xpath /cib/status")
     shown = run(shop, "pcs acl user create viewer v && su viewer -c 'pcs overview; pcs status'")
     assert "may not read the whole" in shown and "No stonith devices" not in shown

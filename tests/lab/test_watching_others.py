@@ -51,8 +51,7 @@ def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
             "#detail", f"fence {lost}.*start VirtualIP on {left}.*REASONS.*It must leave {lost}"
         )
         page.picture("episode")
-        page.press("Escape")
-        page.click("#happenings summary")
+        page.click("#sections a", "History")
         page.sees(".happening", "WebService failed to start")
         # Of its own power cut this node knows from the other.
         page.click(".happening", f"{left} was lost.*WebService")

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from paceline.cib.access.masking import find_secrets, mask_document
 from paceline.cib.tree import parse_cib
@@ -13,7 +14,8 @@ from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.history import get_episode
+from paceline.commands.request.history import get_episode, read_time_ms
+from paceline.commands.request.incidents import get_episode_at
 from paceline.commands.request.output_format import JSON, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.display.overview import text
@@ -54,7 +56,7 @@ RecordT = TypeVar("RecordT")
 def overview(request: Request, ports: Ports) -> Outcome:
     """Show the first look, or the closer look at one thing."""
     if request.arguments:
-        detail = _detail(request.arguments, ports)
+        detail = _detail(request, ports)
         return _show(request, detail, text.detail_lines(detail, WIDTH))
     try:
         read = ports.cib.read()
@@ -89,7 +91,8 @@ def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
         )
     known = gather(ports, read)
     now = known.situation or situation_without_reasons(known.snapshot, known.view)
-    return now, with_past(overview_of(now, find_problems(known)), known.episodes)
+    found = with_past(overview_of(now, find_problems(known)), known.episodes)
+    return now, replace(found, is_read_only=read.is_read_only)
 
 
 def _from_history(
@@ -123,12 +126,13 @@ def _not_running(ports: Ports) -> Overview:
     return overview_without_cluster(node, f"the cluster is not running on {node}", why, start)
 
 
-def _detail(words: Sequence[str], ports: Ports) -> Detail:
+def _detail(request: Request, ports: Ports) -> Detail:
+    words = request.arguments
     kind, name = words[0], words[-1]
     if kind not in tuple(Kind) or len(words) != (1 if kind == Kind.CLUSTER else 2):
         raise UsageError()
     if kind == Kind.EPISODE:
-        return _current_secrets(ports).mask_record(_episode(name, ports))
+        return _current_secrets(ports).mask_record(_episode(request, name, ports))
     read = ports.cib.read()
     secrets = _secrets_of(read)
     return secrets.mask_record(_present_detail(kind, name, read, secrets, ports))
@@ -169,16 +173,19 @@ def _newest_events(past: HistoryStore) -> Sequence[HistoryEvent]:
     return past.events(after=max(0, past.newest_event() - RECORDS_MAX))
 
 
-def _episode(name: str, ports: Ports) -> Detail:
+def _episode(request: Request, name: str, ports: Ports) -> Detail:
     if not ports.cib.is_live:
         raise UsageError("Cannot use '-f' to show an incident: a file has no history")
-    source, episode = get_episode(ports, name)
+    if name.startswith("@"):
+        source, episode = get_episode_at(request, ports, read_time_ms(name, ports.now_ms()))
+    else:
+        source, episode = get_episode(ports, name)
     decided_on = [
         situation_of(cluster_of(CibSnapshot(then.configuration, "", then.status), ports.now_ms()))
         for then in (source.past.decided_on(each.moment) for each in main_decisions(episode))
         if then is not None
     ]
-    return episode_detail(episode, decided_on, ports.now_ms())
+    return episode_detail(source.name_of(episode), episode, decided_on, ports.now_ms())
 
 
 def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
@@ -255,7 +262,8 @@ COMMANDS = (
         help="Show whether the cluster is healthy. For each problem, show its cause, when it "
         "began, and the command that fixes it.",
         details="For one resource or node, show the reasons for its state, its last operations "
-        "and its settings; for a node, also what would happen if it failed. 'paceline top' and "
+        "and its settings; for a node, also what would happen if it failed. In place of an "
+        "episode's number, @SECONDS (since 1970) names the one at that time. 'paceline top' and "
         "the web UI at https://NODE:2224/ show the same information live.",
     ),
     Command(

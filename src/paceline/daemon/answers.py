@@ -355,6 +355,8 @@ class Answerer:
             parts["configuration"] = shown.configuration.decode()
             if shown.is_partial:
                 parts["is_partial"] = True
+            if shown.is_read_only:
+                parts["is_read_only"] = True
         if Part.STATUS in ask.parts and shown.status is not None:
             is_blocked = self._is_engine_blocked()
             status = replace(shown.status, is_engine_blocked=is_blocked, reports=reports)

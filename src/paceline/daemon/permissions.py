@@ -98,6 +98,8 @@ class Readable:
     status: ClusterStatus | None
     is_partial: bool = False
     """Something is hidden that the scheduler decides by."""
+    is_read_only: bool = False
+    """None of the user's permissions allows a change."""
 
     @property
     def has_status(self) -> bool:
@@ -122,11 +124,13 @@ def readable_by(user: str, running: bytes, status: ClusterStatus = _NO_STATUS) -
         return Readable(configuration=running, status=status)
     permissions = permissions_for(root, _caller(user))
     shown, seen = View(root, permissions).readable(), readable_status(root, status, permissions)
-    if shown is None:
-        nothing = None if seen is None else NOTHING_CONFIGURED
-        return Readable(configuration=nothing, status=seen, is_partial=True)
-    is_partial = _scheduled_size(shown) < _scheduled_size(root)
-    return Readable(configuration=serialize(shown), status=seen, is_partial=is_partial)
+    nothing = None if seen is None else NOTHING_CONFIGURED
+    return Readable(
+        configuration=nothing if shown is None else serialize(shown),
+        status=seen,
+        is_partial=shown is None or _scheduled_size(shown) < _scheduled_size(root),
+        is_read_only=all(each.access is not Access.WRITE for each in permissions),
+    )
 
 
 def _scheduled_size(root: Element) -> int:

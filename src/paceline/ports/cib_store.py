@@ -31,6 +31,8 @@ class CibSnapshot(NamedTuple):
     """The document has a change that is not yet durable."""
     is_partial: bool = False
     """ACLs hide from the user some of what the scheduler decides by."""
+    is_read_only: bool = False
+    """ACLs allow the user no change at all."""
 
 
 class PushOutcome(NamedTuple):

@@ -67,6 +67,7 @@ class StateAnswer(DaemonAnswer):
         self.configuration = self._text("configuration").encode()
         self.is_pending = record.get("is_pending") is True
         self.is_partial = record.get("is_partial") is True
+        self.is_read_only = record.get("is_read_only") is True
         self.status = self._mapping("status")
 
     @property

@@ -78,6 +78,7 @@ class LiveCib:
             status=_read_status(answer.status),
             is_pending=answer.is_pending,
             is_partial=answer.is_partial,
+            is_read_only=answer.is_read_only,
         )
 
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:

@@ -156,6 +156,8 @@ def _row(node: str, entry: HistoryEntry) -> Row:
         what=f"{task_text(entry)} {entry.resource} on {node}: {result}",
         took_ms=entry.exec_ms,
         said=entry.exit_reason,
+        resource=base_name(entry.resource),
+        node=node,
     )
 
 

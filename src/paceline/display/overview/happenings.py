@@ -18,6 +18,7 @@ from paceline.display.overview.records import (
 from paceline.display.overview.situation import Situation
 from paceline.display.reasons.explanation import short_reason, why_text
 from paceline.model.history import FAULT_KINDS, Episode, HistoryEvent, Step
+from paceline.model.identifiers import base_name
 
 HAPPENINGS_MAX = 10
 DECISIONS_MAX = 3
@@ -50,6 +51,7 @@ def with_events(detail: Detail, events: Sequence[HistoryEvent]) -> Detail:
             level=Level.BROKEN if each.kind in FAULT_KINDS else Level.OFF,
             what=each.text,
             said=f"because {each.cause}" if each.cause else "",
+            incident=str(each.episode or ""),
         )
         for each in reversed(events[-HAPPENINGS_MAX:])
     )
@@ -65,9 +67,11 @@ def main_decisions(episode: Episode) -> list[Step]:
     return [each for each in decisions if each in chosen]
 
 
-def episode_detail(episode: Episode, decided_on: Sequence[Situation], now_ms: int) -> Detail:
+def episode_detail(
+    name: str, episode: Episode, decided_on: Sequence[Situation], now_ms: int
+) -> Detail:
     """Return an episode's steps, and the reasons that its decisions had."""
-    told = happening_of("", episode)
+    told = happening_of(name, episode)
 
     def row(began_ms: int, ended_ms: int, level: Level, what: str) -> Row:
         end_ms = ended_ms or (now_ms if told.level is Level.BUSY else episode.ended_ms)
@@ -76,7 +80,8 @@ def episode_detail(episode: Episode, decided_on: Sequence[Situation], now_ms: in
     rows = []
     for step in telling_steps(episode.steps):
         level = Level.BROKEN if step.problem else Level.WELL if step.ended_ms else told.level
-        rows.append(row(step.began_ms, step.ended_ms, level, step_text(step, episode)))
+        done = row(step.began_ms, step.ended_ms, level, step_text(step, episode))
+        rows.append(replace(done, resource=base_name(step.resource), node=step.node))
     outages = (each for each in episode.outages[-ROWS_MAX:] if each.began_ms >= episode.began_ms)
     rows += [
         row(each.began_ms, each.ended_ms, Level.WARNING, outage_text(each)) for each in outages
@@ -96,4 +101,5 @@ def episode_detail(episode: Episode, decided_on: Sequence[Situation], now_ms: in
             Section(title="Timeline", form=Form.SCALE, rows=tuple(rows)),
             Section(title="Reasons at the time", lines=why),
         ),
+        incident=name,
     )

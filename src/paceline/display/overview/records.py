@@ -117,7 +117,10 @@ class History(Struct, frozen=True):
 
 
 class Overview(Struct, frozen=True, kw_only=True):
-    """The first look, as `node` sees it. Concerns come worst first, happenings newest first."""
+    """The first look, as `node` sees it. Concerns come worst first, happenings newest first.
+
+    `is_read_only` says that ACLs allow the user no change.
+    """
 
     cluster: str
     node: str
@@ -128,16 +131,23 @@ class Overview(Struct, frozen=True, kw_only=True):
     columns: tuple[Column, ...] = ()
     inactive: tuple[Item, ...] = ()
     happenings: tuple[Happening, ...] = ()
+    is_read_only: bool = False
 
 
 class Row(Struct, frozen=True, kw_only=True):
-    """Something that was done; `said` are an agent's own words, or the cause."""
+    """Something that was done; `said` are an agent's own words, or the cause.
+
+    An agent's operation has a `resource` and a `node`, and an event the `incident` it is part of.
+    """
 
     time_ms: int
     level: Level
     what: str
     took_ms: int = 0
     said: str = ""
+    resource: str = ""
+    node: str = ""
+    incident: str = ""
 
 
 class Form(StrEnum):
@@ -159,13 +169,14 @@ class Section(Struct, frozen=True, kw_only=True):
 
 
 class Detail(Struct, frozen=True, kw_only=True):
-    """The closer look at one thing."""
+    """The closer look at one thing. Of an episode, `incident` is its name in the history."""
 
     title: str
     state: str
     level: Level
     sections: tuple[Section, ...]
     offers: tuple[Offer, ...] = ()
+    incident: str = ""
 
 
 class Neighbour(Struct, frozen=True, kw_only=True):

@@ -2,29 +2,33 @@
 
 import { byId } from "./core/dom.js";
 import { showFreshness } from "./core/freshness.js";
-import { follow } from "./core/live.js";
+import { follow, live } from "./core/live.js";
 import { startNavigation } from "./core/navigation.js";
 import { mayChange, session } from "./core/node.js";
-import { address, loadView, startRouter } from "./core/router.js";
+import { address, loadView, openView, startRouter } from "./core/router.js";
 import { signedIn, signOut } from "./core/sign-in.js";
 
 const FRESHNESS_MS = 250;
 
 await signedIn();
 byId("inside").hidden = false;
-byId("user").textContent = session()?.user ?? "";
 byId("sign-out").addEventListener("click", signOut);
 startNavigation();
 
 // The view is fetched while the node computes the first overview, and opened after that.
 loadView(address().kind);
-let isStarted = false;
+/** @type {boolean | null} */
+let couldChange = null;
+/** @type {Promise<void> | undefined} */
+let pendingBar;
 follow(() => {
-  if (!isStarted) {
-    startRouter();
-    if (mayChange()) import("./change/bar.js").then((bar) => bar.startBar());
-  }
-  isStarted = true;
+  if (couldChange === null) startRouter();
+  else if (couldChange !== mayChange()) openView();
+  couldChange = mayChange();
+  if (couldChange) pendingBar ??= import("./change/bar.js").then((bar) => bar.startBar());
+  byId("pending").hidden = !couldChange;
+  byId("user").textContent =
+    `${session()?.user}${live.overview && !couldChange ? " (read-only)" : ""}`;
   showFreshness();
 });
 showFreshness();

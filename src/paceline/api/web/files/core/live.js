@@ -1,6 +1,6 @@
 // Follows the cluster: the node answers at each change, and otherwise confirms the overview every second.
 
-import { ask, pause, SIGNED_OUT } from "./node.js";
+import { ask, oneAtATime, pause, SIGNED_OUT, setWriteRights } from "./node.js";
 import { leave } from "./sign-in.js";
 import { setNodeTime } from "./time.js";
 
@@ -25,6 +25,27 @@ export function onOverview(listener, signal) {
   call();
 }
 
+/**
+ * Return a function that runs `work`, for a view that reads again when the cluster changes. It
+ * waits while the tab is hidden, and rests as long as the last run took: a failover needs the
+ * node's processors more.
+ * @param {() => Promise<unknown>} work
+ * @param {AbortSignal} signal
+ */
+export function sparingly(work, signal) {
+  return oneAtATime(async () => {
+    if (document.hidden) {
+      await new Promise((done) =>
+        document.addEventListener("visibilitychange", done, { once: true }),
+      );
+    }
+    if (signal.aborted) return;
+    const beganMs = performance.now();
+    await work();
+    await pause(performance.now() - beganMs);
+  });
+}
+
 /** @param {() => void} onAnswer Called after each request, also after a failed one. */
 export async function follow(onAnswer) {
   live.confirmedMs = Date.now();
@@ -41,6 +62,7 @@ export async function follow(onAnswer) {
       setNodeTime(answer.now_ms);
       if (told) {
         live.overview = told.record;
+        setWriteRights(!told.record.is_read_only);
         events.dispatchEvent(new Event("change"));
       }
     }

@@ -20,9 +20,16 @@ export function keepSession(value) {
   localStorage.setItem(KEY, JSON.stringify(value));
 }
 
+let hasWriteRights = false;
+
+/** @param {boolean} value Whether ACLs allow the user any change. Each overview says so. */
+export function setWriteRights(value) {
+  hasWriteRights = value;
+}
+
 /** Say whether to show the controls that change something. The server checks again. */
 export function mayChange() {
-  return Boolean(session()?.may_act);
+  return hasWriteRights && Boolean(session()?.may_act);
 }
 
 /**

@@ -66,11 +66,23 @@
  * @property {Column[]} columns
  * @property {Item[]} inactive
  * @property {Happening[]} happenings
+ * @property {boolean} is_read_only ACLs allow the user no change.
  */
 
-/** @typedef {{time_ms: number, level: Level, what: string, took_ms: number, said: string}} Row */
+/**
+ * @typedef {object} Row An operation (with `resource` and `node`) or an event (with `incident`).
+ * @property {number} time_ms
+ * @property {number} took_ms
+ * @property {Level} level
+ * @property {string} what
+ * @property {string} said
+ * @property {string} resource
+ * @property {string} node
+ * @property {string} incident
+ */
+
 /** @typedef {{title: string, form: "prose" | "listing" | "rows" | "scale", lines: string[], rows: Row[]}} Section */
-/** @typedef {{title: string, state: string, level: Level, sections: Section[], offers: Offer[]}} Detail */
+/** @typedef {{title: string, state: string, level: Level, sections: Section[], offers: Offer[], incident: string}} Detail */
 /** @typedef {{address: string, port: number, overview: Overview}} Neighbour */
 
 export {};

@@ -59,5 +59,5 @@ export const ROUTES = {
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
   changes: { module: "change/review.js", section: "Configure" },
-  episode: { module: "status/detail.js", section: "History" },
+  episode: { module: "status/incident.js", section: "History" },
 };

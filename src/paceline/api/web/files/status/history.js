@@ -1,8 +1,8 @@
 // `#history`: the incidents that any member has recorded, newest first.
 
 import { make, show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
-import { ask, oneAtATime, pause, TOO_MANY } from "../core/node.js";
+import { onOverview, sparingly } from "../core/live.js";
+import { ask, pause, TOO_MANY } from "../core/node.js";
 import { failure, heading, loading } from "../core/parts.js";
 import { incidentRow, shortList } from "./lists.js";
 
@@ -46,17 +46,19 @@ export function onHistory(listener, signal) {
     const newer = own?.filter((each) =>
       known.every((one) => one.name !== each.name && one.time_ms < each.time_ms),
     );
-    listener([...(newer ?? []), ...known]);
+    const updated = known.map((each) => own?.find((one) => one.name === each.name) ?? each);
+    listener([...(newer ?? []), ...updated]);
   }
-  const renew = oneAtATime(async () => {
-    if (signal.aborted) return;
+  const renew = sparingly(async () => {
     ofAll = await ask("history", {}, ANSWER_MS_MAX);
     if (!signal.aborted) call();
     if ([0, TOO_MANY].includes(ofAll.status)) renew();
     await pause(RETRY_MS);
-  });
+  }, signal);
   onOverview(({ happenings }) => {
-    if (JSON.stringify(happenings) !== JSON.stringify(own)) renew();
+    // During a failover the members are not asked: this node's own record is enough.
+    const isCalm = happenings[0]?.level !== "busy";
+    if (!own || (isCalm && JSON.stringify(happenings) !== JSON.stringify(own))) renew();
     own = happenings;
     call();
   }, signal);

@@ -1,15 +1,59 @@
 // The links from the status pages to the other views: editing, the graph, logs.
 
+import { make } from "../core/dom.js";
+import { live } from "../core/live.js";
+import { mayChange } from "../core/node.js";
+import { linkTo } from "../core/router.js";
+
 /** @import { Child } from "../core/dom.js" */
+/** @import { Row, Subject } from "../core/records.js" */
 
-/** @type {Record<string, () => Child>} */
-const OF_LISTS = {};
+/** @type {(label: string, ...target: Parameters<typeof linkTo>) => HTMLElement} */
+const button = (label, ...target) => make("a.button", { href: linkTo(...target) }, label);
 
-/** @type {Record<string, (name: string) => Child>} */
-const OF_PAGES = {};
+export const resourcesLinks = () =>
+  mayChange() && [
+    button("Add service", "add-service"),
+    button("Add resource", "create", "resource"),
+  ];
 
-/** @param {"resources" | "nodes"} list */
-export const listLinks = (list) => OF_LISTS[list]?.();
+export const nodesLinks = () => mayChange() && button("Add node", "add-node");
 
-/** @type {(kind: string, name: string) => Child} */
-export const pageLinks = (kind, name) => OF_PAGES[kind]?.(name);
+/** Return what a cluster without resources shows in their place. */
+export function firstSteps() {
+  const text = make("p", "This cluster has no resources yet.");
+  return make("div.card.empty", text, make("div.toolbar", resourcesLinks()));
+}
+
+/** @type {(subject: Subject) => Child} */
+export function pageLinks({ kind, name }) {
+  if (kind === "cluster") return button("Properties", "configure", "properties");
+  const editing = mayChange() && [
+    button("Edit", "edit", `${kind}/${name}`),
+    button("Add constraint", "create", "constraint", { [kind]: name }),
+  ];
+  const constraints = button("Constraints", "configure", "constraints", { q: name });
+  if (kind === "resource")
+    return [editing, constraints, button("Graph", "graph", name), button("Logs", "logs", name)];
+  const isMember = live.overview?.columns.some(
+    (each) => each.name === name && each.kind === "member",
+  );
+  return [
+    editing,
+    constraints,
+    mayChange() && isMember && button("Remove node", "remove-node", name),
+  ];
+}
+
+/** @type {(row: Row) => Child[]} */
+export function rowLinks({ incident, resource, node, time_ms: time, took_ms: took }) {
+  const logs = linkTo("logs", resource, {
+    node,
+    time: String(time || ""),
+    took: String(took || ""),
+  });
+  return [
+    incident && make("a", { href: linkTo("episode", incident) }, `incident ${incident}`),
+    resource && node && make("a", { href: logs }, "logs"),
+  ];
+}

@@ -6,7 +6,7 @@ import { heading, sign } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
 import { isTroubled, worstFirst } from "./catalog.js";
-import { listLinks } from "./links.js";
+import { nodesLinks } from "./links.js";
 import { counted, nameLink, shortList } from "./lists.js";
 
 /** @import { Column } from "../core/records.js" */
@@ -16,7 +16,7 @@ const ROWS_SHOWN = 32;
 /** @type {import("../core/router.js").Open} */
 export function open(place, _address, signal) {
   const list = make("div");
-  place.append(heading("Nodes", listLinks("nodes")), list);
+  place.append(heading("Nodes", nodesLinks()), list);
   onOverview(
     ({ columns, headline }) =>
       show(list, { columns, headline }, () =>

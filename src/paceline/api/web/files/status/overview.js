@@ -9,6 +9,7 @@ import { groupBy, isTroubled, worstFirst } from "./catalog.js";
 import { followClusters } from "./clusters.js";
 import { concern, concernLine, impact } from "./concern.js";
 import { onHistory } from "./history.js";
+import { firstSteps } from "./links.js";
 import { counted, failures, incidentRow, nameLink, shortList } from "./lists.js";
 import { roleOf } from "./nodes.js";
 
@@ -35,8 +36,8 @@ export function open(place, _address, signal) {
 
   onOverview(({ level, headline, facts, concerns, columns, inactive }) => {
     const first = concerns[0]?.title && !concerns[0].acknowledged ? concerns[0] : null;
-    const isLarge =
-      columns.reduce((sum, each) => sum + each.items.length, inactive.length) > SMALL_CLUSTER_MAX;
+    const count = columns.reduce((sum, each) => sum + each.items.length, inactive.length);
+    const isLarge = count > SMALL_CLUSTER_MAX;
     show(top, { level, headline, facts, first }, verdict);
     // Of many problems, only the worst is shown in full.
     show(problems, concerns.length > 0 && concerns, () =>
@@ -46,7 +47,10 @@ export function open(place, _address, signal) {
           : concernLine(each),
       ),
     );
-    show(nodes, columns.length > 0 && [columns, isLarge], () => nodeCards(columns, isLarge));
+    show(nodes, columns.length > 0 && [columns, count], () => [
+      nodeCards(columns, isLarge),
+      count === 0 && firstSteps(),
+    ]);
     show(stopped, inactive.length > 0 && [inactive, isLarge], () => notRunning(inactive, isLarge));
   }, signal);
   onHistory(

@@ -6,7 +6,7 @@ import { searchBox } from "../core/navigation.js";
 import { heading } from "../core/parts.js";
 import { setQuery } from "../core/router.js";
 import { copiesOf, entriesOf, filtered, matcher, rowsOf, STATES } from "./catalog.js";
-import { listLinks } from "./links.js";
+import { resourcesLinks } from "./links.js";
 import { counted, resourceOrGroup, shortList } from "./lists.js";
 import { nodeRow } from "./nodes.js";
 
@@ -34,7 +34,7 @@ export function open(place, { query }, signal) {
   let copies = [];
   /** @type {Column[]} */
   let columns = [];
-  place.append(heading("Resources", listLinks("resources")), filters, count, results);
+  place.append(heading("Resources", resourcesLinks()), filters, count, results);
 
   function showResults() {
     const search = filter.q.trim();
