@@ -19,13 +19,13 @@ startNavigation();
 loadView(address().kind);
 /** @type {boolean | null} */
 let couldChange = null;
-/** @type {Promise<void> | undefined} */
-let pendingBar;
+let hasBar = false;
 follow(() => {
   if (couldChange === null) startRouter();
   else if (couldChange !== mayChange()) openView();
   couldChange = mayChange();
-  if (couldChange) pendingBar ??= import("./change/bar.js").then((bar) => bar.startBar());
+  if (couldChange && !hasBar) import("./change/bar.js").then((bar) => bar.startBar());
+  hasBar ||= couldChange;
   byId("pending").hidden = !couldChange;
   byId("user").textContent =
     `${session()?.user}${live.overview && !couldChange ? " (read-only)" : ""}`;
