@@ -42,13 +42,16 @@ def lab(made: Lab) -> Lab:
 
 @pytest.fixture
 def page(browser: Browser, lab: Lab) -> Browser:
-    browser.go("#")
-    browser.sees("#verdict")
+    """The browser, without the edits that a failed test may have left."""
+    browser.go("#changes")
+    if "Discard all" in browser.sees("#view", "No edits are pending|Discard all"):
+        browser.click("#view button", "^Discard all")
+        browser.sees("#view", "No edits are pending")
     return browser
 
 
 def run(lab: Lab, script: str) -> str:
-    return lab.node("worker1").shell(f"set -e\n{script}").check().stdout
+    return lab.node("worker1").shell(f"set -e\n{script}").check().out
 
 
 def configured(lab: Lab, command: str = "config") -> str:
@@ -511,4 +514,4 @@ def assert_served_by(lab: Lab, page: Browser, node: str) -> None:
     page.click('#view a[href="#resource/WebService"]')
     page.sees("#view", f"WebService is started on {node} and will stay there")
     fetch = f"curl -sS --max-time 5 --retry 10 --retry-all-errors http://{VIRTUAL_ADDRESS}/"
-    assert "hello world" in lab.client.shell(fetch).check().stdout
+    assert "hello world" in lab.client.shell(fetch).check().out
