@@ -34,14 +34,14 @@ def browser(made: Lab) -> Iterator[Browser]:
 
 
 @pytest.fixture
-def lab(made: Lab) -> Lab:
+def bare(made: Lab) -> Lab:
     """The cluster without any resources."""
     run(made, "pcs cluster cib-push /root/empty.xml --config --wait=60")
     return made
 
 
 @pytest.fixture
-def page(browser: Browser, lab: Lab) -> Browser:
+def page(browser: Browser, bare: Lab) -> Browser:
     """The browser, without the edits that a failed test may have left."""
     browser.go("#changes")
     if "Discard all" in browser.sees("#view", "No edits are pending|Discard all"):
@@ -122,7 +122,7 @@ def apply(page: Browser) -> None:
     page.sees("#change-message", "edits were applied")
 
 
-def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page: Browser) -> None:
+def test_resource_form_sends_only_changes_and_keeps_text_as_text(bare: Lab, page: Browser) -> None:
     pick_agent(page, "Resources", "Add resource", DUMMY)
     page.click(".editor button", "^Add to changes")
     assert "required" in error_at_focus(page, "id")
@@ -141,7 +141,7 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page:
     add_to_changes(page)
     assert AWKWARD in page.sees(".configured", "^App")
     apply(page)
-    shown = configured(lab)
+    shown = configured(bare)
     for part in ("<i>e</i>", "state=/run/app", "priority=5", "cpu=2", "interval=45s", "App-reload"):
         assert part in shown
 
@@ -166,7 +166,7 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page:
     page.click(".editor label", "Do it anyway")
     add_to_changes(page)
     apply(page)
-    shown = configured(lab)
+    shown = configured(bare)
     assert "colour=red state=/run/app" in shown
     assert "interval=45s timeout=33s" in shown
     assert not re.search("fake=|App-reload", shown)
@@ -174,11 +174,11 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(lab: Lab, page:
     open_form(page, "Resources", "App")
     add_to_changes(page, "Delete")
     apply(page)
-    assert "App" not in configured(lab)
+    assert "App" not in configured(bare)
 
 
-def test_password_is_never_shown_and_changes_only_if_typed(lab: Lab, page: Browser) -> None:
-    run(lab, "pcs stonith create power fence_lab username=admin password=first-s3cret")
+def test_password_is_never_shown_and_changes_only_if_typed(bare: Lab, page: Browser) -> None:
+    run(bare, "pcs stonith create power fence_lab username=admin password=first-s3cret")
     open_form(page, "Fencing", "power")
     page.sees(".field", "^password.*A value is set")
     assert page.value(f"document.querySelector('{named('parameter/password')}').value") == ""
@@ -187,7 +187,7 @@ def test_password_is_never_shown_and_changes_only_if_typed(lab: Lab, page: Brows
     add_to_changes(page)
     assert "s3cret" not in page.value("document.body.outerHTML")
     apply(page)
-    assert "password=first-s3cret username=root" in configured(lab)
+    assert "password=first-s3cret username=root" in configured(bare)
 
     open_form(page, "Fencing", "power")
     fill(page, {"parameter/password": "second-s3cret"})
@@ -198,8 +198,8 @@ def test_password_is_never_shown_and_changes_only_if_typed(lab: Lab, page: Brows
     press(page, "Add power")
     add_to_changes(page)
     apply(page)
-    assert "password=second-s3cret" in configured(lab)
-    assert "Target (node): worker2 Level 2: power" in configured(lab)
+    assert "password=second-s3cret" in configured(bare)
+    assert "Target (node): worker2 Level 2: power" in configured(bare)
 
     open_form(page, "Fencing", "power")
     page.click(".editor label", "^Remove password")
@@ -208,17 +208,17 @@ def test_password_is_never_shown_and_changes_only_if_typed(lab: Lab, page: Brows
     fill(page, {"target": "regexp%work.*"})
     add_to_changes(page)
     apply(page)
-    assert "password" not in configured(lab)
-    assert configured(lab, "stonith level") == "Target (regexp): work.* Level 2: power"
+    assert "password" not in configured(bare)
+    assert configured(bare, "stonith level") == "Target (regexp): work.* Level 2: power"
 
 
 def create_stopped(lab: Lab, *names: str) -> None:
     run(lab, "\n".join(f"pcs resource create {name} {DUMMY} --disabled" for name in names))
 
 
-def test_groups_clones_and_tags(lab: Lab, page: Browser) -> None:
-    create_stopped(lab, "A", "B", "C")
-    run(lab, "pcs resource create Db ocf:pacemaker:Stateful --disabled")
+def test_groups_clones_and_tags(bare: Lab, page: Browser) -> None:
+    create_stopped(bare, "A", "B", "C")
+    run(bare, "pcs resource create Db ocf:pacemaker:Stateful --disabled")
     open_form(page, "Resources", "Add group")
     fill(page, {"id": "Shop"})
     press(page, "Add A", "Add B")
@@ -243,9 +243,9 @@ def test_groups_clones_and_tags(lab: Lab, page: Browser) -> None:
     press(page, "Add B", "Remove A")
     add_to_changes(page)
     apply(page)
-    assert configured(lab, "resource group list") == "Shop: C B"
-    assert "clone-max=2 notify=true promotable=true" in configured(lab)
-    assert configured(lab, "tag") == "mine B"
+    assert configured(bare, "resource group list") == "Shop: C B"
+    assert "clone-max=2 notify=true promotable=true" in configured(bare)
+    assert configured(bare, "tag") == "mine B"
 
     for section, name, button in (
         ("Resources", "Shop", "Ungroup"),
@@ -255,13 +255,13 @@ def test_groups_clones_and_tags(lab: Lab, page: Browser) -> None:
         open_form(page, section, name)
         add_to_changes(page, button)
     apply(page)
-    assert not re.search("Shop|Db-clone|mine", configured(lab))
+    assert not re.search("Shop|Db-clone|mine", configured(bare))
 
 
-def test_constraints_are_changed_without_losing_their_options(lab: Lab, page: Browser) -> None:
-    create_stopped(lab, "A", "B")
+def test_constraints_are_changed_without_losing_their_options(bare: Lab, page: Browser) -> None:
+    create_stopped(bare, "A", "B")
     run(
-        lab,
+        bare,
         """pcs constraint location add place A worker1 score=5 resource-discovery=never
         pcs constraint colocation add A with B score=10 id=near influence=false
         pcs constraint order stop A then start B id=after symmetrical=false
@@ -288,7 +288,7 @@ def test_constraints_are_changed_without_losing_their_options(lab: Lab, page: Br
     open_form(page, "Constraints", "chain")
     add_to_changes(page, "Delete")
     apply(page)
-    shown = configured(lab, "constraint config --output-format=cmd").replace("\\ ", "")
+    shown = configured(bare, "constraint config --output-format=cmd").replace("\\ ", "")
     for part in (
         "add place resource%A worker1 score=-5 resource-discovery=never",
         "score=20 'site eq north or not_defined site'",
@@ -300,7 +300,7 @@ def test_constraints_are_changed_without_losing_their_options(lab: Lab, page: Br
     assert "chain" not in shown
 
 
-def test_properties_defaults_and_nodes(lab: Lab, page: Browser) -> None:
+def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     open_form(page, "Properties", "Cluster properties")
     unfold(page, "More properties")
     fill(page, {"property/batch-limit": "many"})
@@ -323,14 +323,14 @@ def test_properties_defaults_and_nodes(lab: Lab, page: Browser) -> None:
     add_row(page, "capacity", "other-utilization/0", name="cpu", value="8")
     add_to_changes(page)
     apply(page)
-    shown = configured(lab)
+    shown = configured(bare)
     for part in ("batch-limit=9", "migration-threshold=3 resource-stickiness=60", "timeout=60s"):
         assert part in shown
-    assert "worker2: site=north" in configured(lab, "node attribute")
-    assert "worker2: cpu=8" in configured(lab, "node utilization")
+    assert "worker2: site=north" in configured(bare, "node attribute")
+    assert "worker2: cpu=8" in configured(bare, "node utilization")
 
 
-def test_alerts(lab: Lab, page: Browser) -> None:
+def test_alerts(bare: Lab, page: Browser) -> None:
     open_form(page, "Alerts", "Add email alert")
     fill(page, {"recipient/0/value": "root@localhost", "option/quiet": "10min"})
     add_to_changes(page)
@@ -351,7 +351,7 @@ def test_alerts(lab: Lab, page: Browser) -> None:
     add_to_changes(page)
     assert "s3cret" not in page.value("document.body.outerHTML")
     apply(page)
-    shown = configured(lab, "alert")
+    shown = configured(bare, "alert")
     for part in (
         "Value: admin@localhost",
         "quiet=10min",
@@ -368,7 +368,7 @@ def test_alerts(lab: Lab, page: Browser) -> None:
     page.press("Escape")
 
 
-def test_roles_and_users_by_keyboard_alone(lab: Lab, page: Browser) -> None:
+def test_roles_and_users_by_keyboard_alone(bare: Lab, page: Browser) -> None:
     def enter(selector: str, pattern: str) -> None:
         page.tab_to(selector, pattern)
         page.press("Enter")
@@ -396,13 +396,13 @@ def test_roles_and_users_by_keyboard_alone(lab: Lab, page: Browser) -> None:
     enter(".editor button", "^Review and apply$")
     enter("#apply:enabled", "^Apply")
     page.sees("#change-message", "edits were applied")
-    shown = configured(lab, "acl")
+    shown = configured(bare, "acl")
     assert "User: anna Roles: watcher" in shown
     assert re.search(r"read xpath /cib .* write xpath //nvpair\[@name='target-role'\]", shown)
 
 
-def test_roles_and_groups_are_changed(lab: Lab, page: Browser) -> None:
-    run(lab, "pcs acl role create old read xpath /cib; pcs acl role create new deny xpath //op")
+def test_roles_and_groups_are_changed(bare: Lab, page: Browser) -> None:
+    run(bare, "pcs acl role create old read xpath /cib; pcs acl role create new deny xpath //op")
     open_form(page, "Access", "Add user group")
     fill(page, {"id": "staff"})
     press(page, "Add old")
@@ -419,27 +419,27 @@ def test_roles_and_groups_are_changed(lab: Lab, page: Browser) -> None:
     page.click(".editor label", "^Enforce roles")
     add_to_changes(page)
     apply(page)
-    assert configured(lab, "acl") == (
+    assert configured(bare, "acl") == (
         "ACLs are enabled Group: staff Roles: new "
         "Role: new Permission: write xpath //op (new-write)"
     )
 
 
-def test_forms_of_many_agents_open(lab: Lab, page: Browser) -> None:
+def test_forms_of_many_agents_open(bare: Lab, page: Browser) -> None:
     page.go("#create/resource")
     page.sees("a.agent", "IPaddr2.*Manages virtual IP")
     page.check_view("agent-picker")
     for kind, command in (("resource", "resource list ocf:"), ("fence-device", "stonith list")):
-        agents = json.loads(run(lab, f"pcs {command} --json"))["agents"]
+        agents = json.loads(run(bare, f"pcs {command} --json"))["agents"]
         assert len(agents) > SAMPLE_STEP
         for name in (agent["name"] for agent in agents[::SAMPLE_STEP]):
             page.go(f"#create/{kind}?agent={name}")
             page.sees(".lines code", f"create '' {re.escape(name)}$")
 
 
-def test_long_list_is_filtered_and_what_has_no_form_is_listed(lab: Lab, page: Browser) -> None:
+def test_long_list_is_filtered_and_what_has_no_form_is_listed(bare: Lab, page: Browser) -> None:
     run(
-        lab,
+        bare,
         f"""pcs resource create A {DUMMY} --disabled
         pcs resource create Gone ocf:nobody:Missing colour=red --disabled --force
         pcs resource bundle create Box container podman image=none --disabled
@@ -463,7 +463,7 @@ def test_long_list_is_filtered_and_what_has_no_form_is_listed(lab: Lab, page: Br
     page.sees(".configured", "regexp%x119 prefers worker1")
 
 
-def test_cluster_is_built_by_clicks_and_a_crash_is_explained(lab: Lab, page: Browser) -> None:
+def test_cluster_is_built_by_clicks_and_a_crash_is_explained(bare: Lab, page: Browser) -> None:
     """This comes last, because it leaves a node fenced."""
     for node in ("worker1", "worker2"):
         pick_agent(page, "Fencing", "Add fence device", "fence_lab")
@@ -475,7 +475,10 @@ def test_cluster_is_built_by_clicks_and_a_crash_is_explained(lab: Lab, page: Bro
     fill(page, {"property/stonith-enabled": "true"})
     add_to_changes(page)
     pick_agent(page, "Resources", "Add resource", "IPaddr2")
-    fill(page, {"id": "VirtualIP", "parameter/ip": VIRTUAL_ADDRESS, "parameter/cidr_netmask": "24"})
+    fill(page, {"id": "VirtualIP"})
+    page.click(".editor button", "^Add to changes")
+    assert "'ip' is missing" in error_at_focus(page, "parameter/ip")
+    fill(page, {"parameter/ip": VIRTUAL_ADDRESS, "parameter/cidr_netmask": "24"})
     page.check_view("resource-form")
     add_to_changes(page)
     pick_agent(page, "Resources", "Add resource", "apache")
@@ -491,19 +494,19 @@ def test_cluster_is_built_by_clicks_and_a_crash_is_explained(lab: Lab, page: Bro
     open_form(page, "Constraints", "Add location")
     fill(page, {"resource": "WebService", "node": "worker2", "score": "50"})
     assert commands(page) == ["pcs constraint location WebService prefers worker2=50"]
-    assert "VirtualIP" not in configured(lab)
+    assert "VirtualIP" not in configured(bare)
     page.click(".editor button", "^Review and apply")
     page.wait("location.hash === '#changes'")
     apply(page)
 
-    shown = configured(lab, "constraint --classic")
+    shown = configured(bare, "constraint --classic")
     assert "WebService Enabled on: worker2 (score:50)" in shown
     assert "start VirtualIP then start WebService" in shown
     assert "WebService with VirtualIP (score:INFINITY)" in shown
-    assert_served_by(lab, page, "worker2")
+    assert_served_by(bare, page, "worker2")
 
-    lab.crash("worker2")
-    assert_served_by(lab, page, "worker1")
+    bare.crash("worker2")
+    assert_served_by(bare, page, "worker1")
     page.click("#sections a", "^Overview$")
     page.click("#view a", "worker2 was lost")
     page.sees('[data-view="episode"]', "worker2.*fenced.*fence-worker2.*WebService")

@@ -2,7 +2,16 @@
 
 import { byId, metaSections, nameField, pairsText, rulesNotice } from "./kind.js";
 import { pairsIn, readOptions } from "./records.js";
-import { assignments, changesOf, clause, idsOf, ifAny, pairsOf, without } from "./values.js";
+import {
+  assignments,
+  byName,
+  changesOf,
+  clause,
+  idsOf,
+  ifAny,
+  pairsOf,
+  without,
+} from "./values.js";
 
 /** @typedef {import("./kind.js").Kind} Kind */
 /** @typedef {import("./records.js").Configuration} Configuration */
@@ -39,7 +48,7 @@ export function outermost({ resources }) {
  */
 export function constrainable(configuration) {
   const all = allResources(configuration).map(outermost(configuration));
-  return [...new Set(all)].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
+  return [...new Set(all)].sort(byName);
 }
 
 /**

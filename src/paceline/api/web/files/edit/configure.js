@@ -8,7 +8,7 @@ import { failure, heading, loading } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { readConfiguration } from "./records.js";
 import { SECTIONS } from "./sections.js";
-import { argumentsOf } from "./values.js";
+import { argumentsOf, byName } from "./values.js";
 import { filteredList, orFailure } from "./view.js";
 
 /** @typedef {import("./kind.js").Item & {kind: string}} Row */
@@ -70,7 +70,7 @@ export async function open(place, { name }, signal) {
     const rows = Object.entries(section.kinds).flatMap(([kind, { list: itemsOf }]) =>
       (itemsOf?.(configuration) ?? []).map((item) => ({ ...item, kind })),
     );
-    list.setItems(rows);
+    list.setItems(section.isSorted ? rows.sort((one, other) => byName(one.id, other.id)) : rows);
     return rows.length ? list.element : make("p.card.empty", section.empty);
   }
 

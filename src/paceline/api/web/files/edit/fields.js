@@ -18,6 +18,7 @@ import { MASK } from "./values.js";
  * @property {Choice[]} [choices] The only allowed values.
  * @property {string[]} [suggestions] Values that are offered while the user types.
  * @property {boolean} [isRequired]
+ * @property {boolean} [isCheckedLater] `checkRequired` leaves it to the server, which can be forced.
  * @property {boolean} [isSecret]
  * @property {boolean} [isCheckbox] Its value is "true" or "".
  * @property {string} [option] The server's name for it in reports, if that is not `name`.
@@ -43,18 +44,24 @@ export function field(spec) {
   const control = controlFor(spec);
   control.id = id;
   control.name = spec.name;
-  control.required = Boolean(spec.isRequired) && spec.value !== MASK;
+  const isHidden = control.type === "password" && Boolean(spec.value);
+  control.ariaRequired = String(Boolean(spec.isRequired) && !isHidden);
+  control.required = control.ariaRequired === "true" && !spec.isCheckedLater;
   control.dataset.option = spec.option ?? spec.name;
   control.setAttribute("aria-describedby", `${id}-error ${id}-help`);
   const mark = spec.isRequired && make("small", { "aria-hidden": "true" }, " required");
   const label = make("label", { for: id }, spec.label, mark);
-  const isHidden = spec.value === MASK;
+  const error = make("p.field-error", { id: `${id}-error` });
+  control.addEventListener("input", () => {
+    control.ariaInvalid = "false";
+    error.replaceChildren();
+  });
   const help = [isHidden && "A value is set. Leave this empty to keep it.", spec.help];
   return make(
     "div.field",
     spec.isCheckbox ? make("div.check", control, label) : [label, control],
     spec.suggestions && suggestionsFor(control, spec.suggestions),
-    make("p.field-error", { id: `${id}-error` }),
+    error,
     make("p.field-help", { id: `${id}-help` }, help.filter(Boolean).join(" ")),
     isHidden && !spec.isRequired && remover(control, spec.label),
     spec.details && make("details.field-help", make("summary", "More"), make("p", spec.details)),
@@ -129,10 +136,11 @@ function suggestionsFor(control, suggestions) {
 function remover(control, label) {
   const box = document.createElement("input");
   box.type = "checkbox";
+  const kept = control.dataset.unchanged;
   box.addEventListener("input", () => {
     control.value = "";
     control.disabled = box.checked;
-    control.dataset.unchanged = box.checked ? "" : MASK;
+    control.dataset.unchanged = box.checked ? "" : kept;
   });
   return make("label.check", box, `Remove ${label}`);
 }

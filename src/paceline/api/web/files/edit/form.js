@@ -6,7 +6,7 @@ import { command, failure, sentence } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { checkRequired, controlsOf, field, showErrors, valuesOf } from "./fields.js";
 import { idList, rowTable } from "./lists.js";
-import { argumentsOf, MASK, shellLine } from "./values.js";
+import { argumentsOf, shellLine } from "./values.js";
 
 /** @import { Form, Part, Removal, Section } from "./kind.js" */
 /** @import { Command, Values } from "./values.js" */
@@ -101,9 +101,12 @@ class Editor {
         "div.toolbar",
         hasFields && make("button.primary", { value: "review" }, "Review and apply"),
         hasFields && make("button", { value: "add" }, "Add to changes"),
-        make("a.button", { href: linkTo("configure", this.about.section) }, "Cancel"),
       ),
-      make("div.toolbar.removals", removals),
+      make(
+        "div.toolbar.removals",
+        make("a.button", { href: linkTo("configure", this.about.section) }, "Cancel"),
+        removals,
+      ),
     );
   }
 
@@ -149,9 +152,6 @@ class Editor {
     if (this.element.ariaBusy === "true") return;
     const commands = this.#argumentsOf(wanted);
     if (!commands.length) return this.#refuse(["Nothing has been changed yet."]);
-    if (commands.flat().some((word) => word.includes(MASK))) {
-      return this.#refuse([`${MASK} stands for a hidden secret. Type the whole value again.`]);
-    }
     this.element.ariaBusy = "true";
     const { is_ok, reports } = await stage({ title, commands });
     this.element.ariaBusy = "false";

@@ -116,6 +116,7 @@ export function parameterField(group, parameter, value) {
     details: short && long.length > short.length + 1 ? paragraphs(parameter.longdesc) : "",
     default: parameter.default ?? "",
     isRequired: parameter.is_required,
+    isCheckedLater: group === "parameter",
     isSecret: parameter.is_secret && !choices,
   };
 }

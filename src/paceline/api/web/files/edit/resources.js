@@ -53,7 +53,7 @@ async function sectionsFor(area, agent, old) {
   const isCommon = (/** @type {Parameter} */ one) =>
     area === "stonith"
       ? COMMON_FOR_FENCING.test(one.name)
-      : usual.slice(0, COMMON_COUNT).includes(one);
+      : usual.slice(0, COMMON_COUNT).some(({ name }) => name === one.name);
   const parameters = pairsIn(old?.instance_attributes[0]);
   const operations = old ? old.operations.map(operationRow) : agent.default_operations;
   const meta = area === "stonith" ? [...options.stonith, ...options.resource] : options.resource;

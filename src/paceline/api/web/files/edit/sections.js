@@ -11,6 +11,7 @@ import { device, resource } from "./resources.js";
  * @typedef {object} Section
  * @property {string} title
  * @property {string} [empty] What it says while it lists nothing.
+ * @property {boolean} [isSorted] It lists by name, and not by kind.
  * @property {Record<string, import("./kind.js").Kind>} kinds
  * @property {[label: string, route: string][]} [links] Other views that add to it.
  */
@@ -19,6 +20,7 @@ import { device, resource } from "./resources.js";
 export const SECTIONS = {
   resources: {
     title: "Resources",
+    isSorted: true,
     empty:
       "There are no resources yet. A service, such as a web server, creates all that it needs.",
     kinds: { resource, group, clone, bundle },

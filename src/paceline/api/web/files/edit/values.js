@@ -57,6 +57,9 @@ export function pairsOf(values, group) {
   return Object.fromEntries(all.filter(([name, value]) => name && value));
 }
 
+/** Compares ids for sorting: `web2` comes before `web10`. */
+export const byName = new Intl.Collator("en", { numeric: true }).compare;
+
 /** @param {string} list */
 export const idsOf = (list) => list.split(" ").filter(Boolean);
 
