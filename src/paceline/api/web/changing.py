@@ -25,7 +25,7 @@ import msgspec
 from msgspec import Struct
 
 from paceline.api.web.answers import NOT_LISTED, RefusedError, Told, as_lines, as_record
-from paceline.api.web.commands import find_action, may_read_draft, may_stage
+from paceline.api.web.commands import find_action, may_stage, shows_configuration
 from paceline.api.web.draft import Applied, Edit, based_on, batch_words, has_room
 from paceline.api.web.reads import is_read, wants_json
 from paceline.api.web.runs import Run
@@ -126,7 +126,7 @@ class Changing:
 
     async def read_draft(self, words: Sequence[str]) -> object:
         """Run a command on a masked copy of the configuration that has the pending edits."""
-        if not is_read(words) and not may_read_draft(words):
+        if not is_read(words) and not shows_configuration(words):
             raise RefusedError(HTTPStatus.FORBIDDEN, NOT_LISTED)
         edits = () if self._draft.is_applying else self._draft.edits
         said = await self._run(

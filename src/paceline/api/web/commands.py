@@ -66,14 +66,6 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
 }  # fmt: skip
 """Each command that may be run at once, and the options that it may have; `=` fixes a value."""
 
-DRAFT_READS: Mapping[str, tuple[str, ...]] = {
-    "config show": (),
-    "node attribute": (),
-    "node utilization": (),
-    "acl config": (),
-}
-"""Commands that print secrets or can edit, and so are run only on a masked copy."""
-
 
 def may_stage(words: Sequence[str]) -> bool:
     """Say whether these arguments are a listed edit of the configuration."""
@@ -95,12 +87,11 @@ def find_action(words: Sequence[str]) -> Command | None:
     return command if is_allowed else None
 
 
-def may_read_draft(words: Sequence[str]) -> bool:
-    """Say whether these arguments are a command that is listed for the masked copy."""
+def shows_configuration(words: Sequence[str]) -> bool:
+    """Say whether these arguments are `config show`, which may run only on a masked copy."""
     command, options = _parse(words)
-    if command is None or command.words not in DRAFT_READS:
-        return False
-    return options.keys() <= {*DRAFT_READS[command.words], "json", "output-format"}
+    is_show = command is not None and command.words == "config show"
+    return is_show and options.keys() <= {"json", "output-format"}
 
 
 def _parse(words: Sequence[str]) -> tuple[Command | None, Mapping[str, str]]:

@@ -6,6 +6,8 @@ from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import UsageError
 
 READS: Mapping[str, tuple[str, ...]] = {
+    "config checkpoint diff": ("mask-secrets",),
+    "config checkpoint list": (),
     "doctor": (),
     "foresee table": (),
     "logs": ("node", "since", "until"),
@@ -37,6 +39,8 @@ def is_read(words: Sequence[str]) -> bool:
     except UsageError:
         return False
     if route is None or route.command.words not in READS:
+        return False
+    if "mask-secrets" in READS[route.command.words] and "mask-secrets" not in parsed.options:
         return False
     return parsed.options.keys() <= {*READS[route.command.words], *_JSON_OPTIONS}
 
