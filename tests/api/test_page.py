@@ -17,10 +17,13 @@ from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 from paceline.adapters.auth.pam_login import FAILURES_MAX, PamLogin
 from paceline.adapters.clients.peer_https import client_context
 from paceline.api.web import sessions
+from paceline.api.web.commands import ACTIONS
 from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
+from paceline.commands.dispatch.reading import own_options
+from paceline.commands.dispatch.table import all_commands
 from paceline.model.json import JsonRecord
 from paceline.ports.daemon import Daemon
-from paceline.runtime.overview_client import Onlooker, Said
+from paceline.runtime.overview_client import Listener, Onlooker, Said
 
 STOP = {"command": "pcs resource disable Web"}
 
@@ -40,7 +43,11 @@ class Served(LoopbackNode, Daemon):
         self.server.serve_site(PageSite(replace(self.node, login=login), self._onlooker))
 
     def _onlooker(self, user: str) -> Onlooker:
-        def run(words: Sequence[str], *_: object) -> Said:
+        def run(
+            words: Sequence[str], answers: Sequence[str] = (), listener: Listener | None = None
+        ) -> Said:
+            if listener is not None:
+                listener(f"got {' '.join((*words, *answers))}\n")
             self.ran.append(f"{user}: {' '.join(words)}")
             if "Slow" in words:
                 self.has_begun.release()
@@ -139,6 +146,56 @@ def test_read_only_session_runs_only_commands_that_change_nothing(node: Served) 
     assert node.post("read", token, {"words": ["doctor", "--json"]})[1]["record"] == ["admin", "1"]
     assert node.post("read", token, {"words": ["why", "Web"]})[1]["record"] is None
     assert node.ran == ["admin: doctor --json", "admin: why Web"]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "cluster destroy",
+        "resource update Web -f x",
+        "resource create A Dummy --wait",
+        "resource debug-start Web",
+        "config batch x",
+        "config backup x",
+        "host auth n2 -p words",
+        "cluster node join n2 --fence-password-file=x",
+        "service add web --corosync_conf=x",
+    ],
+)
+def test_unlisted_command_or_option_is_not_run(node: Served, line: str) -> None:
+    token, request = node.sign_in(), {"words": line.split(), "commands": [line.split()]}
+    for name in ("stage", "preview", "start", "read-draft"):
+        assert node.post(name, token, request)[0] == 403
+    assert not node.ran
+
+
+def test_listed_actions_exist_and_run_in_the_service() -> None:
+    commands = {each.words: each for each in all_commands()}
+    for words, options in ACTIONS.items():
+        assert not commands[words].is_in_place
+        assert {each.partition("=")[0] for each in options} <= {"*", *own_options(commands[words])}
+
+
+def test_preview_cannot_be_turned_into_the_command(node: Served) -> None:
+    node.post("preview", node.sign_in(), {"words": ["resource", "disable", "--", "Web"]})
+    assert node.ran == ["admin: --dry-run resource disable -- Web"]
+
+
+def test_output_comes_while_a_command_runs_and_only_to_its_session(
+    node: Served, caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level(logging.INFO)
+    token, words = node.sign_in(), ["resource", "move", "Slow", "hexadecimal_kg=0badc0ffee"]
+    _, run = node.post("start", token, {"words": words, "answers": ["Tr0ub4dor"]})
+    assert node.has_begun.acquire(timeout=30)
+    lines = ["got resource move Slow hexadecimal_kg=******** ********"]
+    assert node.post("follow", token, run)[1] == {"lines": lines, "waiting": "", "is_ok": None}
+    assert node.post("follow", node.sign_in("other"), run)[0] == 404
+    assert [each["id"] for each in node.post("pending", token, {})[1]["running"]] == [run["id"]]
+    node.may_end.set()
+    while node.post("follow", token, {**run, "count": 1})[1]["is_ok"] is None:
+        pass
+    assert "resource move Slow" in caplog.text and "c0ffee" not in caplog.text
 
 
 def test_picture_is_the_users_own_and_sent_only_when_it_is_new(node: Served) -> None:

@@ -128,10 +128,22 @@ def test_edits_are_applied_together_and_undone_without_showing_a_password(
 
 
 def test_no_command_that_the_browser_may_read_prints_a_password(page: Browser) -> None:
-    for command in (*READS, "config show", "resource config", "cluster cib"):
-        for arguments in ([], ["Web"], ["3", "live"]):
-            told = call(page, "core/node.js", "read", *command.split(), *arguments)
-            assert told["status"] in (200, 403) and "Tr0ub4dor" not in json.dumps(told)
+    unmasked = ("config show", "resource config", "config checkpoint diff 3 live", "why Web")
+    for command in (*READS, *unmasked):
+        told = call(page, "core/node.js", "read", *command.split())
+        assert told["status"] in (200, 403) and "Tr0ub4dor" not in json.dumps(told)
+
+
+def test_prompt_is_answered_and_the_answer_is_not_shown(lab: Lab, page: Browser) -> None:
+    words = ["host", "auth", "worker1", "-u", "hacluster"]
+    for password, end in (("wr0ng-guess", "^Failed"), (cluster.PASSWORD, "^Done.*Authorized")):
+        wanted = json.dumps({"title": "Log in", "words": words, "answers": [password]})
+        page.value(f"void import('/page/change/run.js').then((m) => m.runNow({wanted}))")
+        page.sees("#foreseen", "no preview")
+        page.click("#confirm:enabled")
+        page.sees("#foreseen", end)
+        page.click("#cancel")
+    assert "wr0ng-guess" not in run(lab, "journalctl -u paceline-api")
 
 
 def test_second_of_two_browsers_is_told_and_chooses(lab: Lab, page: Browser) -> None:

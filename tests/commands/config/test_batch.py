@@ -121,7 +121,7 @@ def test_only_a_change_of_the_same_setting_is_a_conflict(pcs: Cluster) -> None:
 
 def test_base_without_a_checkpoint_is_a_conflict(pcs: Cluster) -> None:
     pcs.checkpoints.documents.clear()
-    assert "cannot tell" in pcs("config batch --based-on=1 'resource disable A'")[2]
+    assert "cannot be ruled out" in pcs("config batch --based-on=1 'resource disable A'")[2]
     assert pcs.cib.pushes == 0
 
 
@@ -155,6 +155,22 @@ def test_nothing_remains_of_a_batch_whose_resource_does_not_stop() -> None:
     before = pcs.configured
     assert pcs.batch("resource delete A", "property set batch-limit=3")[0] == 1
     assert pcs.configured == before
+
+
+@pytest.mark.parametrize(
+    ("tie", "release"),
+    [
+        ("constraint order A then B id=tie", "constraint delete tie"),
+        ("resource group add G B", "resource group remove G A"),
+    ],
+)
+def test_what_an_earlier_command_detaches_is_not_stopped_too(tie: str, release: str) -> None:
+    pcs = running(settles=True)
+    pcs.ok("resource create B Dummy")
+    pcs.ok(tie)
+    assert pcs.batch(release, "resource delete A")[0] == 0
+    stopping = parse_cib(pcs.daemon.seen[0].encode())
+    assert not stopping.xpath("//rsc_order | //group[primitive/@id='A'][primitive/@id='B']")
 
 
 def test_dissolved_group_is_not_stopped() -> None:

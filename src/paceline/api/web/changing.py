@@ -33,6 +33,7 @@ from paceline.api.web.sessions import Session
 from paceline.commands.config.proposal import Result
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.request.contract import Command
+from paceline.commands.request.options import find_unprintable
 from paceline.model.masked_command import masked_command
 from paceline.runtime.overview_client import Onlooker, Said
 
@@ -161,6 +162,8 @@ class Changing:
         self._draft.edits = tuple(each for each in self._draft.edits if each.id not in ids)
 
     async def _stage(self, asked: Asked) -> Told:
+        if any(map(find_unprintable, asked.commands)):
+            raise RefusedError(HTTPStatus.BAD_REQUEST, "A value has a control character.")
         if not asked.commands or not all(map(may_stage, asked.commands)):
             raise RefusedError(HTTPStatus.FORBIDDEN, NOT_LISTED)
         draft = self._draft

@@ -3,6 +3,7 @@
 import json
 import shlex
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
@@ -18,6 +19,7 @@ from paceline.commands.config.proposal import (
     Proposal,
     carry_out,
     deleted_resources,
+    detached_parts,
 )
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -105,7 +107,10 @@ def _play(
         if has_errors(reports):
             break
         after = parse_cib(copy.snapshot.document)
-        proposal.deleted |= deleted_resources(before, after)
+        if deleted := deleted_resources(before, after):
+            proposal.deleted |= deleted
+        else:
+            proposal.detached |= detached_parts(before, after)
         if bases and bases[number] != epoch_of(epochs.live.root):
             found = _conflicts(epochs, bases[number], before, after)
             proposal.conflicts += (replace(each, command=number) for each in found)
@@ -138,13 +143,14 @@ def _for_copy(words: Sequence[str]) -> Sequence[str]:
 def _conflicts(epochs: Epochs, base: int, before: Element, after: Element) -> list[Conflict]:
     """Return the changes since epoch `base` that a command's edit would overwrite."""
     edited = differing(settings_of(before), settings_of(after))
-    then = epochs.since(base)[-1].root
-    if edited and (epoch_of(then) > base or base > epoch_of(epochs.live.root)):
-        message = f"This node has no checkpoint of epoch {base}, and cannot tell what has changed."
-        return [Conflict(message=message)]
-    return epochs.conflicts(
-        base, edited & differing(settings_of(then), settings_of(epochs.live.root))
+    with suppress(InvalidRequestError):  # A checkpoint is damaged, or not for this user.
+        then, now = epochs.since(base)[-1].root, epochs.live.root
+        if not edited or epoch_of(then) <= base <= epoch_of(now):
+            return epochs.conflicts(base, edited & differing(settings_of(then), settings_of(now)))
+    message = (
+        f"No checkpoint of epoch {base} can be read here, so other changes cannot be ruled out."
     )
+    return [Conflict(message=message)]
 
 
 def _show(

@@ -15,7 +15,7 @@ from msgspec import Struct
 from paceline.cib.access.masking import find_secrets, secrets_of_document
 from paceline.cib.diff.carry_over import carry_over
 from paceline.cib.edit.resources import find_resource
-from paceline.cib.tree import Element, get_configuration, parse_cib, serialize
+from paceline.cib.tree import Element, get_configuration, get_section, remove, serialize
 from paceline.commands.config.epochs import Conflict, epoch_of, parse_epoch
 from paceline.commands.request.contract import Outcome, Ports, Request
 from paceline.commands.request.edit import check_may_push, edit_cib, forecast_of
@@ -54,6 +54,9 @@ class Proposal:
     document: bytes
     deleted: set[str] = field(default_factory=set)
     """The resources that are deleted, even if they are then created again."""
+    detached: set[str] = field(default_factory=set)
+    """What other commands remove or take out of a group. That is done before anything is stopped,
+    so that resources which no longer depend on a deleted one keep running."""
     commands: list[Played] = field(default_factory=list)
     conflicts: list[Conflict] = field(default_factory=list)
     secrets: list[str] = field(default_factory=list)
@@ -80,6 +83,18 @@ def deleted_resources(before: Element, after: Element) -> set[str]:
         for root in (before, after)
     )
     return old - new
+
+
+def detached_parts(before: Element, after: Element) -> set[str]:
+    """Return the order and colocation constraints that go, and the members that leave a group."""
+    old, new = ({each.get("id", "") for each in _ties(root)} for root in (before, after))
+    return old - new
+
+
+def _ties(root: Element) -> list[Element]:
+    configuration = get_configuration(root)
+    members = configuration.findall("resources/group/primitive")
+    return [*configuration.iter("rsc_order", "rsc_colocation"), *members]
 
 
 def carry_out(
@@ -109,10 +124,11 @@ def carry_out(
             result.stopped_first = _running(ports, read, proposal.deleted)
         if not is_json:
             _tell(request, result)
+        stopping = _stopping(before.root, result.stopped_first, proposal.detached)
         if result.differences and request.has("dry-run"):
-            _foresee(request, ports, read, after.root, result)
+            _foresee(request, ports, read, [*stopping, after.root], result)
         elif result.differences and not result.conflicts:
-            _apply(request, ports, before.root, after.root, result)
+            _apply(request, ports, [before.root, *stopping, after.root], result)
     except InvalidRequestError as error:
         for report in _masked(error.reports, secrets):
             request.findings.keep(report)
@@ -146,12 +162,22 @@ def _running(ports: Ports, read: CibSnapshot, names: set[str]) -> tuple[str, ...
     return tuple(name for name, each in zip(sorted(names), states, strict=True) if places_of(each))
 
 
-def _disabled(root: Element, names: Sequence[str]) -> Element:
+def _stopping(root: Element, names: Sequence[str], detached: set[str]) -> list[Element]:
+    """Return the configuration that stops these resources; none if there is nothing to stop."""
+    if not names:
+        return []
     root = deepcopy(root)
+    for tie in _ties(root):
+        if tie.get("id") not in detached:
+            continue
+        if tie.tag != "primitive":
+            remove(tie)
+        elif tie.get("id") in names and len(tie.findall("../primitive")) > 1:
+            get_section(root, "resources").append(tie)
     for name in names:
         if (element := find_resource(root, name)) is not None:
             disable_wholly(root, element)
-    return root
+    return [root]
 
 
 def _tell(request: Request, result: Result) -> None:
@@ -178,24 +204,22 @@ def _closing_text(request: Request, result: Result) -> str:
 
 
 def _foresee(
-    request: Request, ports: Ports, read: CibSnapshot, after: Element, result: Result
+    request: Request, ports: Ports, read: CibSnapshot, steps: Sequence[Element], result: Result
 ) -> None:
     if request.has("no-forecast"):
         return
     from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
 
-    stop = result.stopped_first
-    steps = [_disabled(parse_cib(read.document), stop), after] if stop else [after]
     result.forecast = tuple(forecast_lines(forecast_of(ports, read, steps)))
-    for text in ports.preview_warnings(read, serialize(after)):
+    for text in ports.preview_warnings(read, serialize(steps[-1])):
         request.findings.warn("design-mistake", text)
 
 
-def _apply(request: Request, ports: Ports, before: Element, after: Element, result: Result) -> None:
+def _apply(request: Request, ports: Ports, steps: Sequence[Element], result: Result) -> None:
+    before, disabled, after = steps[0], steps[-2], steps[-1]
     if not result.stopped_first:
         result.epochs = _push(request, ports, before, after, is_first=True)
         return
-    disabled = _disabled(before, result.stopped_first)
     with ports.interrupts.deferred():
         first = _push(request, ports, before, disabled, is_first=True)
         try:

@@ -1,7 +1,7 @@
 // #checkpoints: who changed the configuration, and when. #checkpoints/N: the differences to another version.
 
 import { make, show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
+import { onOverview, sparingly } from "../core/live.js";
 import { mayChange, oneAtATime, read } from "../core/node.js";
 import { command, failure, fold, heading, loading } from "../core/parts.js";
 import { linkTo, setQuery } from "../core/router.js";
@@ -33,7 +33,7 @@ function openList(place, signal) {
     const told = await readList();
     show(body, told, () => (told.is_ok ? list(told.record, renew) : failure(told.lines)));
   });
-  onOverview(renew, signal);
+  onOverview(sparingly(renew, signal), signal);
 }
 
 /** @param {ConfigChange} change */
@@ -133,5 +133,5 @@ async function openOne(place, number, to, signal) {
   );
   button.hidden = false;
   body.replaceChildren(make("label.compared", "Changes from this checkpoint to", select), found);
-  onOverview(renew, signal);
+  onOverview(sparingly(renew, signal), signal);
 }

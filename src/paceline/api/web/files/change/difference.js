@@ -1,12 +1,13 @@
 // Drawing a change of the configuration: its differences, its forecast, and what speaks against it.
 
 import { make } from "../core/dom.js";
-import { prose, sign } from "../core/parts.js";
+import { fold, prose, sign } from "../core/parts.js";
 import { moment } from "../core/time.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { ChangedThing, ChangedValue, ConfigChange, Conflict, Report, Result } from "./records.js" */
 
+const UNFOLDED_MAX = 5;
 const LEVELS = { added: "well", removed: "broken", changed: "busy" };
 
 /** @param {ChangedThing} thing */
@@ -30,6 +31,14 @@ function valueRow({ path, before, after }) {
   );
 }
 
+/** @param {ChangedThing} thing The many settings of a new or removed thing are folded. */
+function valueList(thing) {
+  const draw = () => make("ul.values", thing.values.map(valueRow));
+  const count = thing.values.length;
+  if (thing.change === "changed" || count <= UNFOLDED_MAX) return draw();
+  return fold("settings", `${thing.change} ${nameOf(thing)}`, `${count} settings`, draw);
+}
+
 /** @param {ChangedThing[]} things */
 export function differences(things) {
   if (things.length === 0) return make("p.card.empty", "No differences.");
@@ -42,7 +51,7 @@ export function differences(things) {
         ` ${thing.kind} `,
         make("strong", thing.name),
       ),
-      thing.values.length > 0 && make("ul.values", thing.values.map(valueRow)),
+      thing.values.length > 0 && valueList(thing),
     );
   return make("div.card.list.differences", make("ul", things.map(row)));
 }
@@ -87,8 +96,7 @@ export function conflictNotice({ change, message }, choices) {
 export function preview(result, level) {
   const stopped = result.stopped_first.join(", ");
   return [
-    make(level, "Differences"),
-    differences(result.differences),
+    reportNotices(result.reports),
     result.forecast.length > 0 && [
       make(level, "Forecast"),
       make(
@@ -97,6 +105,7 @@ export function preview(result, level) {
         prose(result.forecast),
       ),
     ],
-    reportNotices(result.reports),
+    make(level, "Differences"),
+    differences(result.differences),
   ];
 }

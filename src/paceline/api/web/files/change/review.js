@@ -1,7 +1,7 @@
 // #changes: the pending edits, what they would do together, Apply, and Undo afterwards.
 
 import { make, show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
+import { onOverview, sparingly } from "../core/live.js";
 import { ask, askPatiently, mayChange, oneAtATime } from "../core/node.js";
 import { command, failure, heading, loading, prose, sign } from "../core/parts.js";
 import { editCount } from "./bar.js";
@@ -24,7 +24,7 @@ export async function open(place, _address, signal) {
   const body = make("div", loading());
   place.append(title, message, body);
   if (!mayChange()) {
-    body.replaceChildren(make("p.card.empty", "This session is read-only, and so has no edits."));
+    body.replaceChildren(make("p.card.empty", "You can only read, so you have no pending edits."));
     return;
   }
 
@@ -174,9 +174,10 @@ export async function open(place, _address, signal) {
     draw();
     renew();
   }, signal);
+  const renewSparingly = sparingly(renew, signal);
   let isFirst = true;
   onOverview(() => {
-    if (!isFirst) renew();
+    if (!isFirst) renewSparingly();
     isFirst = false;
   }, signal);
 }

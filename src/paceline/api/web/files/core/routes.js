@@ -58,6 +58,7 @@ export const ROUTES = {
 
   history: { module: "status/history.js", section: "History", tab: "Incidents" },
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
-  changes: { module: "change/review.js", section: "Configure" },
   episode: { module: "status/incident.js", section: "History" },
+
+  changes: { module: "change/review.js", section: "Configure", tab: "Pending edits" },
 };
