@@ -41,9 +41,9 @@ def graph(pcs: CommandLine, focus: str = "") -> dict[str, Any]:
     return json.loads(pcs.ok(f"graph --json {focus}"))
 
 
-def relations(pcs: CommandLine, key: str = "text", **wanted: object) -> list[str]:
+def relations(pcs: CommandLine, **wanted: object) -> list[str]:
     every = (one for each in graph(pcs)["components"] for one in each["relations"])
-    return [each[key] for each in every if wanted.items() <= each.items()]
+    return [each["text"] for each in every if wanted.items() <= each.items()]
 
 
 def paths(cluster: KeptCluster) -> list[str]:
@@ -84,8 +84,10 @@ def test_constraint_is_said_in_words(constraint: str, texts: list[str]) -> None:
 
 
 def test_tags_make_one_link_and_not_one_for_each_pair() -> None:
-    tags = "tag create low a b c", "tag create high d e f", "constraint order low then high"
-    (component,) = graph(create(CommandLine(), "a b c d e f", *tags))["components"]
+    pcs = create(CommandLine(), "a b c d e f", "tag create low a b c", "tag create high d e f")
+    order = b'<constraints><rsc_order id="o" first="low" then="high"/></constraints>'
+    pcs.cib.document = pcs.cib.document.replace(b"<constraints/>", order)
+    (component,) = graph(pcs)["components"]
     (link,) = component["drawing"]["links"]
     assert [leg["box"] for leg in link["legs"] if leg["is_target"]] == ["a", "b", "c"]
     assert len(link["legs"]) == 6
@@ -114,8 +116,9 @@ def test_path_leads_over_groups_and_constraints_to_the_disabled_resource(
     create(cluster.pcs, "disk job mail", *orders, "constraint colocation add job with site")
     assert paths(cluster) == []
     cluster.pcs.ok("resource disable disk")
-    assert paths(cluster) == ["job web ip disk"]
-    assert relations(cluster.pcs, is_blocking=False) == ["mail will start after site (optional)"]
+    assert paths(cluster) == ["web disk", "job ip disk"]
+    blocking = ["site will start after disk", "job must run with site"]
+    assert relations(cluster.pcs, is_blocking=True) == blocking
     assert "`pcs resource enable disk`" in graph(cluster.pcs)["blockages"][0]["reason"]
 
 
@@ -197,8 +200,9 @@ def test_every_scheduler_case_has_the_schedulers_colocations_and_nothing_overlap
         for each in found.components:
             frames = [one.frame for one in (*each.drawing.boxes, *each.drawing.links)]
             assert not any(overlap(*pair) for pair in combinations(frames, 2)), case
+        box = {one.id: one.box for each in found.components for one in each.entries}
         shown = {
-            frozenset(pair)
+            frozenset(map(box.get, pair))
             for each in found.components
             for one in each.relations
             if one.kind in (RelationKind.WITH, RelationKind.APART)
@@ -206,7 +210,7 @@ def test_every_scheduler_case_has_the_schedulers_colocations_and_nothing_overlap
             if pair[1] in (one.targets or one.subjects)
         }
         used = {
-            frozenset((base_name(each.dependent.id), base_name(each.primary.id)))
+            frozenset(box[base_name(one.id)] for one in (each.dependent, each.primary))
             for each in run(snapshot).colocations
             if ":" not in each.id  # Those of groups and bundles are no constraints.
         }

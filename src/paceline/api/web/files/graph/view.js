@@ -1,8 +1,8 @@
 // `#graph[/RESOURCE]`: the dependencies of all resources, or of one, with their live state.
 
 import { make, show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
-import { oneAtATime, read } from "../core/node.js";
+import { onOverview, sparingly } from "../core/live.js";
+import { read } from "../core/node.js";
 import { failure, fold, heading, loading, sign } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { causes, entryList, relationList } from "./lists.js";
@@ -38,7 +38,7 @@ export function open(place, { name: focus }, signal) {
     scrollPictures(drawn, offsets);
   }
 
-  const refresh = oneAtATime(update);
+  const refresh = sparingly(update, signal);
   onOverview(({ columns, inactive }) => {
     const items = [...columns.flatMap((each) => each.items), ...inactive];
     const known = new Set(items.flatMap((each) => [each.parent, each.name]).filter(Boolean));
