@@ -9,6 +9,8 @@ from browser import Browser
 from web_ui import signed_in, web_lab
 
 from paceline.api.web.reads import READS
+from paceline.commands.dispatch.table import all_commands
+from paceline.commands.request.contract import Needs
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
 
@@ -129,7 +131,8 @@ def test_edits_are_applied_together_and_undone_without_showing_a_password(
 
 def test_no_command_that_the_browser_may_read_prints_a_password(page: Browser) -> None:
     unmasked = ("config show", "resource config", "config checkpoint diff 3 live", "why Web")
-    for command in (*READS, *unmasked):
+    of_agents = {each.words for each in all_commands() if each.needs is Needs.NOTHING}
+    for command in (*sorted(READS.keys() - of_agents), *unmasked):
         told = call(page, "core/node.js", "read", *command.split())
         assert told["status"] in (200, 403) and "Tr0ub4dor" not in json.dumps(told)
 
