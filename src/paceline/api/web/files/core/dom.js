@@ -127,15 +127,35 @@ export function show(place, value, draw) {
   refocus(place);
 }
 
+/** @type {Map<string, Promise<unknown>>} */
+const styles = new Map();
+
 /**
  * Load the stylesheet of a folder, once.
  * @param {string} folder
- * @returns {Promise<unknown>}
+ * @param {"page" | "views"} [scope] "views": it applies only while a view of that folder is shown.
  */
-export async function loadStyle(folder) {
-  const href = `/page/${folder}/style.css`;
-  if (document.querySelector(`link[href="${href}"]`)) return;
-  await new Promise((done) =>
-    document.head.append(make("link", { rel: "stylesheet", href, load: done, error: done })),
-  );
+export function loadStyle(folder, scope = "page") {
+  const key = `${folder} ${scope}`;
+  const own = scope === "views" ? { "data-folder": folder, media: "not all" } : {};
+  const loaded =
+    styles.get(key) ??
+    new Promise((done) => {
+      const href = `/page/${folder}/style.css`;
+      document.head.append(
+        make("link", { rel: "stylesheet", href, ...own, load: done, error: done }),
+      );
+    });
+  styles.set(key, loaded);
+  return loaded;
+}
+
+/**
+ * Apply the stylesheet of one folder's views, and no other folder's: their class names may clash.
+ * @param {string} folder
+ */
+export function useViewStyle(folder) {
+  for (const link of document.querySelectorAll("link")) {
+    if (link.dataset.folder) link.media = link.dataset.folder === folder ? "all" : "not all";
+  }
 }

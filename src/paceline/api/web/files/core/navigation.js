@@ -1,7 +1,7 @@
 // The bar above every view: the sections, their tabs, the menu of a phone, and the search box.
 
 import { byId, make, show } from "./dom.js";
-import { address, findRoute, go, linkTo, onNavigate } from "./router.js";
+import { address, findRoute, go, linkTo, loadView, onNavigate } from "./router.js";
 import { ROUTES, SECTIONS } from "./routes.js";
 
 export const searchBox = /** @type {HTMLInputElement} */ (byId("search"));
@@ -60,6 +60,7 @@ export function startNavigation() {
   byId("menu").addEventListener("click", () => setMenu(byId("menu").ariaExpanded !== "true"));
   byId("skip").addEventListener("click", () => byId("view").focus());
   document.addEventListener("keydown", focusSearch);
+  searchBox.addEventListener("focus", () => loadView("resources"), { once: true });
   // The list of resources listens to the box itself.
   searchBox.addEventListener(
     "input",

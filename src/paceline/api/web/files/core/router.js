@@ -1,6 +1,6 @@
 // Opens the view that the URL names, and looks after the focus and the scroll position.
 
-import { byId, loadStyle, make, rememberFocus } from "./dom.js";
+import { byId, loadStyle, make, rememberFocus, useViewStyle } from "./dom.js";
 import { failure, heading } from "./parts.js";
 import { ROUTES } from "./routes.js";
 import { visit } from "./visit.js";
@@ -41,6 +41,9 @@ export function address() {
 
 /** @param {string} kind */
 export const findRoute = (kind) => (Object.hasOwn(ROUTES, kind) ? ROUTES[kind] : null);
+
+/** @param {string} kind */
+const folderOf = (kind) => findRoute(kind)?.module.split("/")[0] ?? "";
 
 /**
  * Open a view, as a click on a link does.
@@ -85,7 +88,7 @@ export async function loadView(kind) {
   try {
     const [view] = await Promise.all([
       import(`../${route.module}`),
-      loadStyle(route.module.split("/")[0]),
+      loadStyle(folderOf(kind), "views"),
     ]);
     return view.open;
   } catch (error) {
@@ -131,6 +134,7 @@ export async function openView() {
 
   const open = await loadView(target.kind);
   if (signal.aborted) return;
+  useViewStyle(folderOf(target.kind));
   await open(place, target, signal);
   if (signal.aborted || document.activeElement !== main || state.refocus(main)) return;
   const title = place.querySelector("h1");

@@ -18,8 +18,9 @@ const RESOURCES_SHOWN = 8;
 export function open(place, { kind, name }, signal) {
   const subject = { kind, name };
   const title = name || "Cluster";
-  const [top, related, sections] = [make("div"), make("section"), make("div")];
-  place.append(make("div", { id: "detail" }, top, related, sections));
+  const [top, problems, sections] = [make("div"), make("div"), make("div")];
+  const related = make("section");
+  place.append(make("div", { id: "detail" }, top, problems, related, sections));
   show(top, title, () => [heading(title), make("p.quiet", { role: "status" }, "Loading …")]);
   onOverview((overview) => showRelated(related, subject, overview), signal);
   onDetail(
@@ -28,7 +29,10 @@ export function open(place, { kind, name }, signal) {
       show(top, detail ? { ...detail, sections: null } : lines, () =>
         detail ? summary(detail, subject) : [heading(title), failure(lines)],
       );
-      show(sections, detail?.sections, drawSections);
+      const all = detail?.sections ?? [];
+      const count = all[0]?.title === "Problems" ? 1 : 0;
+      show(problems, all.slice(0, count), drawSections);
+      show(sections, all.slice(count), drawSections);
     },
     signal,
   );
@@ -38,9 +42,9 @@ export function open(place, { kind, name }, signal) {
 function summary({ title, level, state, offers }, subject) {
   const buttons = offers.map((each) => offerButton(each, title));
   return [
-    heading(title, pageLinks(subject)),
+    heading(title),
     make(`p.standing.${level}`, sign(level), state),
-    make("div.offers", buttons),
+    make("div.actions", make("div.toolbar", buttons), make("div.links", pageLinks(subject))),
   ];
 }
 

@@ -11,6 +11,9 @@ import { linkTo } from "../core/router.js";
 /** @type {(label: string, ...target: Parameters<typeof linkTo>) => HTMLElement} */
 const button = (label, ...target) => make("a.button", { href: linkTo(...target) }, label);
 
+/** @type {typeof button} */
+const link = (label, ...target) => make("a", { href: linkTo(...target) }, label);
+
 export const resourcesLinks = () =>
   mayChange() && [
     button("Add service", "add-service"),
@@ -27,21 +30,21 @@ export function firstSteps() {
 
 /** @type {(subject: Subject) => Child} */
 export function pageLinks({ kind, name }) {
-  if (kind === "cluster") return button("Properties", "configure", "properties");
+  if (kind === "cluster") return link("Properties", "configure", "properties");
   const editing = mayChange() && [
-    button("Edit", "edit", `${kind}/${name}`),
-    button("Add constraint", "create", "constraint", { [kind]: name }),
+    link("Edit", "edit", `${kind}/${name}`),
+    link("Add constraint", "create", "constraint", { [kind]: name }),
   ];
-  const constraints = button("Constraints", "configure", "constraints", { q: name });
+  const constraints = link("Constraints", "configure", "constraints", { q: name });
   if (kind === "resource")
-    return [editing, constraints, button("Graph", "graph", name), button("Logs", "logs", name)];
+    return [editing, constraints, link("Graph", "graph", name), link("Logs", "logs", name)];
   const isMember = live.overview?.columns.some(
     (each) => each.name === name && each.kind === "member",
   );
   return [
     editing,
     constraints,
-    mayChange() && isMember && button("Remove node", "remove-node", name),
+    mayChange() && isMember && link("Remove node", "remove-node", name),
   ];
 }
 

@@ -135,7 +135,10 @@ function notRunning(items, isLarge) {
       linkTo("resources", "", { state: "stopped" }),
       isCut && `All ${items.length} resources`,
     ),
-    make("ul.loose", isCut ? worstFirst(items).slice(0, ITEMS_SHOWN).map(item) : grouped(items)),
+    make(
+      "ul.loose",
+      isCut ? worstFirst(items).slice(0, ITEMS_SHOWN).map(item) : grouped(worstFirst(items)),
+    ),
   ];
 }
 

@@ -3,12 +3,15 @@
 import { make } from "../core/dom.js";
 import { live, onOverview, sparingly } from "../core/live.js";
 import { askPatiently } from "../core/node.js";
-import { prose, sign } from "../core/parts.js";
+import { fold, prose, sign } from "../core/parts.js";
 import { clock, duration } from "../core/time.js";
 import { rowLinks } from "./links.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Detail, Row, Section, Subject } from "../core/records.js" */
+
+const LINES_MAX = 40;
+const LINES_SHOWN = 15;
 
 /**
  * Call `listener` with the details of a thing, now and when the cluster has changed.
@@ -29,25 +32,33 @@ export function onDetail(subject, listener, signal) {
 /** @param {Section[]} sections */
 export function drawSections(sections) {
   return sections.map((each) =>
-    make("section", make("h2", each.title), make("div.card.padded", FORMS[each.form](each))),
+    make("section", make("h2", each.title), make("div.card.padded", shortened(each))),
   );
 }
 
-/** @type {Record<Section["form"], (section: Section) => Child>} */
-const FORMS = {
-  prose: ({ lines }) => prose(lines),
-  listing: ({ lines }) => make("pre", lines.join("\n")),
-  rows: ({ rows }) =>
-    make(
-      "ul.rows",
-      rows.map((each) => row(each, null)),
-    ),
-  scale: ({ rows }) =>
-    make(
-      "ul.rows",
-      rows.map((each) => row(each, bar(each, rows))),
-    ),
-};
+/**
+ * Return a section's content. Most of a long one is folded.
+ * @param {Section} section
+ */
+function shortened(section) {
+  const count = section.lines.length + section.rows.length;
+  if (count <= LINES_MAX) return content(section, 0, count);
+  const rest = () => content(section, LINES_SHOWN, count);
+  return [
+    content(section, 0, LINES_SHOWN),
+    fold("rest", section.title, `${count - LINES_SHOWN} more`, rest),
+  ];
+}
+
+/** @type {(section: Section, begin: number, end: number) => Child} */
+function content({ form, lines, rows }, begin, end) {
+  if (form === "prose") return prose(lines.slice(begin, end));
+  if (form === "listing") return make("pre", lines.slice(begin, end).join("\n"));
+  const drawn = rows
+    .slice(begin, end)
+    .map((each) => row(each, form === "scale" && bar(each, rows)));
+  return make("ul.rows", drawn);
+}
 
 /** @type {(row: Row, drawing: Child) => HTMLElement} */
 function row(each, drawing) {
