@@ -61,7 +61,7 @@ def test_removing_a_cluster_keeps_what_is_the_nodes_own(paths: NodePaths) -> Non
     assert secret.stat().st_mode & 0o777 == 0o600
     (paths.state / "journal").mkdir()
     (paths.state / "journal" / "000").write_bytes(b"x")
-    own = {"node.key", "node.crt", "tokens", "known-hosts"}
+    own = {"node.key", "node.crt", "tokens", "known-hosts", "web.pem"}
     for name in own:
         (paths.state / name).write_bytes(b"x")
     assert files.has_cluster_state()

@@ -13,6 +13,7 @@ import msgspec
 from tests.commands.setup_in_memory import MemoryHardware, MemorySetup
 from tests.commands.system_in_memory import MemorySystem
 
+from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.clients.peer_https import LinkError, decode_answer
 from paceline.adapters.history.reader import HistoryFileReader
 from paceline.api.node_calls import Caller, NodeCalls
@@ -23,6 +24,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import Findings
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.web_certificate import WebCertificate
 from paceline.ports.daemon import Daemon
 from paceline.ports.log_calls import LogsRead
 from paceline.ports.node import (
@@ -215,6 +217,8 @@ class MemoryNode:
         # Of no network, so no second link by itself.
         third = self.addresses[0].replace("192.168.222.", "10.9.0.") + "/32"
         remote_key = self.files.get(FileName.REMOTE_AUTHKEY)
+        stored = self.files.get(FileName.WEB_CERTIFICATE)
+        described = bundle(stored)[1] if stored else WebCertificate()
         return NodeFacts(
             name=self.name,
             time_ms=self.clock_ms,
@@ -245,6 +249,7 @@ class MemoryNode:
             quorum=self.quorum,
             platform=self.platform,
             remote_key=hashlib.sha256(remote_key).hexdigest() if remote_key else "",
+            web_certificate=None if "web certificates" in self.broken else described,
             watchdog_ms=self.watchdog_ms,
             watchdog_fencing_ms=self.watchdog_fencing_ms,
         )
@@ -414,6 +419,9 @@ class MemoryNode:
 
     def request(self) -> bytes:
         return b"request of " + self.name.encode()
+
+    def bundle_for_web(self, pem: bytes) -> tuple[bytes, WebCertificate]:
+        return bundle(pem)
 
 
 class _Look:

@@ -41,6 +41,7 @@ stonith status                         | resources.0.agent                | "sto
 stonith history show                   | fencing                          | []
 status query resource Web get-nodes    | answer                           | ["web1"]
 status query resource Web is-in-group  | container                        | "Shop"
+graph Address                          | components.0.relations.1.source  | "first"
 why Old                                | resources.0.causes.0.code        | "target-role"
 why Web web2                           | resources.0.verdicts.0.refusal   | "offline"
 why Address web2 --scores              | scores.0.node                    | "web2"
@@ -69,6 +70,7 @@ config checkpoint diff 1 live          | differences.-1.name              | "Pow
 """
 OF_NODES = """
 pcsd status                | nodes.1                          | {"name": "b", "state": "Online"}
+pcsd certkey show          | nodes.1.certificate              | null
 cluster corosync b         | sections.0.options.cluster_name  | "shop"
 cluster uidgid             | uidgids                          | [{"uid": "ann", "gid": null}]
 quorum config              | options.wait_for_all             | "1"

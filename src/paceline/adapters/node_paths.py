@@ -57,6 +57,11 @@ class NodePaths:
         return self.state / "node.crt"
 
     @property
+    def web_certificate(self) -> Path:
+        """The user's certificate for the web UI, with its chain and key. It outlives clusters."""
+        return self.state / "web.pem"
+
+    @property
     def tokens(self) -> Path:
         """The hashes of the tokens that this node gave out."""
         return self.state / "tokens"

@@ -32,6 +32,7 @@ from paceline.api.service_checks import start_service_checks
 from paceline.api.tls import ServerTls
 from paceline.api.web.site import make_page
 from paceline.model.plain_text import as_plain_text
+from paceline.model.web_certificate import WEB_PORT
 from paceline.ports.node import Node
 from paceline.ports.node_calls import FileName
 from paceline.ports.peers import PORT
@@ -153,6 +154,7 @@ async def _serve(environment: Mapping[str, str], tls: ServerTls, child: int) -> 
     child_handle = os.pidfd_open(child)
     loop.add_reader(child_handle, child_ended)
     await server.start(hosts=(), port=PORT)
+    server.serve_web_port(hosts=(), port=WEB_PORT)
     _serve_tasks(server, node, environment)
     start_fence_schedule(environment)
     start_service_checks(environment)

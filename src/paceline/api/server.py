@@ -55,6 +55,8 @@ CALLS_AT_ONCE_MAX = 32
 OPEN_CALLS_WAITING_MAX = 64
 """Calls without a token that may wait for a thread: strangers cannot fill the queue."""
 SHUTDOWN_S_MAX = 2.0
+WEB_LOOK_S = 2.0
+"""How soon the web port is opened or closed after its certificate was installed or removed."""
 
 OWN_CALLS, PCSD_ROUTES, PCSD_TASKS = "/v1", "/remote", "/api/v2/task"
 """What stands before the name in the path of a call."""
@@ -84,6 +86,7 @@ class NodeServer:
         self._on_port = {OWN_CALLS: calls, PCSD_ROUTES: pcsd_routes}
         self._on_socket: dict[str, Calls] = {}
         self._sites: list[Site] = []
+        self._web_port: int | None = None
         self._idle_s_max, self._body_s_max = idle_s_max, body_s_max
         self._places = Places(count_max=connections_max, of_source_max=connections_of_source_max)
         self._open: dict[asyncio.BaseTransport, Place] = {}
@@ -127,6 +130,11 @@ class NodeServer:
         """Serve a site's paths on the port too."""
         self._sites.append(site)
 
+    def serve_web_port(self, *, hosts: tuple[str, ...], port: int) -> None:
+        """Serve the sites, and nothing else, on a second port while the user has a certificate."""
+        self._web_port = port
+        self._begin(self._keep_web_port(hosts, port))
+
     async def stop(self) -> None:
         """Close every connection; what runs in threads ends by itself."""
         for task in tuple(self._tasks):
@@ -146,6 +154,34 @@ class NodeServer:
         task = asyncio.get_running_loop().create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+
+    async def _keep_web_port(self, hosts: tuple[str, ...], port: int) -> None:
+        is_reported = False
+        while True:
+            try:
+                if self._tls.find_web_context() is not None:
+                    await self._accept_while_certified(_listen(hosts, port))
+                is_reported = False
+            except OSError as error:
+                if not is_reported:
+                    LOG.error("cannot listen on port %d: %s", port, error.strerror or error)
+                is_reported = True
+            await asyncio.sleep(WEB_LOOK_S)
+
+    async def _accept_while_certified(self, listeners: list[socket.socket]) -> None:
+        accepting = [asyncio.create_task(self._accept(each)) for each in listeners]
+        try:
+            while self._tls.find_web_context():  # noqa: ASYNC110  (other processes write the file)
+                await asyncio.sleep(WEB_LOOK_S)
+        finally:
+            for task in accepting:
+                task.cancel()
+            await asyncio.wait(accepting)
+            for listener in listeners:
+                listener.close()
+
+    def _is_web_port(self, own_address: object) -> bool:
+        return isinstance(own_address, tuple) and own_address[1] == self._web_port
 
     async def _accept(self, listener: socket.socket) -> None:
         """Take what comes, for as long as the server runs."""
@@ -176,10 +212,12 @@ class NodeServer:
             self._http(), on_made=lambda made: self._opened(made, place), on_lost=self._closed
         )
         try:
+            is_web = self._is_web_port(link.getsockname())
+            web_context = self._tls.find_web_context() if is_web else None
             await asyncio.get_running_loop().connect_accepted_socket(
                 lambda: connection,
                 link,
-                ssl=None if _is_local(link) else self._tls.context,
+                ssl=None if _is_local(link) else web_context or self._tls.context,
                 ssl_handshake_timeout=None if _is_local(link) else HANDSHAKE_S_MAX,
             )
         except (OSError, asyncio.CancelledError) as error:
@@ -270,7 +308,7 @@ class NodeServer:
         begin, _, name = request.path.rpartition("/")
         link = request.get_extra_info("socket")
         calls = (self._on_socket if _is_local(link) else self._on_port).get(begin)
-        if calls is None:
+        if calls is None or self._is_web_port(request.get_extra_info("sockname")):
             return _refused(HTTPStatus.NOT_FOUND, "unknown path")
         # pcs says GET where it has no fields to send.
         if request.method != "POST" and (request.method, begin) != ("GET", PCSD_ROUTES):

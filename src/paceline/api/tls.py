@@ -1,9 +1,20 @@
-"""The server's TLS: the node's certificate, the cluster's authority, always as they are on disk."""
+"""The server's TLS: the node's certificate, the cluster's authority, always as they are on disk.
 
+The user's own certificate is presented on the web port, and on the usual port only where the node's
+would be refused anyway: to a client that asks for another name (SNI). Nodes ask for none. ADR 21.
+"""
+
+import logging
 import ssl
 from pathlib import Path
 
+from paceline.adapters.auth.certificates import name_of
+from paceline.adapters.auth.web_certificate import bundle, server_context
 from paceline.adapters.node_paths import NodePaths
+from paceline.model.node_name import is_same_name
+from paceline.model.web_certificate import WebCertificate
+
+LOG = logging.getLogger("paceline.api")
 
 
 class ServerTls:
@@ -17,27 +28,47 @@ class ServerTls:
         """Load the files. Raises OSError or ssl.SSLError where there is no usable certificate."""
         self._paths = paths
         self._seen = self._look()
-        self._current = self._make()
-        self.context = self._make()
+        self._current, self._name = self._make()
+        self.context, _ = self._make()
         self.context.sni_callback = self._choose
+        self._web_seen: tuple[int, int] | None = None
+        self._web: tuple[ssl.SSLContext | None, WebCertificate] = None, WebCertificate()
+
+    def find_web_context(self) -> ssl.SSLContext | None:
+        """Return the context with the user's certificate; None if there is no usable one."""
+        path = self._paths.web_certificate
+        if (seen := _stamp(path)) != self._web_seen:
+            self._web_seen, self._web = seen, (None, WebCertificate())
+            try:
+                if seen is not None:
+                    stored, certificate = bundle(path.read_bytes())
+                    self._web = server_context(stored), certificate
+            except (OSError, ValueError) as error:
+                LOG.error("the web certificate %s is not used: %s", path, error)
+        return self._web[0]
 
     def _choose(
-        self, connection: ssl.SSLObject | ssl.SSLSocket, _name: str | None, _context: ssl.SSLContext
+        self, connection: ssl.SSLObject | ssl.SSLSocket, name: str | None, _context: ssl.SSLContext
     ) -> int | None:
         seen = self._look()
         if seen != self._seen:
             try:
-                self._current, self._seen = self._make(), seen
+                (self._current, self._name), self._seen = self._make(), seen
             except (OSError, ssl.SSLError):
                 # Half-written files: the next handshake looks again.
                 return None
         connection.context = self._current
+        if name and not is_same_name(name, self._name):
+            web = self.find_web_context()
+            if web is not None and self._web[1].is_valid_for(name):
+                connection.context = web
         return None
 
     def _look(self) -> tuple[tuple[int, int] | None, ...]:
         return tuple(_stamp(path) for path in (*self._pair(in_cluster=True), self._authority()))
 
-    def _make(self) -> ssl.SSLContext:
+    def _make(self) -> tuple[ssl.SSLContext, str]:
+        """Return a context with the node's certificate, and the name in that."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.minimum_version = ssl.TLSVersion.TLSv1_2
         # A certificate may be shown, and then has to be the cluster's: hosts outside of it have
@@ -48,7 +79,7 @@ class ServerTls:
         context.load_cert_chain(certificate, key)
         if self._authority().exists():
             context.load_verify_locations(self._authority())
-        return context
+        return context, name_of(certificate.read_bytes())
 
     def _pair(self, *, in_cluster: bool) -> tuple[Path, Path]:
         own = self._paths.node_certificate

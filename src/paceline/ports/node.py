@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from paceline.cib.access.authorize import Reading
 from paceline.model.rights import Right
+from paceline.model.web_certificate import WebCertificate
 from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
 from paceline.ports.history import HistoryStore
@@ -189,6 +190,13 @@ class Certificates(Protocol):
 
     def request(self) -> bytes:
         """Return a signing request over this node's own key, which is made when missing."""
+        ...
+
+    def bundle_for_web(self, pem: bytes) -> tuple[bytes, WebCertificate]:
+        """Return the user's chain and key as they are stored, and what they say.
+
+        Raises ValueError with the reason why they cannot be used.
+        """
         ...
 
 

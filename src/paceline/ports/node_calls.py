@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from paceline.model.rights import Right
 from paceline.model.ring_record import Seen
+from paceline.model.web_certificate import WebCertificate
 from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
 from paceline.ports.log_calls import LogsRead, ReadLogs
 from paceline.ports.setup_calls import (
@@ -58,6 +59,8 @@ class FileName(StrEnum):
     """Has instances: see `secret_instance`."""
     DAEMON_SETTINGS = "daemon settings"
     """/etc/paceline/paceline.conf. Releases before 0.2.0 refuse a request that names it."""
+    WEB_CERTIFICATE = "web certificate"
+    """The user's, with its chain and key. Only for nodes whose facts have `web_certificate`."""
 
 
 def secret_instance(resource: str, parameter: str) -> str:
@@ -257,6 +260,8 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     """What the node runs on (`model.platforms`); older releases do not say."""
     remote_key: str | None = None
     """The digest of the key for remote nodes, "" if it is missing; older releases do not say."""
+    web_certificate: WebCertificate | None = None
+    """The user's certificate for the web UI; older releases do not say."""
     watchdog_ms: int = 0
     """The timeout of the watchdog that the daemon feeds, or is configured to; 0 if unknown."""
     watchdog_fencing_ms: int = 0
@@ -603,7 +608,7 @@ NodeAnswer = (
 
 KEYS = frozenset({
     FileName.COROSYNC_AUTHKEY, FileName.REMOTE_AUTHKEY, FileName.CLUSTER_CA_KEY,
-    FileName.RESOURCE_SECRET, FileName.PACEMAKER_AUTHKEY,
+    FileName.RESOURCE_SECRET, FileName.PACEMAKER_AUTHKEY, FileName.WEB_CERTIFICATE,
 })  # fmt: skip
 """Files that only members of the cluster may fetch."""
 

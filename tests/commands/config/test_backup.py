@@ -198,7 +198,9 @@ def test_every_file_of_a_node_comes_back_on_empty_machines() -> None:
         node.enabled = {Service.SBD: True, Service.COROSYNC: name == "n2"}
     lost = dict(story.network.nodes)
     kinds = {*lost["n1"].files, *(kind for kind, _ in lost["n1"].more_files)}
-    assert set(FileName) - kinds == {FileName.PACEMAKER_AUTHKEY}, "a new kind: back it up, too"
+    # An old web certificate must not come back in place of its renewal.
+    left_out = {FileName.PACEMAKER_AUTHKEY, FileName.WEB_CERTIFICATE}
+    assert set(FileName) - kinds == left_out, "a new kind: back it up, too"
     assert story.backup(force="") == ""
     story.reinstall()
     assert "backup" not in story.restore()

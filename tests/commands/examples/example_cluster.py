@@ -305,7 +305,9 @@ class ExampleCluster(Daemon):
         program, *words = shlex.split(line)
         redirection, path = words[-2:] if words[-2:-1] in (["<"], [">"]) else ("", "")
         words = words[:-2] if redirection else words
-        terminal = Terminal(iter(self.files.read(path).split()) if redirection == "<" else None)
+        terminal = Terminal(
+            iter(self.files.read(path).splitlines()) if redirection == "<" else None
+        )
         if program in TOOLS:
             said = guard(load_tool(program), program, words, self._tool_ports(program, terminal))
             status = said.status

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.certificates import issue
 from tests.commands.adopt.two_managers import Cluster as PacemakerCluster
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.hosts_with_postgresql import install_postgresql
@@ -50,6 +51,13 @@ def bmcs(cluster: ExampleCluster) -> None:
 
 def token_file(cluster: ExampleCluster) -> None:
     (cluster.folder / "token.txt").write_text("0123456789abcdef" * 2)
+
+
+def web_certificate(cluster: ExampleCluster) -> None:
+    made = issue("*.example.com", days=(-9999, 9999))
+    (cluster.folder / "web.crt").write_text(made.chain)
+    (cluster.folder / "web.key").write_text(made.key)
+    cluster.files.write("web.pem", made.chain + made.key)
 
 
 def set_running(cluster: ExampleCluster) -> None:
@@ -107,6 +115,7 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "cluster authkey corosync": (STOP,),
     "cluster uidgid delete": ("cluster uidgid add",),
     "pcsd accept_token": (token_file,),
+    "pcsd certkey": (web_certificate,),
     "pcsd deauth": (on("node4"), "host auth node1", on("node1")),
     "problem ack": ("node standby node2",),
     "problem unack": ("node standby node2", "problem ack"),

@@ -14,8 +14,10 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import read_if_there, replace_file
+from paceline.model.web_certificate import WebCertificate
 
 YEARS_VALID = 20
 """As long as a cluster lives: an expired certificate must never be what stops one. Keys are
@@ -94,6 +96,10 @@ class NodeCertificates:
         key = self._own_key()
         builder = x509.CertificateSigningRequestBuilder().subject_name(_name(self._name))
         return builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
+
+    def bundle_for_web(self, pem: bytes) -> tuple[bytes, WebCertificate]:
+        """Return the user's chain and key as they are stored, and what they say."""
+        return bundle(pem)
 
     def _own_key(self) -> ec.EllipticCurvePrivateKey:
         stored = read_if_there(self._paths.node_key, size_max=PEM_SIZE_MAX)

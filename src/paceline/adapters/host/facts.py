@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from paceline import __version__
+from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.peer_https import LinkError, greet, resolve_all
 from paceline.adapters.host.pacemaker_environment import (
@@ -28,6 +29,7 @@ from paceline.adapters.programs.quorumtool import QuorumTool
 from paceline.model.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
 from paceline.model.node_name import is_address, is_host_name_of
+from paceline.model.web_certificate import WebCertificate
 from paceline.ports.node import NodeFiles, ServiceControl
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -126,6 +128,7 @@ class LocalHostLook:
             quorum=self._quorum(),
             platform=settings.get("PACELINE_PLATFORM") or read_platform(),
             remote_key=self._digest(FileName.REMOTE_AUTHKEY),
+            web_certificate=self._web_certificate(),
             watchdog_ms=watchdog_ms,
             watchdog_fencing_ms=self._watchdog_fencing_ms() or 2 * watchdog_ms * is_bound,
             firewall=self._firewall(),
@@ -175,6 +178,13 @@ class LocalHostLook:
     def _engine_files(self) -> tuple[tuple[str, str], ...]:
         names = (FileName.COROSYNC_CONF, FileName.COROSYNC_AUTHKEY)
         return tuple((name.value, digest) for name in names if (digest := self._digest(name)))
+
+    def _web_certificate(self) -> WebCertificate:
+        try:
+            stored = self._files.read(FileName.WEB_CERTIFICATE)
+            return WebCertificate() if stored is None else bundle(stored)[1]
+        except (OSError, ValueError) as error:
+            return WebCertificate(problem=str(error))
 
     def _digest(self, name: FileName) -> str:
         with contextlib.suppress(OSError):

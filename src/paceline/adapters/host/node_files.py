@@ -27,7 +27,7 @@ _SECRET = (
     "node.key", "tokens", "known-hosts", "cluster", "journal", "cib.xml", "cib.older",
 )  # fmt: skip
 """What in the state folder is nobody else's: keys, and passwords in the configuration."""
-_KEPT = frozenset({"node.key", "node.crt", "tokens", "known-hosts", "installed.json"})
+_KEPT = frozenset({"node.key", "node.crt", "web.pem", "tokens", "known-hosts", "installed.json"})
 """What in the state folder is the node's, not the cluster's."""
 
 
@@ -77,6 +77,7 @@ class LocalNodeFiles:
             FileName.CLUSTER_CA: _Place(path=cluster / "ca.crt", mode=0o600),
             FileName.CLUSTER_CA_KEY: _Place(path=cluster / "ca.key", mode=0o600),
             FileName.NODE_CERTIFICATE: _Place(path=cluster / "node.crt", mode=0o600),
+            FileName.WEB_CERTIFICATE: _Place(path=paths.web_certificate, mode=0o600),
         }
 
     def read(self, name: FileName, instance: str = "") -> bytes | None:

@@ -58,6 +58,8 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
         "fence-insecure", "fence-password-file=-",
     ),
     "cluster node remove": ("skip-offline", "force"),
+    "pcsd certkey import": ("all",),
+    "pcsd certkey remove": ("all",),
     "problem ack": ("for", "reason"),
     "problem unack": (),
     "alert test": (),

@@ -22,6 +22,7 @@ READS: Mapping[str, tuple[str, ...]] = {
     "stonith describe": (),
     "stonith list": ("nodesc",),
     "graph": (),
+    "pcsd certkey show": (),
     "why": (),
 }
 """Each command, and the options that it may have beside those that ask for JSON."""

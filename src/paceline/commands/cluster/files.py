@@ -13,6 +13,7 @@ from paceline.commands.peers.asking import START_THEM, ask_all, check_all_presen
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf_text
 from paceline.commands.peers.trouble import report_problem
+from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync_conf import Section, parse_corosync_conf, read_cluster_name, read_nodes
@@ -193,6 +194,7 @@ def renew_certificates(request: Request, ports: Ports) -> Outcome:
     for group in ([put for put in puts if put not in local], local):
         for name in ask_all(request, peers, group):
             request.progress(f"{name}: Success")
+    share_web_certificate(request, ports, names)
     return Outcome()
 
 
@@ -243,6 +245,8 @@ COMMANDS = (
         right=Right.EVERYTHING,
         options=("skip-offline", "request-timeout"),
         help="Generate new certificates for the API service and send them to all nodes.",
+        details="This node's certificate from 'pcsd certkey' is also sent to the nodes that it is "
+        "valid for, unless theirs has other names or expires later.",
     ),
     Command(
         words="cluster reload corosync",

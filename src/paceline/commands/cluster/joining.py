@@ -31,6 +31,7 @@ from paceline.commands.peers.files import send_secrets
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import repeated, report_problem
+from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.quorum.device_on_nodes import add_to_node, device_of
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd as stonith_sbd
@@ -239,6 +240,7 @@ def join(
             request.findings.keep(report)
         _take_back(request, peers, newcomer.name, has_sbd=bool(newcomer.sbd_settings))
         raise ErrorsHaveOccurredError from problem
+    share_web_certificate(request, ports, (newcomer.name,))
 
 
 def _equip(

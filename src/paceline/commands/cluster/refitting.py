@@ -9,6 +9,7 @@ from paceline.cib.edit.option_messages import quoted
 from paceline.commands.cluster.joining import sign_certificate
 from paceline.commands.peers.asking import ask_all
 from paceline.commands.peers.files import send_secrets
+from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.quorum.device_on_nodes import add_to_node
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd
@@ -41,6 +42,7 @@ def refit_members(request: Request, ports: Ports, conf: Section, names: Sequence
             send_secrets(request, ports, name)
             _bring_sbd(request, ports, name)
             add_to_node(request, ports, conf, name)
+            share_web_certificate(request, ports, (name,))
         if files := _missing_files(ports, name, facts):
             request.progress(f"Sending {quoted(file.name.value for file in files)} to '{name}'")
             ask_all(request, peers, [(name, PutFiles(files=files))])

@@ -168,6 +168,7 @@ MODULES: Mapping[str, str] = {
     "config backup": "config.backup",
     "config restore": "config.backup",
     "pcsd": "host",
+    "pcsd certkey": "cluster.web_certificate",
     "pcsd status": "cluster.services",
     "pcsd sync-certificates": "cluster.files",
     "host": "host",

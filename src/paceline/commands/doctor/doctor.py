@@ -24,9 +24,11 @@ from paceline.commands.doctor.problems import cluster_checks
 from paceline.commands.doctor.quorum import check_quorum
 from paceline.commands.peers.checks import names_as_addresses, was_reached
 from paceline.commands.peers.members import NO_CLUSTER, read_conf
+from paceline.commands.peers.web_certificate import INSTALL, find_trouble
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.display.dates import date_text
 from paceline.model.corosync_conf import (
     UDP_PORT,
     Section,
@@ -139,6 +141,7 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
             *check_quorum(name, facts, conf),
             *check_timers(name, facts, conf, is_unfenced=is_unfenced),
             *check_watchdog_times(facts, conf),
+            *_check_web_certificate(name, facts, ports.now_ms()),
         ]
         if isinstance(sbd := sbds[name], SbdRead):
             checks[name] += check_sbd(name, facts, sbd, is_relied_on=has_sbd_device)
@@ -147,6 +150,18 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
         Check(what="options", state=State.WARNING, detail=each) for each in ignored
     ]
     return checks
+
+
+def _check_web_certificate(name: str, facts: NodeFacts, now_ms: int) -> list[Check]:
+    """Report the user's own certificate for the web UI, if the node has one."""
+    found = facts.web_certificate
+    if found is None or not (found.fingerprint or found.problem):
+        return []
+    if trouble := find_trouble(found, now_ms):
+        detail, fix = f"the web UI's certificate {trouble}", f"on {name}:  {INSTALL}"
+        return [Check(what="certificate", state=State.WARNING, detail=detail, fix=(fix,))]
+    detail = f"the web UI's certificate is valid until {date_text(found.ends_ms)}"
+    return [Check(what="certificate", detail=detail)]
 
 
 def _check_secrets(ports: Ports) -> list[Check]:

@@ -99,5 +99,6 @@ def lineage(name: str, entries: Mapping[str, Entry]) -> list[str]:
 def state_text(entry: Entry) -> str:
     """Return what a picture says beside an entry's name."""
     if entry.blocked_by:
-        return f"{entry.state}, blocked by {names_text(entry.blocked_by)}"
+        state = "" if entry.state == "stopped" else f"{entry.state}, "
+        return f"{state}blocked by {names_text(entry.blocked_by)}"
     return entry.state or entry.kind

@@ -22,6 +22,6 @@ LOOKS = {
     Level.WELL: Look("✓", "#0e7545", PAPER),
     Level.OFF: Look("–", QUIET, "#f4f5f8"),
 }
-BLOCKING = LOOKS[Level.BROKEN]
+BLOCKING = LOOKS[Level.BROKEN]._replace(sign="⚠")
 HEADING = "#eceef3"
 """The background of a group's or clone's name."""

@@ -26,6 +26,7 @@ from paceline.model.identifiers import ResourceId
 from paceline.model.scores import INFINITY, format_score
 
 _DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": "demoted"}
+_EVENTS = {"start": "", "stop": "stop of", "promote": "promotion of", "demote": "demotion of"}
 
 
 def ticket_id(ticket: str) -> str:
@@ -166,13 +167,14 @@ def _order(
     verb = "is" if is_any or len(first.resources) == 1 else "are"
     done = "" if is_plain else f"{verb} {_DONE.get(first_action, first_action)}"
     does = "will start" if action == "start" else f"will be {_DONE.get(action, action)}"
+    label = _join("" if action == "start" else action, "after", _EVENTS.get(first_action, ""))
     return Relation(
         kind=RelationKind.AFTER,
         source=constraint.id,
         subjects=then.resources,
         targets=first.resources,
         is_mandatory=is_mandatory,
-        label=_join("after" if is_plain else f"{action} after {first_action} of", any_of, note),
+        label=_join(label, any_of, note),
         text=_join(subjects, does, "after", any_of, targets, done, note),
     )
 

@@ -45,6 +45,7 @@ export const ROUTES = {
 
   graph: { module: "graph/view.js", section: "Graph", tab: "Graph", isLive: true },
 
+  certificate: { module: "certificate/view.js", section: "Nodes" },
   "add-node": { module: "setup/add-node.js", section: "Nodes" },
   "remove-node": { module: "setup/remove-node.js", section: "Nodes" },
 

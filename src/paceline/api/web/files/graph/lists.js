@@ -63,7 +63,7 @@ export function relationList(relations) {
   return make(
     "ul.relations",
     relations.map(({ text, source, is_blocking }) =>
-      make("li", text, " ", make("small", source), is_blocking && make("b", " ✕ blocking")),
+      make("li", text, " ", make("small", source), is_blocking && make("b", " ⚠ blocking")),
     ),
   );
 }

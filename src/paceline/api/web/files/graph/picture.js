@@ -10,7 +10,8 @@ const HEADS = { arrow: "M0 0L10 5L0 10z", bar: "M4 0h3v10h-3z" };
 
 /** @param {Entry} entry */
 export function stateText({ state, kind, blocked_by }) {
-  return blocked_by.length > 0 ? `${state}, blocked by ${blocked_by.join(", ")}` : state || kind;
+  if (blocked_by.length === 0) return state || kind;
+  return `${state === "stopped" ? "" : `${state}, `}blocked by ${blocked_by.join(", ")}`;
 }
 
 /**
@@ -37,7 +38,7 @@ function line({ path, is_target, is_blocking }, { is_mandatory, is_apart }) {
 /** @param {Link} link */
 function label({ frame, lines, relations, is_blocking }) {
   const title = relations.map((each) => `${each.text} [${each.source}]`).join("\n");
-  const texts = lines.map((text, row) => make("span", is_blocking && !row && "✕ ", text));
+  const texts = lines.map((text, row) => make("span", is_blocking && !row && "⚠ ", text));
   const whole = `div.label${is_blocking ? ".blocking" : ""}`;
   // Screen readers get the relations as sentences, below the picture.
   return at(make(whole, { title, "aria-hidden": true }, texts), frame);
@@ -120,7 +121,7 @@ export function legend() {
     item("points to what it needs", {}, makeSvg("defs", markers)),
     item("stays apart from", { is_apart: true }),
     item("optional", { is_mandatory: false }),
-    item("✕ blocks it now", { is_blocking: true }),
+    item("⚠ blocks it now", { is_blocking: true }),
     make("li", "A group starts from top to bottom."),
   );
 }

@@ -53,7 +53,7 @@ export function open(place, { name: focus }, signal) {
  */
 function head(focus, names) {
   const label = "Resource to focus on";
-  const field = make("input", { list: names.id, placeholder: label, "aria-label": label });
+  const field = make("input", { list: names.id, placeholder: "Resource", "aria-label": label });
   /** @param {Event} event */
   function submit(event) {
     event.preventDefault();

@@ -20,7 +20,10 @@ export const resourcesLinks = () =>
     button("Add resource", "create", "resource"),
   ];
 
-export const nodesLinks = () => mayChange() && button("Add node", "add-node");
+export const nodesLinks = () => [
+  mayChange() && button("Add node", "add-node"),
+  button("Web certificate", "certificate"),
+];
 
 /** Return what a cluster without resources shows in their place. */
 export function firstSteps() {
