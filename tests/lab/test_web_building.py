@@ -8,6 +8,7 @@ import pytest
 from browser import Browser
 from web_ui import signed_in, web_lab
 
+from paceline.lab.cluster import PASSWORD
 from paceline.lab.demo.scene import VIRTUAL_ADDRESS
 from paceline.lab.demo.services import WRITE_STATUS_CONF
 from paceline.lab.lab import Lab
@@ -227,6 +228,18 @@ def test_groups_clones_and_tags(bare: Lab, page: Browser) -> None:
     press(page, "Add C", "Move C up", "Remove A")
     page.check_view("group-form")
     add_to_changes(page)
+    pick_agent(page, "Resources", "Add resource", DUMMY)
+    fill(page, {"id": "D", "group": "Shop"})
+    page.click(".editor label", "^Do not start")
+    unfold(page, "Operations")
+    press(page, *(f"Remove operation {number}" for number in range(2, 7)))
+    assert commands(page) == [
+        f"pcs resource create D {DUMMY} op start interval=0s timeout=20s"
+        " --no-default-ops --disabled",
+        "pcs resource op delete D monitor",
+        "pcs resource group add Shop D",
+    ]
+    add_to_changes(page)
     open_form(page, "Resources", "Add clone")
     fill(page, {"resource": "Db", "meta/notify": "true"})
     page.click(".editor label", "^Promotable")
@@ -243,7 +256,8 @@ def test_groups_clones_and_tags(bare: Lab, page: Browser) -> None:
     press(page, "Add B", "Remove A")
     add_to_changes(page)
     apply(page)
-    assert configured(bare, "resource group list") == "Shop: C B"
+    assert configured(bare, "resource group list") == "Shop: C B D"
+    assert re.findall(r"D-(\w+)-interval", configured(bare)) == ["start"]
     assert "clone-max=2 notify=true promotable=true" in configured(bare)
     assert configured(bare, "tag") == "mine B"
 
@@ -293,7 +307,7 @@ def test_constraints_are_changed_without_losing_their_options(bare: Lab, page: B
         "add place resource%A worker1 score=-5 resource-discovery=never",
         "score=20 'site eq north or not_defined site'",
         "A with B id=near score=-INFINITY influence=false",
-        "stop A then start B id=after kind=Optional symmetrical=false",
+        "stop A then start B id=after symmetrical=0 kind=Optional",
         "add north A id=ticket-north-A loss-policy=freeze",
     ):
         assert part in shown
@@ -324,10 +338,10 @@ def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     add_to_changes(page)
     apply(page)
     shown = configured(bare)
-    for part in ("batch-limit=9", "migration-threshold=3 resource-stickiness=60", "timeout=60s"):
+    for part in ("batch-limit=9", "migration-threshold=3", "resource-stickiness=60", "timeout=60s"):
         assert part in shown
-    assert "worker2: site=north" in configured(bare, "node attribute")
-    assert "worker2: cpu=8" in configured(bare, "node utilization")
+    assert re.search("worker2 .* site=north", configured(bare, "node attribute"))
+    assert re.search("worker2 .* cpu=8", configured(bare, "node utilization"))
 
 
 def test_alerts(bare: Lab, page: Browser) -> None:
@@ -443,7 +457,7 @@ def test_long_list_is_filtered_and_what_has_no_form_is_listed(bare: Lab, page: B
         f"""pcs resource create A {DUMMY} --disabled
         pcs resource create Gone ocf:nobody:Missing colour=red --disabled --force
         pcs resource bundle create Box container podman image=none --disabled
-        for n in $(seq 120); do
+        for n in $(seq 500); do
             echo "<rsc_location id='at$n' rsc-pattern='x$n' node='worker1' score='$n'/>"
         done > /root/rows
         cibadmin --replace -o constraints -X "<constraints>$(cat /root/rows)</constraints>"
@@ -455,12 +469,36 @@ def test_long_list_is_filtered_and_what_has_no_form_is_listed(bare: Lab, page: B
     fill(page, {"other-parameter/0/value": "blue"})
     assert commands(page) == ["pcs resource update Gone colour=blue"]
     page.go("#configure/constraints")
-    page.sees(".filter", "50 of 120")
+    page.sees(".filter", "50 of 500")
     page.click("#view button", "^Show more")
-    page.sees(".filter", "100 of 120")
+    page.sees(".filter", "100 of 500")
     page.fill('#view [type="search"]', "x119")
-    page.sees(".filter", "^1 of 120")
+    page.sees(".filter", "^1 of 500")
     page.sees(".configured", "regexp%x119 prefers worker1")
+
+
+def sign_in_again(page: Browser, *, is_read_only: bool) -> None:
+    page.click("button", "^Sign out$")
+    page.sees("#sign-in")
+    if is_read_only:
+        page.click("#sign-in .check")
+    page.sign_in("hacluster", PASSWORD)
+    page.sees("#link", "^live")
+
+
+def test_read_only_session_sees_the_lists_and_no_form(bare: Lab, page: Browser) -> None:
+    run(bare, "pcs stonith create power fence_lab password=first-s3cret --disabled")
+    sign_in_again(page, is_read_only=True)
+    try:
+        page.go("#configure/fencing")
+        page.sees(".configured", r"^power.*password=\*{8}")
+        assert not page.value("document.querySelector('#view .heading a, .configured a')")
+        for view, name in (("edit", "resource/power"), ("create", "group")):
+            page.go(f"#{view}/{name}")
+            page.sees(f'[data-view="{view}"]', "read-only")
+            assert not page.value("document.querySelector('.editor')")
+    finally:
+        sign_in_again(page, is_read_only=False)
 
 
 def test_cluster_is_built_by_clicks_and_a_crash_is_explained(bare: Lab, page: Browser) -> None:

@@ -22,7 +22,8 @@ function tabs(current) {
       title,
     ),
   );
-  return make("nav.tabs", { "aria-label": "Configuration" }, links);
+  const pending = mayChange() && make("a", { href: linkTo("changes") }, "Pending edits");
+  return make("nav.tabs", { "aria-label": "Configuration" }, links, pending);
 }
 
 /** @param {import("./sections.js").Section} section */

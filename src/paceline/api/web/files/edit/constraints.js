@@ -90,7 +90,7 @@ const LOCATION = {
       label: "Rule",
       isRequired: true,
       when: isByRule,
-      help: "For example: site eq berlin, or: not_defined pingd or pingd lt 1",
+      help: "A condition on node attributes, such as 'site eq berlin' or 'pingd lt 1'.",
     },
     {
       name: "score",

@@ -49,7 +49,9 @@ export function field(spec) {
   control.required = control.ariaRequired === "true" && !spec.isCheckedLater;
   control.dataset.option = spec.option ?? spec.name;
   control.setAttribute("aria-describedby", `${id}-error ${id}-help`);
-  const mark = spec.isRequired && make("small", { "aria-hidden": "true" }, " required");
+  const isAnswered = spec.choices && spec.value;
+  const mark =
+    spec.isRequired && !isAnswered && make("small", { "aria-hidden": "true" }, " required");
   const label = make("label", { for: id }, spec.label, mark);
   const error = make("p.field-error", { id: `${id}-error` });
   control.addEventListener("input", () => {
