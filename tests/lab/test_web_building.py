@@ -320,7 +320,9 @@ def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     fill(page, {"property/batch-limit": "many"})
     page.click(".editor button", "^Add to changes")
     assert "not a valid batch-limit" in error_at_focus(page, "property/batch-limit")
+    page.click(".editor label", "Do it anyway")
     fill(page, {"property/batch-limit": "9"})
+    assert commands(page) == ["pcs property set batch-limit=9"]
     page.check_view("properties-form")
     add_to_changes(page)
     for name, values in (

@@ -49,9 +49,12 @@ export const properties = {
     const { parameters, managed } = await readProperties();
     const all = Object.entries(pairsIn(configuration.properties[0]));
     const pairs = Object.fromEntries(all.filter(([name]) => !managed.includes(name)));
+    const offered = parameters.filter(
+      ({ name, shortdesc }) => Object.hasOwn(pairs, name) || !shortdesc.startsWith("No effect."),
+    );
     return {
       intro: rulesNotice(configuration.properties),
-      sections: parameterSections("property", "property", parameters, pairs, ({ name }) =>
+      sections: parameterSections("property", "property", offered, pairs, ({ name }) =>
         COMMON_PROPERTIES.includes(name),
       ),
       commands: (values, before) =>

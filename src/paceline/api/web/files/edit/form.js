@@ -63,7 +63,7 @@ class Editor {
       "form.editor",
       {
         novalidate: true,
-        input: () => this.#update(),
+        input: (/** @type {Event} */ event) => this.#changed(event),
         submit: (/** @type {SubmitEvent} */ event) => this.#submit(event),
       },
       make(
@@ -117,6 +117,16 @@ class Editor {
 
   /** @param {Command[]} commands */
   #argumentsOf = (commands) => commands.map((one) => argumentsOf(one, this.#force.checked));
+
+  /** @param {Event} event */
+  #changed({ target }) {
+    // --force was offered for the errors of other values, and must not hide new ones.
+    if (target !== this.#force) {
+      this.#force.checked = false;
+      this.#override.hidden = true;
+    }
+    this.#update();
+  }
 
   #update() {
     this.#hideUnusedParts();
