@@ -81,6 +81,7 @@ nav:
       - Watching a cluster:
           - guide/monitoring.md
           - guide/web-ui.md
+          - guide/web-editing.md
           - guide/web-changes.md
       - Larger setups:
           - guide/services.md

@@ -139,6 +139,11 @@ def test_only_offered_commands_are_run_and_in_the_users_name(node: Served) -> No
     assert node.ran == ["admin: --dry-run resource disable Web", "admin: resource disable Web"]
 
 
+@pytest.mark.parametrize("line", ["config --json", "resource config", "stonith config", "alert"])
+def test_commands_that_print_passwords_are_not_read_unmasked(node: Served, line: str) -> None:
+    assert node.post("read", node.sign_in(), {"words": line.split()})[0] == 403
+
+
 def test_read_only_session_runs_only_commands_that_change_nothing(node: Served) -> None:
     token = node.sign_in(may_act=False)
     for words in ("resource disable Web", "foresee -f /etc/shadow", "why --no-such", "", "nothing"):

@@ -61,5 +61,5 @@ export const ROUTES = {
   checkpoints: { module: "change/checkpoints.js", section: "History", tab: "Checkpoints" },
   episode: { module: "status/incident.js", section: "History" },
 
-  changes: { module: "change/review.js", section: "Configure", tab: "Pending edits" },
+  changes: { module: "change/review.js", section: "Configure" },
 };
