@@ -8,7 +8,7 @@ from paceline.cib.tree import parse_cib
 from paceline.commands.cluster.patch.cycle import draining_commands
 from paceline.commands.cluster.patch.order import choose_next
 from paceline.commands.cluster.patch.progress import Phase, Progress, read_progress, write_progress
-from paceline.commands.request.steps import command_line
+from paceline.model.masked_command import masked_command
 from paceline.scheduler import schedule
 
 NODES = ("n1", "n2", "n3")
@@ -64,7 +64,7 @@ def test_draining_steers_only_the_moving_services_to_patched_nodes():
     ]
     pcs = cluster(*done, a="n1", b="n2", c="n3", d="n3")
     for words in draining_commands(pcs.cib.read(), 0, "n1"):
-        assert pcs(command_line(words).removeprefix("pcs "))[0] == 0
+        assert pcs(masked_command(words).removeprefix("pcs "))[0] == 0
     placed = schedule(snapshot_of_root(parse_cib(pcs.cib.document), 0)).placements
     assert {e.resource: e.node for e in placed} == {"a": "n3", "b": "n2", "c": "n3", "d": "n3"}
 

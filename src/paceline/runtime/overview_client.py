@@ -154,7 +154,10 @@ class Onlooker:
     """One user, for all of their windows."""
 
     def __init__(
-        self, run: Run, daemon: Daemon, find_shared: Callable[[], Pictures | None] = lambda: None
+        self,
+        run: Converse,
+        daemon: Daemon,
+        find_shared: Callable[[], Pictures | None] = lambda: None,
     ) -> None:
         """Run the user's commands by `run`; `daemon` is only asked whether something has changed.
 

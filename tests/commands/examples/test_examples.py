@@ -222,6 +222,7 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "service switchover": (install_postgresql, "service add postgresql"),
     "service rejoin": (install_postgresql, "service add postgresql"),
     "service check remove": ("service check add",),
+    "config undo": ("node attribute node1 rack=7", "node attribute node1 rack=8"),
     "tag delete": ("tag create",),
     "tag update": ("tag create",),
     "release": ("resource move-with-constraint db node3", NO_FENCING, lose("node3")),

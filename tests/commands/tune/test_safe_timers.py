@@ -182,6 +182,7 @@ def seen_busy(busy_ms: int) -> Seen:
     [
         lambda cluster: cluster.pcs("property set stonith-enabled=false")[2],
         lambda cluster: cluster.pcs("property set fencing-enabled=off")[2],
+        lambda cluster: cluster.pcs("config batch 'property set stonith-enabled=false'")[2],
         lambda cluster: cluster.tool("crm_attribute", "-n", "stonith-enabled", "-v", "false"),
         lambda cluster: cluster.tool("cibadmin", "-C", "-o", "crm_config", "-X", UNFENCED),
     ],

@@ -1,13 +1,15 @@
 """The commands with which the web UI may change the cluster, and their options.
 
-No listed option names a local file, and no listed command runs in its user's own process.
+No listed option makes a command read or write a local file, and no listed command
+runs in its user's own process.
 """
 
 from collections.abc import Mapping, Sequence
 
 from paceline.commands.config.batch import is_edit
-from paceline.commands.dispatch.reading import own_options, read_words
+from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import Command, UsageError
+from paceline.commands.request.options import option_name
 
 _EDITS = """
     resource create, resource update, resource meta, resource delete, resource utilization,
@@ -25,7 +27,7 @@ EDIT_OPTIONS = frozenset({
 })  # fmt: skip
 
 _RECIPE = ("*",)
-"""All options of the command: a service's recipe declares them."""
+"""The options that a service's recipe declares, except any `--...-file`."""
 ACTIONS: Mapping[str, tuple[str, ...]] = {
     "resource move": ("promoted",),
     "resource move-with-constraint": ("promoted",),
@@ -84,7 +86,8 @@ def find_action(words: Sequence[str]) -> Command | None:
         return None
     allowed = set(ACTIONS[command.words])
     if ACTIONS[command.words] is _RECIPE:
-        allowed = own_options(command).keys() - {"dry-run", "help", "version"}
+        declared = map(option_name, command.options)
+        allowed = {each for each in declared if each != "dry-run" and not each.endswith("file")}
     is_allowed = all({name, f"{name}={value}"} & allowed for name, value in options.items())
     return command if is_allowed else None
 
@@ -102,4 +105,4 @@ def _parse(words: Sequence[str]) -> tuple[Command | None, Mapping[str, str]]:
         parsed, route = read_words(words)
     except UsageError:
         return None, {}
-    return route and route.command, parsed.options
+    return route.command if route else None, parsed.options

@@ -36,7 +36,7 @@ _RESTORE = "config checkpoint restore"
 _WAITING = ("resource move",)
 """These do more than edit: they wait for the cluster, and then edit again."""
 _DELETING = ("resource delete", "stonith delete")
-_NOT_IN_A_BATCH = ("wait", "dry-run", "no-stop", "safe", "no-strict", "simulate")
+NOT_IN_A_BATCH = ("wait", "dry-run", "no-stop", "safe", "no-strict", "simulate")
 
 
 @dataclass(slots=True)
@@ -128,7 +128,7 @@ def _for_copy(words: Sequence[str]) -> Sequence[str]:
     if route is None or not is_edit(route.command):
         message = "only commands that edit the configuration can be part of a batch"
         raise refusal("not-an-edit", message)
-    for option in _NOT_IN_A_BATCH:
+    for option in NOT_IN_A_BATCH:
         if option in parsed.options:
             raise refusal("not-an-edit", f"a command in a batch cannot have '--{option}'")
     if any(MASK in word for word in words):

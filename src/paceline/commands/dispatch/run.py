@@ -7,6 +7,7 @@ from functools import partial
 
 from paceline import PCS_RELEASE, __version__
 from paceline.commands.dispatch.reading import own_options, read_words
+from paceline.commands.dispatch.rehearsal_ports import without_effects
 from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, with_program
 from paceline.commands.dispatch.routing import Route, known_prefix, next_words, suggest
 from paceline.commands.dispatch.table import AREAS, SUMMARIES, commands_of
@@ -31,6 +32,7 @@ from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
+from paceline.model.rights import Right
 from paceline.model.safe_output import safe_output
 from paceline.ports.cib_store import CibStore
 from paceline.ports.waits import SILENT, Waits
@@ -279,9 +281,12 @@ def _rehearse(
             findings=findings,
             progress=printed.append,
         )
-        ports = make_ports(replace(_places(route.command, request, session), limit_ms=None))
-        store = IgnoredWarning(copy, partial(findings.warn, "option-without-effect"))
-        printed.append(route.command.handler(request, replace(ports, cib=store)).text)
+        if outer.has("dry-run"):  # Otherwise the real push gives this warning.
+            copy = IgnoredWarning(copy, partial(findings.warn, "option-without-effect"))
+        ports_for = partial(_ports_on_copy, make_ports, copy)
+        ports = ports_for(replace(_places(route.command, request, session), limit_ms=None))
+        ports = replace(ports, run_command=partial(_run_step, session, ports_for))
+        printed.append(route.command.handler(request, ports).text)
     except InvalidRequestError as error:
         for report in error.reports:
             findings.keep(report)
@@ -289,6 +294,11 @@ def _rehearse(
         message = error.message or "the command has too few, too many or misplaced arguments"
         findings.error("usage", message, advice=error.hint)
     return Rehearsal(text="\n".join(filter(None, printed)), reports=findings.reports)
+
+
+def _ports_on_copy(make_ports: PortsMaker, copy: CibStore, places: Places) -> Ports:
+    ports = replace(make_ports(places), cib=copy)
+    return ports if places.command.right in (Right.READ, Right.NOTHING) else without_effects(ports)
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:

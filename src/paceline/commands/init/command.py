@@ -26,10 +26,11 @@ from paceline.commands.quorum.device_on_nodes import device_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
-from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line, step_failure
+from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, step_failure
 from paceline.commands.service.refit import extend_services
 from paceline.model.corosync_conf import read_nodes
 from paceline.model.errors import refusal
+from paceline.model.masked_command import masked_command
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.ports.node_calls import DestroyCluster, Done, Service
@@ -226,7 +227,7 @@ def _set_up(site: Site, nodes: Sequence[NamedNode]) -> None:
         for line in (*result.err.splitlines(), *choices):
             site.request.progress(f"  {line}")
 
-    site.steps.do(command_line(words), run_quietly)
+    site.steps.do(masked_command(words), run_quietly)
 
 
 def _start(site: Site, machines: Sequence[Machine]) -> bool:

@@ -20,7 +20,6 @@ DRY_RUN_NOTICE = "Dry run: nothing was changed."
 NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
 """The warning for a file. It is not shown for a step, whose nodes come from the cluster."""
 _CLOSING_LINE = "Error: Errors have occurred"
-command_line = masked_command
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,7 +97,7 @@ class Steps:
 
     def attempt(self, *words: str, answers: Sequence[str] = ()) -> StepResult:
         """Like `run`, but return a failure instead of raising it. Its errors are not shown."""
-        self._request.progress(f"+ {command_line(words)}")
+        self._request.progress(f"+ {masked_command(words)}")
         if self.is_dry_run:
             return StepResult()
         terminal = _StepTerminal(request=self._request, is_shown=True, answers=list(answers))
@@ -118,7 +117,7 @@ class Steps:
         a copy that has its earlier changes. Raises InvalidRequestError, UnreachableError.
         """
         for words in commands:
-            self._request.progress(f"+ {command_line(words)}")
+            self._request.progress(f"+ {masked_command(words)}")
         if self.is_dry_run:
             before = self._dry_document or self._ports.cib.read().document
             self._dry_document = self._play(commands, before, warns=warns)
@@ -173,7 +172,7 @@ def step_failure(words: Sequence[str], result: StepResult, advice: str = "") -> 
     """Return the error for a failed step: the command, and the errors that it printed."""
     lines = [line for line in result.err.splitlines() if not line.startswith(_CLOSING_LINE)]
     said = _indented("\n".join(lines).strip() or f"exit status {result.status}")
-    return refusal("step-failed", f"'{command_line(words)}' failed:\n{said}", advice=advice)
+    return refusal("step-failed", f"'{masked_command(words)}' failed:\n{said}", advice=advice)
 
 
 def _indented(text: str) -> str:

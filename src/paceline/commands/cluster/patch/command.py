@@ -37,9 +37,10 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.lifetime import read_lifetime_ms
 from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
-from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, command_line
+from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.model.errors import refusal
+from paceline.model.masked_command import masked_command
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.ports.host_calls import InspectHost
@@ -160,11 +161,11 @@ def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
     read, left = ports.cib.read(), dict(progress)
     configuration = read_configuration(read.document)
     for words in holding_commands(configuration):
-        show(f"+ {command_line(words)}")
+        show(f"+ {masked_command(words)}")
     while node := _find_next(ports, left):
         left[node] = Progress(run.id, Phase.DONE)
         for words in draining_commands(read, ports.now_ms(), node):
-            show(f"+ {command_line(words)}")
+            show(f"+ {masked_command(words)}")
         for line in _outage_lines(run.steps.read("node", "standby", node, "--dry-run").out):
             show(f"  {line}")
         show(f"+ {node}: {shlex.join(run.command)}")
@@ -173,7 +174,7 @@ def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
             show(f"+ pcs cluster start {node} --wait")
         show(f"+ pcs node unstandby {node}")
     if holding_commands(configuration) or releasing_commands(configuration):
-        show(f"+ {command_line(RELEASE)}")
+        show(f"+ {masked_command(RELEASE)}")
 
 
 def _outage_lines(forecast: str) -> list[str]:

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.steps import DRY_RUN_NOTICE, command_line
+from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.postgresql.replication import (
@@ -18,6 +18,7 @@ from paceline.commands.service.postgresql.replication import (
 )
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
+from paceline.model.masked_command import masked_command
 from paceline.model.postgresql import MAY_LOSE, MAY_REJOIN, REPLACE_DATA
 from paceline.model.rights import Right
 
@@ -127,7 +128,7 @@ def _with_permission(job: Job, node: str, attribute: str, work: Callable[[], Non
         apply=lambda: job.steps.run("node", "attribute", node, f"{name}=yes"),
         undo=undo,
         what=f"the attribute {name} of {node}",
-        undo_command=command_line(unset),
+        undo_command=masked_command(unset),
     )
     wait_with(change, work, job.ports.interrupts, warning_at_once(job.request))
 

@@ -1,0 +1,59 @@
+"""Ports for an edit that is played on a copy: it can read, and can change nothing but the copy."""
+
+from dataclasses import replace
+from typing import NoReturn
+
+from paceline.commands.request.contract import Ports
+from paceline.model.errors import refusal
+from paceline.model.json import JsonRecord
+from paceline.ports.daemon import TIMEOUT_MS, Daemon
+from paceline.ports.text_files import TextFiles
+
+_QUESTIONS = ("state", "internals", "try-configure")
+
+
+def without_effects(ports: Ports) -> Ports:
+    """Return ports that refuse everything with an effect. Agents may still validate parameters."""
+    return replace(
+        ports,
+        daemon=_AskedOnly(ports.daemon),
+        files=_ReadOnly(ports.files),
+        open_node=_refuse,
+        open_peers=_refuse,
+        open_engine_tools=_refuse,
+        open_report_files=_refuse,
+        open_alerts=_refuse,
+        open_drbd=_refuse,
+    )
+
+
+def _refuse() -> NoReturn:
+    message = "this command does more than edit the configuration, and cannot be part of a batch"
+    raise refusal("not-an-edit", message)
+
+
+class _AskedOnly(Daemon):
+    def __init__(self, daemon: Daemon) -> None:
+        self._daemon = daemon
+
+    def ask(self, request: JsonRecord, *, timeout_ms: int = TIMEOUT_MS) -> JsonRecord:
+        if request["do"] not in _QUESTIONS:
+            _refuse()
+        return self._daemon.ask(request, timeout_ms=timeout_ms)
+
+
+class _ReadOnly:
+    def __init__(self, files: TextFiles) -> None:
+        self._files = files
+
+    def read(self, path: str) -> str:
+        return self._files.read(path)
+
+    def names_in(self, path: str) -> tuple[str, ...] | None:
+        return self._files.names_in(path)
+
+    def exists(self, path: str) -> bool:
+        return self._files.exists(path)
+
+    def write(self, path: str, text: str) -> None:
+        _refuse()
