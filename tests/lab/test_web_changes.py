@@ -207,6 +207,23 @@ def test_restore_notices_a_change_after_its_preview(lab: Lab, page: Browser) -> 
     assert "fake=wrong" not in run(lab, "pcs resource config Web")
 
 
+def test_edits_that_end_with_their_session_are_not_lost_silently(page: Browser) -> None:
+    assert stage(page, "Stop Web", ["resource", "disable", "Web"])["is_ok"]
+    page.click("#sign-out")
+    page.sign_in("hacluster", cluster.PASSWORD)
+    page.sees("#pending", "ended with 1 pending edit")
+
+
+def test_user_who_sees_only_a_part_cannot_replace_the_rest(lab: Lab) -> None:
+    run(lab, "useradd -G haclient webmaster")
+    run(lab, "pcs acl role create web write id Web; pcs acl user create webmaster web")
+    before = run(lab, "pcs cluster cib scope=configuration")
+    for option in ("--dry-run", ""):
+        line = f"pcs config batch {option} 'resource disable Web'"
+        assert "may not read all" in run(lab, f'! su webmaster -c "{line}" 2>&1')
+    assert run(lab, "pcs cluster cib scope=configuration") == before
+
+
 def test_reader_and_read_only_session_change_nothing(lab: Lab) -> None:
     before = run(lab, "pcs cluster cib scope=configuration")
     edit = {"title": "Stop", "commands": [["resource", "disable", "Web"]]}

@@ -26,7 +26,7 @@ async function draw() {
       make(
         "div.warning",
         sign("warning"),
-        make("p", `Your last session ended with ${editCount(lost)}. Nothing of it was applied.`),
+        make("p", `Your last session ended with ${editCount(lost)}. Nothing was applied.`),
         make("button", { click: dismiss }, "Dismiss"),
       ),
     running.map((run) =>

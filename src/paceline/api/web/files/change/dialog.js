@@ -164,7 +164,15 @@ function showRunning() {
   confirm.hidden = select.disabled = true;
   cancel.textContent = "Close";
   cancel.focus();
-  tell("busy", "In progress");
+  tellProgress([]);
+}
+
+/** @param {string[]} lines */
+function tellProgress(lines) {
+  tell("busy", "In progress", lines, () => [
+    prose(lines.filter(Boolean)),
+    make("p.quiet", "The command continues if you close this dialog or the browser."),
+  ]);
 }
 
 /**
@@ -187,10 +195,7 @@ async function follow(id, signal) {
     lines.push(...told.lines);
     if (told.is_ok !== null) return tellEnd({ ...told, lines }, signal);
     if (signal.aborted) continue;
-    const note = told.waiting || "The command continues if you close this dialog or the browser.";
-    keepAtEnd(() =>
-      tell("busy", "In progress", [lines, note], () => [prose(lines), make("p.quiet", note)]),
-    );
+    keepAtEnd(() => tellProgress([...lines, told.waiting]));
   }
 }
 
