@@ -294,6 +294,9 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
         "alert", "cib element description", "config backup", "dr", "overview others", "agent-log",
         "problem", "service check", "logs",
     ),
+    "only combines or reverts other edits, and pushes the result as 'cluster apply' does": (
+        "config batch", "config undo",
+    ),
     "drives software that is not simulated (booth, qnetd, sbd, SCSI, DLM, containers)": (
         "booth create", "booth delete", "booth restart", "booth enable", "booth disable",
         "booth start", "booth stop", "booth setup", "booth destroy", "booth enable-authfile",
