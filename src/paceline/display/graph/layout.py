@@ -60,7 +60,8 @@ def lay_out(
     width = min(max(WIDTH_MIN, (longest + 8) * CHARACTER_WIDTH), WIDTH_MAX)
     sizes = [(width, sum(map(_row_height, found))) for found in rows.values()]
     sizes += [_label_size(found, width) for found in lines.values()]
-    vertex: dict[str | _Ends, int] = {key: at for at, key in enumerate((*rows, *links))}
+    keys: list[str | _Ends] = [*rows, *links]
+    vertex = {key: at for at, key in enumerate(keys)}
     places = _place(_edges(links, vertex), width + COLUMN_GAP)
     geometry = _Geometry(places, sizes)
 

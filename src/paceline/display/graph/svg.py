@@ -42,8 +42,10 @@ def graph_svg(graph: Graph) -> str:
             y += LINE_HEIGHT
             _add(root, "text", line, x=GAP, y=y, fill=colour)
         y += LINE_HEIGHT // 2
-    size = {"width": str(width), "height": str(y + GAP), "viewBox": f"0 0 {width} {y + GAP}"}
-    root.attrib.update({**size, "role": "img", "font-family": "sans-serif", "font-size": "12"})
+    root.attrib.update({
+        "width": str(width), "height": str(y + GAP), "viewBox": f"0 0 {width} {y + GAP}",
+        "role": "img", "font-family": "sans-serif", "font-size": "12",
+    })  # fmt: skip
     return etree.tostring(root, encoding="unicode", pretty_print=True).rstrip()
 
 
