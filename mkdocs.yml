@@ -83,6 +83,8 @@ nav:
           - guide/web-ui.md
           - guide/web-editing.md
           - guide/web-changes.md
+          - guide/graph.md
+          - guide/web-certificate.md
       - Larger setups:
           - guide/services.md
           - guide/shared-storage.md
@@ -138,6 +140,7 @@ nav:
           - internals/adr/0018-the-past-as-changes-of-state.md
           - internals/adr/0019-activation-records-and-the-interlock.md
           - internals/adr/0020-graph-layout.md
+          - internals/adr/0021-the-web-certificate.md
       - internals/recipes.md
       - internals/simulator.md
       - internals/campaign.md

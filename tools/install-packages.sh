@@ -47,6 +47,7 @@ missing_remoted() {
 
 # What `./dev test` looks at the page with (`--browser`). Ubuntu has it as a snap only, which tests cannot steer.
 missing_browser() {
+    have certutil || say libnss3-tools nss-tools "it makes the browser trust a test's CA"
     case $(command -v chromium || true) in "" | /snap/*) ;; *) return 0 ;; esac
     if ! have chromium && grep -qsx ID=debian /etc/os-release; then
         say chromium - "the page is tested in a real browser"

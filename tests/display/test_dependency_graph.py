@@ -149,6 +149,13 @@ def test_missing_ticket_is_a_root_cause(cluster: KeptCluster) -> None:
     assert cluster.pcs.ok("graph").startswith("The ticket east is not granted.")
 
 
+def test_reason_that_many_resources_share_is_said_once(cluster: KeptCluster) -> None:
+    create(cluster.pcs, "disk job", "node standby --all")
+    cluster.rest()
+    said = cluster.pcs.ok("graph disk job")
+    assert said.count("a cannot run it") == 1 and "The same goes for job." in said
+
+
 def test_states_move_nothing_and_problems_come_first(cluster: KeptCluster) -> None:
     create(cluster.pcs, "disk job", "constraint order disk then job")
 

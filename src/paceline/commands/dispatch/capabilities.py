@@ -88,6 +88,7 @@ CAPABILITIES: Mapping[str, str] = {
     "node utilization": "node.utilization node.utilization.set-list-for-node",
     "node utilization --output-format": "node.utilization.output-formats",
     "pcsd accept_token": "pcs.auth.server.token",
+    "pcsd certkey": "pcs.daemon-ssl-cert.set",
     "pcsd deauth": "pcs.auth.deauth-server",
     "pcsd sync-certificates": "pcs.daemon-ssl-cert.sync-to-local-cluster",
     "property config --output-format": "pcmk.properties.cluster.config.output-formats",

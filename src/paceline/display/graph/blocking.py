@@ -7,6 +7,8 @@ is blocked by it only if the scheduler says so.
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from paceline.display.graph.entries import Parts, lineage
 from paceline.display.graph.records import Blockage, Entry, Relation, RelationKind
 from paceline.display.graph.relations import ticket_id
@@ -79,7 +81,7 @@ class Blocking:
             nearest = [path[-2] for path in every if len(path) > 1 and self._is_up(cause)]
             reason = " ".join(map(self._reason, [*nearest[:1], cause]))
             found.append(Blockage(cause=cause, reason=reason, paths=longest))
-        return sorted(found, key=lambda each: -len(paths[each.cause]))
+        return _merge_alike(sorted(found, key=lambda each: -len(paths[each.cause])))
 
     def _path(self, name: str) -> tuple[str, ...]:
         path = [name]
@@ -141,6 +143,15 @@ class Blocking:
         if name not in self._entries:
             return ""
         return min(self._inside.get(name, (name,)), key=self._is_up)
+
+
+def _merge_alike(blockages: Sequence[Blockage]) -> list[Blockage]:
+    """Say a reason once: without quorum, for example, every resource has the same."""
+    alike: dict[tuple[str, str], list[Blockage]] = {}
+    for each in blockages:
+        key = each.cause if each.paths else "", each.reason.removeprefix(each.cause)
+        alike.setdefault(key, []).append(each)
+    return [replace(first, alike=tuple(e.cause for e in rest)) for first, *rest in alike.values()]
 
 
 def _banning_colocations(reasons: Explanation) -> list[str]:

@@ -25,7 +25,7 @@ CHARACTER_WIDTH = 7
 WIDTH_MIN, WIDTH_MAX = 208, 320
 """The widest box still fits a phone."""
 HEADING_HEIGHT, ROW_HEIGHT, LINE_HEIGHT = 28, 46, 16
-COLUMN_GAP, LAYER_GAP, MARGIN = 20, 28, 6
+COLUMN_GAP, LAYER_GAP, MARGIN = 20, 30, 6
 ARROW_GAP = 14
 """Between the ends of neighbouring legs at a box."""
 
@@ -120,7 +120,8 @@ def _lines(relations: Sequence[Relation], entries: Mapping[str, Entry]) -> tuple
         label, bracket, note = each.label.partition("(")
         words = (members(each.subjects), label.strip(), members(each.targets), bracket + note)
         found.append(" ".join(filter(None, words)))
-    return tuple(dict.fromkeys(found))
+    *others, last = dict.fromkeys(found)
+    return (*(f"{line}," for line in others), last)
 
 
 def _row_height(entry: Entry) -> int:
@@ -176,7 +177,8 @@ def _place(edges: Sequence[tuple[int, int]], spacing: int) -> _Places:
                 route.append(following[route[-1]])
             routes[route[0], route[-1]], routes[route[-1], route[0]] = route, route[::-1]
     return _Places(
-        x={int(name): round(x) for name, (x, _) in positions},
+        # Mirrored: the library puts earlier resources to the right.
+        x={int(name): -round(x) for name, (x, _) in positions},
         layer={int(name): layers[y] for name, (_, y) in positions},
         routes=routes,
     )

@@ -51,11 +51,15 @@ class Entry(Struct, frozen=True, kw_only=True):
 
 
 class Blockage(Struct, frozen=True, kw_only=True):
-    """A root cause. Each path leads from a blocked resource, over what it needs, to `cause`."""
+    """A root cause. Each path leads from a blocked resource, over what it needs, to `cause`.
+
+    `alike` are other resources that block nothing, and are down for the same reason.
+    """
 
     cause: str
     reason: str
     paths: tuple[tuple[str, ...], ...] = ()
+    alike: tuple[str, ...] = ()
 
 
 class Frame(Struct, frozen=True, kw_only=True):

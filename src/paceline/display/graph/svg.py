@@ -10,11 +10,11 @@ from paceline.display.graph.entries import state_text
 from paceline.display.graph.layout import CHARACTER_WIDTH, LINE_HEIGHT
 from paceline.display.graph.looks import BLOCKING, BORDER, HEADING, LOOKS, PAPER, QUIET, TEXT
 from paceline.display.graph.records import Component, Entry, Frame, Graph, Link
-from paceline.display.graph.text import graph_text
+from paceline.display.graph.text import graph_text, reason_text
 
 PAGE_WIDTH, GAP = 1000, 24
 _NAMESPACE = "http://www.w3.org/2000/svg"
-_HEADS = {"arrow": "M0 0L10 5L0 10z", "bar": "M4 0h3v10h-3z"}
+_HEADS = {"arrow": "M0 0L10 5L0 10z", "bar": "M1 0h3v10h-3z"}
 LEGEND = (
     "An arrow points to what a resource needs, and a bar to what it must stay apart from. "
     f"Dashed: optional. Thick, with {BLOCKING.sign}: blocks a resource now."
@@ -36,7 +36,7 @@ def graph_svg(graph: Graph) -> str:
             _component(_add(root, "g", transform=f"translate({x} {y})"), component)
             x += component.drawing.width + GAP
         width, y = max(width, x), y + max(each.drawing.height for each in shelf) + GAP
-    notes = [(each.reason, TEXT) for each in graph.blockages] + [(LEGEND, QUIET)]
+    notes = [(reason_text(each), TEXT) for each in graph.blockages] + [(LEGEND, QUIET)]
     for note, colour in notes:
         for line in wrap(note, (min(width, PAGE_WIDTH) - 2 * GAP) // CHARACTER_WIDTH):
             y += LINE_HEIGHT

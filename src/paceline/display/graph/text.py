@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 
 from paceline.display.graph.entries import state_text
-from paceline.display.graph.records import Component, Graph
+from paceline.display.graph.records import Blockage, Component, Graph
+from paceline.display.problems import names_text
 
 NO_REASONS = "You may read only part of the configuration, so what blocks a resource is not shown."
 
@@ -13,12 +14,18 @@ def graph_text(graph: Graph) -> str:
     blocks = [] if graph.has_reasons else [[NO_REASONS]]
     for each in graph.blockages:
         paths = (f"  Blocked: {' -> '.join(path)}" for path in each.paths)
-        blocks.append([each.reason, *paths])
+        blocks.append([reason_text(each), *paths])
     alone = [each for each in graph.components if not each.relations]
     blocks += [[f"{e.title}:", *_lines(e)] for e in graph.components if e.relations]
     if alone:
         blocks.append(["Without dependencies:", *(line for e in alone for line in _lines(e))])
     return "\n\n".join(map("\n".join, blocks)) or "There are no resources."
+
+
+def reason_text(blockage: Blockage) -> str:
+    """Return a root cause in sentences."""
+    others = f" The same goes for {names_text(blockage.alike)}." if blockage.alike else ""
+    return blockage.reason + others
 
 
 def _lines(component: Component) -> Iterator[str]:

@@ -41,7 +41,7 @@ function path([blocked, ...others]) {
 /** @param {Blockage[]} blockages */
 export function causes(blockages) {
   /** @param {Blockage} blockage */
-  const draw = ({ cause, reason, paths }) =>
+  const draw = ({ cause, reason, paths, alike }) =>
     make(
       "li.cause",
       sign("broken"),
@@ -50,6 +50,10 @@ export function causes(blockages) {
         make("p.what", focusLink(cause)),
         make("p.why", sentence(reason)),
         paths.length > 0 && firstOf(`paths ${cause}`, paths, PATHS_SHOWN, path),
+        alike.length > 0 &&
+          fold("rest", `alike ${cause}`, `The same goes for ${alike.length} more`, () =>
+            alike.map((name, at) => [at > 0 && ", ", focusLink(name)]),
+          ),
       ),
     );
   return [

@@ -6,7 +6,7 @@ import { linkTo } from "../core/router.js";
 
 /** @import { Box, Component, Entry, Frame, Leg, Link } from "./records.js" */
 
-const HEADS = { arrow: "M0 0L10 5L0 10z", bar: "M4 0h3v10h-3z" };
+const HEADS = { arrow: "M0 0L10 5L0 10z", bar: "M1 0h3v10h-3z" };
 
 /** @param {Entry} entry */
 export function stateText({ state, kind, blocked_by }) {

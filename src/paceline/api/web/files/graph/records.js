@@ -16,7 +16,7 @@
  * @typedef {{id: string, title: string, level: Level, entries: Entry[], relations: Relation[],
  *   drawing: Drawing}} Component
  */
-/** @typedef {{cause: string, reason: string, paths: string[][]}} Blockage */
+/** @typedef {{cause: string, reason: string, paths: string[][], alike: string[]}} Blockage */
 /** @typedef {{has_reasons: boolean, blockages: Blockage[], components: Component[]}} Graph */
 
 export {};

@@ -103,7 +103,8 @@ function card(component, focus) {
   const count = drawing.boxes.length;
   return make(
     "section.card.component",
-    make("h2", sign(level), make("span", title)),
+    { "aria-label": title },
+    count > 1 && make("h2", sign(level), make("span", title)),
     count <= BOXES_MAX
       ? scroller()
       : [
