@@ -91,7 +91,7 @@ def add_row(page: Browser, noun: str, row: str, **cells: str) -> None:
 def open_form(page: Browser, section: str, link: str) -> None:
     page.click("#sections a", "^Configure$")
     page.click("#view .tabs a", f"^{section}$")
-    page.sees("h1", f"^{section}$")
+    page.sees("h1", f"^Configure {section.lower()}$")
     page.click("#view a", f"^{link}$")
 
 

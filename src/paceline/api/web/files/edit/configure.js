@@ -64,7 +64,11 @@ export async function open(place, { name }, signal) {
     (/** @type {Row} */ row) => `${row.name ?? row.id} ${row.type} ${row.text}`,
     (rows) => make("ul", rows.map(rowElement)),
   );
-  place.append(tabs(current), heading(section.title, mayChange() && adders(section)), body);
+  place.append(
+    tabs(current),
+    heading(`Configure ${section.title.toLowerCase()}`, mayChange() && adders(section)),
+    body,
+  );
 
   async function content() {
     const configuration = await readConfiguration();
