@@ -247,12 +247,14 @@ def test_reader_sees_and_may_not_act(shop: Lab, page: Browser) -> None:
 
 @pytest.mark.long
 def test_old_picture_is_called_old(shop: Lab, page: Browser) -> None:
+    page.tab_to("#nodes [data-name=Web]")
     shop.cut("worker1", "client")
     page.sees("#lost", r"No updates from worker1 since \d.*out of date")
     assert WELL not in page.sees("body") + page.value("document.title")
     page.picture("old")
     shop.heal()
     page.sees("#verdict", WELL)
+    page.wait("document.activeElement.dataset.name === 'Web'")
     with closing(Terminal(shop.nodes[0], "paceline top", "linux")) as top:
         top.sees(WELL)
         run(shop, "systemctl stop paceline-api && attrd_updater -n any -U change")

@@ -1,6 +1,6 @@
 // Shows whether the view is live: the badge, the banner, and the title of the tab.
 
-import { byId, make, show } from "./dom.js";
+import { byId, make, rememberFocus, show } from "./dom.js";
 import { live } from "./live.js";
 import { pageOf } from "./node.js";
 import { address } from "./router.js";
@@ -17,7 +17,7 @@ export function showFreshness() {
   if (document.title !== title) document.title = title;
   updateAges();
   document.body.classList.toggle("old", Boolean(why));
-  document.querySelector("[data-live]")?.toggleAttribute("inert", Boolean(why));
+  setInert(Boolean(why));
   show(byId("cluster"), overview?.cluster || "Paceline", (name) => name);
   byId("link").className = `badge ${why ? "broken" : overview ? "well" : "busy"}`;
   show(
@@ -36,11 +36,24 @@ export function showFreshness() {
   );
 }
 
+/** @type {ReturnType<typeof rememberFocus>} */
+let refocus = () => false;
+
+/** @param {boolean} isInert An inert view loses the focus, and gets it back afterwards. */
+function setInert(isInert) {
+  const view = document.querySelector("[data-live]");
+  if (!view || view.hasAttribute("inert") === isInert) return;
+  if (isInert) refocus = rememberFocus(view);
+  view.toggleAttribute("inert", isInert);
+  if (!isInert && document.activeElement === document.body) refocus(view);
+}
+
 function viewTitle() {
   if (!live.overview) return "Connecting";
-  return address().kind
-    ? (byId("view").querySelector("h1")?.textContent ?? "Loading")
-    : live.overview.headline;
+  if (!address().kind) return live.overview.headline;
+  // A heading that counts seconds names a steady title.
+  const heading = byId("view").querySelector("h1");
+  return heading?.dataset.title ?? heading?.textContent ?? "Loading";
 }
 
 /** Return links to this view on the other members. Through a tunnel, their names lead nowhere. */

@@ -7,17 +7,40 @@ import { linkTo } from "../core/router.js";
 import { elapsed, moment } from "../core/time.js";
 
 /** @import { Child } from "../core/dom.js" */
-/** @import { Concern, Remedy } from "../core/records.js" */
+/** @import { Concern, Overview, Remedy } from "../core/records.js" */
 
 /**
  * Return `shop is DOWN for 45 s`. The duration keeps counting.
  * @param {Concern} each
  * @returns {Child}
  */
-export const impact = (each) => [
+const impact = (each) => [
   each.impact,
   each.down_since_ms && [" for ", elapsed(each.down_since_ms)],
 ];
+
+/**
+ * Return the banner at the top. It names the `first` problem, if that affects a service.
+ * @param {Pick<Overview, "level" | "headline" | "facts"> & {first: Concern | null}} summary
+ */
+export function verdict({ level, headline, facts, first }) {
+  return make(
+    `div.verdict.${level}`,
+    sign(level),
+    make(
+      "div",
+      make(
+        "h1",
+        { "data-title": headline },
+        first?.impact ? [impact(first), ": ", make("span.cause", first.title)] : headline,
+      ),
+      make(
+        "ul.facts",
+        facts.map((each) => make("li", each)),
+      ),
+    ),
+  );
+}
 
 /** @type {(each: Concern, title: Child) => HTMLElement} */
 const subjectLink = ({ subject }, title) =>

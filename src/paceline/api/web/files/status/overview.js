@@ -7,14 +7,14 @@ import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
 import { groupBy, isTroubled, worstFirst } from "./catalog.js";
 import { followClusters } from "./clusters.js";
-import { concern, concernLine, impact } from "./concern.js";
+import { concern, concernLine, verdict } from "./concern.js";
 import { onHistory } from "./history.js";
 import { firstSteps } from "./links.js";
 import { counted, failures, incidentRow, nameLink, shortList } from "./lists.js";
 import { roleOf } from "./nodes.js";
 
 /** @import { Child } from "../core/dom.js" */
-/** @import { Column, Concern, Item, Overview } from "../core/records.js" */
+/** @import { Column, Item } from "../core/records.js" */
 
 const CONCERNS_SHOWN = 5;
 const INCIDENTS_SHOWN = 5;
@@ -67,22 +67,6 @@ export function open(place, _address, signal) {
 /** @type {(text: string, href: string, label: string | false) => HTMLElement} */
 const title = (text, href, label) =>
   make("div.spread", make("h2", text), label && make("a.quiet", { href }, label));
-
-/** @param {Pick<Overview, "level" | "headline" | "facts"> & {first: Concern | null}} summary */
-function verdict({ level, headline, facts, first }) {
-  return make(
-    `div.verdict.${level}`,
-    sign(level),
-    make(
-      "div",
-      make("h1", first?.impact ? [impact(first), ": ", make("span.cause", first.title)] : headline),
-      make(
-        "ul.facts",
-        facts.map((each) => make("li", each)),
-      ),
-    ),
-  );
-}
 
 /** @type {(columns: Column[], isLarge: boolean) => Child} */
 function nodeCards(columns, isLarge) {

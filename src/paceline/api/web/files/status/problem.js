@@ -5,7 +5,7 @@ import { make, show } from "../core/dom.js";
 import { onOverview } from "../core/live.js";
 import { heading, loading, prose } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
-import { concern } from "./concern.js";
+import { concern, verdict } from "./concern.js";
 import { drawIncident } from "./incident.js";
 import { onDetail } from "./sections.js";
 
@@ -13,7 +13,7 @@ import { onDetail } from "./sections.js";
 
 /** @type {import("../core/router.js").Open} */
 export function open(place, { name: id, query }, signal) {
-  const [now, then] = [make("div", { id: "concerns" }), make("section", { id: "detail" })];
+  const [now, then] = [make("div"), make("section", { id: "detail" })];
   place.append(now, then);
   onOverview((overview) => {
     const found = overview.concerns.find((root) =>
@@ -48,7 +48,8 @@ export function open(place, { name: id, query }, signal) {
 
 /** @param {Concern} problem */
 function present(problem) {
-  return [heading(problem.what.replace(/\.$/, "")), make("ul.card.list", concern(problem, true))];
+  const summary = { level: problem.level, headline: problem.title, facts: [], first: problem };
+  return [verdict(summary), make("ul.card.list", concern(problem, true))];
 }
 
 /** @type {(id: string, overview: Overview) => HTMLElement[]} */
