@@ -142,6 +142,7 @@ nav:
           - internals/adr/0020-graph-layout.md
           - internals/adr/0021-the-web-certificate.md
       - internals/recipes.md
+      - internals/web-ui.md
       - internals/simulator.md
       - internals/campaign.md
       - internals/mutations.md

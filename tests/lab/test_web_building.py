@@ -101,7 +101,7 @@ def pick_agent(page: Browser, section: str, link: str, agent: str) -> None:
     page.click("a.agent", rf"^\S*{agent}(\s|$)")
 
 
-def add_to_changes(page: Browser, button: str = "Add to changes") -> None:
+def add_to_changes(page: Browser, button: str = "Add to pending edits") -> None:
     page.click(".editor button", f"^{button}$")
     page.sees('[data-view="configure"] .card')
 
@@ -125,17 +125,17 @@ def apply(page: Browser) -> None:
 
 def test_resource_form_sends_only_changes_and_keeps_text_as_text(bare: Lab, page: Browser) -> None:
     pick_agent(page, "Resources", "Add resource", DUMMY)
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "required" in error_at_focus(page, "id")
     fill(page, {"id": "-f", "parameter/fake": AWKWARD})
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "invalid resource name '-f'" in error_at_focus(page, "id")
     fill(page, {"id": "App", "parameter/state": "/run/app"})
     for title in ("Operations", "Meta attributes", "Utilization"):
         unfold(page, title)
     fill(page, {"meta/priority": "5", "op/2/interval": "often"})
     add_row(page, "requirement", "other-utilization/0", name="cpu", value="2")
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "'often' is not a valid interval" in error_at_focus(page, "op/2/interval")
     page.check_view("form-with-error")
     fill(page, {"op/2/interval": "45s"})
@@ -162,7 +162,7 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(bare: Lab, page
     ]
     unfold(page, "More parameters")
     add_row(page, "parameter", "other-parameter/0", name="colour", value="red")
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "invalid resource option 'colour'" in error_at_focus(page, "other-parameter/0/name")
     page.click(".editor label", "Do it anyway")
     add_to_changes(page)
@@ -318,7 +318,7 @@ def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     open_form(page, "Properties", "Cluster properties")
     unfold(page, "More properties")
     fill(page, {"property/batch-limit": "many"})
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "not a valid batch-limit" in error_at_focus(page, "property/batch-limit")
     page.click(".editor label", "Do it anyway")
     fill(page, {"property/batch-limit": "9"})
@@ -403,7 +403,7 @@ def test_roles_and_users_by_keyboard_alone(bare: Lab, page: Browser) -> None:
     page.press("ArrowDown")
     type_into("permission/1/target", "//nvpair[@name='target-role']")
     page.check_view("role-form")
-    enter(".editor button", "^Add to changes$")
+    enter(".editor button", "^Add to pending edits$")
     page.sees(".configured", "^watcher")
     enter("#view a", "^Add user$")
     type_into("id", "anna")
@@ -516,7 +516,7 @@ def test_cluster_is_built_by_clicks_and_a_crash_is_explained(bare: Lab, page: Br
     add_to_changes(page)
     pick_agent(page, "Resources", "Add resource", "IPaddr2")
     fill(page, {"id": "VirtualIP"})
-    page.click(".editor button", "^Add to changes")
+    page.click(".editor button", "^Add to pending edits")
     assert "'ip' is missing" in error_at_focus(page, "parameter/ip")
     fill(page, {"parameter/ip": VIRTUAL_ADDRESS, "parameter/cidr_netmask": "24"})
     page.check_view("resource-form")

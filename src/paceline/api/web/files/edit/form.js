@@ -100,7 +100,7 @@ class Editor {
       make(
         "div.toolbar",
         hasFields && make("button.primary", { value: "review" }, "Review and apply"),
-        hasFields && make("button", { value: "add" }, "Add to changes"),
+        hasFields && make("button", { value: "add" }, "Add to pending edits"),
       ),
       make(
         "div.toolbar.removals",
