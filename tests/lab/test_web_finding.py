@@ -22,6 +22,7 @@ pcs resource create Web ocf:heartbeat:Dummy
 pcs resource create Database ocf:lab:Stateful promotable
 cibadmin --modify --allow-create -o resources -X '<resources>{groups}</resources>'
 pcs resource create Zebra ocf:heartbeat:IPaddr2 ip=nonsense --force
+crm_resource --wait
 """
 HOOK = """cat > /tmp/hook.py <<'END'
 from http.server import BaseHTTPRequestHandler, HTTPServer

@@ -263,7 +263,7 @@ COMMANDS = (
         "began, and the command that fixes it.",
         details="For one resource or node, show the reasons for its state, its last operations "
         "and its settings; for a node, also what would happen if it failed. In place of an "
-        "episode's number, @SECONDS (since 1970) names the one at that time. 'paceline top' and "
+        "incident's number, @SECONDS (since 1970) names the one at that time. 'paceline top' and "
         "the web UI at https://NODE:2224/ show the same information live.",
     ),
     Command(
