@@ -12,7 +12,7 @@ from paceline.commands.request.design import design_of
 from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
-from paceline.foresight.survey.faults import RACK_ATTRIBUTES, all_faults, find_racks
+from paceline.foresight.survey.faults import RACK_ATTRIBUTES, FaultKind, all_faults, find_racks
 from paceline.foresight.survey.report import survey_page, survey_record, survey_text
 from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
 from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
@@ -27,6 +27,9 @@ from paceline.model.snapshot import Snapshot
 from paceline.ports.processors import Item, Result
 
 BAR_WIDTH = 25
+RESOURCES_MAX = 10
+"""`foresee table` has one processor and must answer soon. With more resources it simulates only
+the present placement, and the failures of only those resources that are named."""
 
 
 def foresee(request: Request, ports: Ports) -> Outcome:
@@ -49,9 +52,7 @@ def foresee(request: Request, ports: Ports) -> Outcome:
                 done += [result]
         return done
 
-    only = request.value("only")
-    if only is not None:
-        only = _subject(steady, racks, only)
+    only = {_subject(steady, racks, request.options["only"])} if request.has("only") else None
     found = survey(steady, racks, spread, has_doubles=not request.has("single"), only=only)
     if only is None:
         found = msgspec.structs.replace(found, design=design_of(steady.snapshot, ports.agents))
@@ -65,17 +66,27 @@ def foresee(request: Request, ports: Ports) -> Outcome:
 
 def foresee_table(request: Request, ports: Ports) -> Outcome:
     """Show each single failure's outcome for each service. The web UI runs this."""
-    if request.arguments:
-        raise UsageError()
     is_json = wants_json(request)
     _, steady = read_steady(ports, None, has_conf=False, times=None)
     racks = _racks(steady, None)
+    faults = all_faults(steady, racks)
+    resources = {base_name(each.subject) for each in faults if each.kind is FaultKind.SERVICE}
+    for name in request.arguments:
+        if name not in resources:
+            raise refusal("no-such-subject", f"'{name}' is not a running primitive resource")
+    skipped = resources - set(request.arguments) if len(resources) > RESOURCES_MAX else set()
+    only = {base_name(each.subject) for each in faults} - skipped if skipped else None
     with request.waits.saying("Simulating failures."):
-        found = survey(steady, racks, lambda _what, do, items: map(do, items), has_doubles=False)
+        found = survey(steady, racks, _in_turn, has_doubles=False, only=only)
     if not is_json:
-        return Outcome(text=table_text(found))
+        note = f"\nThe failures of {len(skipped)} resources were skipped. Name those that you want."
+        return Outcome(text=table_text(found) + note * bool(skipped))
     found = msgspec.structs.replace(found, design=design_of(steady.snapshot, ports.agents))
-    return as_json({**survey_record(found), **table_record(found)})
+    return as_json({**survey_record(found), **table_record(found), "skipped": sorted(skipped)})
+
+
+def _in_turn(_what: str, do: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
+    return [do(item) for item in items]
 
 
 def read_steady(
@@ -200,9 +211,11 @@ COMMANDS = (
         handler=foresee_table,
         needs=Needs.CIB_LIVE,
         right=Right.READ,
+        arguments="[<resource id>]...",
         options=(JSON,),
         help="List every single failure with the downtime that it would cause for each service.",
-        details="The cluster is not changed. The JSON output also has the reasons, and the result "
-        "of the design check.",
+        details=f"The cluster is not changed. With more than {RESOURCES_MAX} resources, only those "
+        "that you name are made to fail, beside the nodes, links and fence devices. The JSON "
+        "output also has the reasons, and the result of the design check.",
     ),
 )

@@ -1,6 +1,6 @@
 """All cases of a cluster: each fault, then each two; equal ones together, the worst first."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from itertools import chain
 from typing import Protocol, TypeVar
@@ -126,13 +126,13 @@ def survey(
     spread: Spread,
     *,
     has_doubles: bool,
-    only: str | None = None,
+    only: Collection[str] | None = None,
 ) -> Survey:
     """Return what comes of every fault of a cluster, and of every two.
 
-    With `only`, just of the single faults of that node or resource in the present placement.
+    With `only`, just of the single faults of these subjects in the present placement.
     """
-    faults = [f for f in all_faults(steady, racks) if only in (None, base_name(f.subject))]
+    faults = [f for f in all_faults(steady, racks) if only is None or base_name(f.subject) in only]
     has_doubles = has_doubles and only is None
     singles = list(spread("single failures", lambda fault: judge(steady, (fault,), ()), faults))
     pairs = [

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
-from paceline.foresight.survey.faults import HIDDEN
+from paceline.foresight.survey.faults import HIDDEN, FaultKind
 from paceline.foresight.survey.survey import Case, Survey
 from paceline.model.json import Json, JsonRecord
 
@@ -19,7 +19,7 @@ def table_record(survey: Survey) -> JsonRecord:
             {
                 "kind": fault.kind.value,
                 "fault": fault.text,
-                "why": case.reason.why if case.reason else _harmless(case),
+                "why": _why(survey, case),
                 "change": finding.reason.advice if finding else "",
                 "cells": {
                     name: {"outcome": outcome, "text": text} for name, outcome, text in _cells(case)
@@ -46,6 +46,25 @@ def table_text(survey: Survey) -> str:
         cells = [(name, text) for name, _, text in _cells(case)] or [("-", _harmless(case))]
         rows += [(case.faults[0].text * (at == 0), *cell) for at, cell in enumerate(cells)]
     return "\n".join(columns(rows))
+
+
+def _why(survey: Survey, case: Case) -> str:
+    """The survey gives no reason for an ordinary recovery."""
+    if case.reason is None:
+        return _harmless(case)
+    fault, steady = case.faults[0], survey.steady
+    if case.reason.why:
+        return case.reason.why
+    if fault.kind is FaultKind.SERVICE:
+        return (
+            "Its next monitor finds the failure. It does not start on that node again, so it moves"
+            " together with the resources that depend on it."
+        )
+    fencing = " Then the lost node is fenced." * steady.options.fencing_enabled
+    return (
+        f"The loss is detected after {length_text(steady.ring.notice_ms)}.{fencing} Then the"
+        " services start on other nodes."
+    )
 
 
 def _harmless(case: Case) -> str:

@@ -2,12 +2,13 @@
 
 import { runNow } from "../change/run.js";
 import { make } from "../core/dom.js";
+import { onOverview, sparingly } from "../core/live.js";
 import { mayChange, pageOf } from "../core/node.js";
 import { heading, sign } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
 import { notice, table } from "./parts.js";
-import { keepFresh, showRecord, withValues } from "./reading.js";
+import { showRecord, withValues } from "./reading.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
@@ -40,7 +41,8 @@ export function open(place, _address, signal) {
   const result = make("div");
   const add = make("a.button", { href: linkTo("create", "fence-device") }, "Add a fence device");
   place.append(heading("Fencing", mayChange() && add), result);
-  keepFresh(() => showRecord(result, ["stonith", "coverage", "--json"], draw), signal);
+  const refresh = () => showRecord(result, ["stonith", "coverage", "--json"], draw);
+  onOverview(sparingly(refresh, signal), signal);
 }
 
 /** @param {Coverage} coverage */

@@ -1,15 +1,10 @@
 // Shows the JSON of a command, with its loading and error states.
 
 import { show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
-import { oneAtATime, pause, read } from "../core/node.js";
+import { read } from "../core/node.js";
 import { failure, loading } from "../core/parts.js";
 
 /** @import { Child } from "../core/dom.js" */
-
-// A live view rests between two readings, and longer after a slow one: a failover needs the processors more.
-const REST_MS_MIN = 2000;
-const REST_FACTOR = 4;
 
 /**
  * Return the arguments of a command. A value that begins with "-" does not become an option.
@@ -32,24 +27,6 @@ export async function showRecord(place, words, draw) {
   if (!place.firstChild) show(place, "loading", loading);
   const { record, lines } = await read(...words);
   show(place, [record, lines], () => (record ? draw(record, lines) : failure(lines)));
-}
-
-/**
- * Call `refresh` now, and after the cluster has changed, but not while the tab is hidden.
- * @param {() => Promise<unknown>} refresh
- * @param {AbortSignal} signal
- */
-export function keepFresh(refresh, signal) {
-  let isMissed = false;
-  const run = oneAtATime(async () => {
-    isMissed = document.hidden;
-    if (signal.aborted || isMissed) return;
-    const beganMs = Date.now();
-    await refresh();
-    await pause(Math.max(REST_MS_MIN, REST_FACTOR * (Date.now() - beganMs)));
-  });
-  onOverview(run, signal);
-  document.addEventListener("visibilitychange", () => isMissed && run(), { signal });
 }
 
 /**

@@ -1,6 +1,7 @@
 // #services[/NAME]?range=30d: the services with their availability, or one with its outages.
 
 import { make, show } from "../core/dom.js";
+import { onOverview, sparingly } from "../core/live.js";
 import { mayChange } from "../core/node.js";
 import { heading, sign } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
@@ -8,7 +9,7 @@ import { clock, duration } from "../core/time.js";
 import { removeButton, replication } from "../setup/service-actions.js";
 import { axis, chart, isOutage, legend, STATES } from "./chart.js";
 import { counted, list, table, warnings } from "./parts.js";
-import { keepFresh, showRecord, withValues } from "./reading.js";
+import { showRecord, withValues } from "./reading.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
@@ -51,7 +52,8 @@ export function open(place, { name, query }, signal) {
       ),
     ),
   );
-  keepFresh(name ? openOne(place, name, words, tabs) : openAll(place, range, words, tabs), signal);
+  const refresh = name ? openOne(place, name, words, tabs) : openAll(place, range, words, tabs);
+  onOverview(sparingly(refresh, signal), signal);
 }
 
 /** @type {(service: Service) => Level} */

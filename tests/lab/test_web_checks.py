@@ -1,0 +1,185 @@
+"""The web UI's checks, services and nodes, in Chromium on three real nodes.
+
+The tests share one cluster and run in order: the first adds the service that others look at.
+"""
+
+from collections.abc import Iterator
+
+import pytest
+from browser import Browser
+from web_ui import signed_in, web_lab
+
+from paceline.lab import cluster
+from paceline.lab.lab import Lab
+
+pytestmark = [pytest.mark.lab, pytest.mark.long]
+
+SECRET = "Xk39-long-secret"
+SCRIPT = """
+pcs stonith create power fence_lab pcmk_host_list=worker1,worker2
+pcs stonith create power3 fence_lab plug=worker3 pcmk_host_list=worker3
+"""
+AGENT = """
+sed 's|^dummy_start() {|& echo "<b>no login</b> with $OCF_RESKEY_password"; return 1|' \\
+    /usr/lib/ocf/resource.d/heartbeat/Dummy | install -D -m 755 /dev/stdin /srv/agents/Broken
+"""
+
+
+@pytest.fixture(scope="module")
+def lab() -> Iterator[Lab]:
+    with web_lab("checks", nodes=3, script=SCRIPT) as made:
+        yield made
+
+
+@pytest.fixture(scope="module")
+def browser(lab: Lab) -> Iterator[Browser]:
+    with signed_in(lab) as opened:
+        yield opened
+
+
+def run(lab: Lab, script: str) -> str:
+    return lab.nodes[0].shell(f"set -e\n{script}").check().out
+
+
+def confirm(browser: Browser, previewed: str) -> str:
+    """Confirm the dialog once its preview has this text, and return the command's output."""
+    browser.sees("#foreseen", f"Preview.*{previewed}")
+    browser.click("#confirm:enabled")
+    browser.sees("#foreseen .standing", "Done|Failed")
+    output = browser.sees("#foreseen")
+    assert output.startswith("Done"), output
+    browser.click("#cancel")
+    return output
+
+
+def test_web_service_is_added_by_its_form_and_answers(lab: Lab, browser: Browser) -> None:
+    browser.click("#sections a", "Services")
+    browser.sees(".empty", "no services")
+    browser.click("a", "Add a service")
+    browser.sees(".recipes", "postgresql")
+    browser.check_view("add-service")
+    browser.click(".recipes a", "^web")
+    browser.fill("[name=address]", "192.168.222.300")
+    browser.click("button", "Add the service")
+    browser.sees("[name=address] ~ .field-error", "is not an IP address")
+    browser.check_view("add-service-web")
+    browser.fill("[name=address]", "192.168.222.30/24")
+    browser.fill("[name='service name']", "shop")
+    browser.press("Enter")
+    browser.sees("#action-command", "service add web --address=192.168.222.30/24 .* shop")
+    assert "Service 'shop' is running" in confirm(browser, "resource create shop-ip")
+    browser.sees(".service", "shop.*running on .* check passing")
+    assert "HTTP/1.1 " in run(lab, "curl -si http://192.168.222.30/")
+
+
+def test_chart_tells_a_failure_from_a_planned_stop(lab: Lab, browser: Browser) -> None:
+    browser.go("#services/shop?range=1h")
+    browser.sees(".empty", "No outage")
+    run(lab, "pcs resource disable shop --wait; pcs resource enable shop --wait")
+    run(lab, "crm_resource --fail -r shop-server -N $(crm_resource -Q --locate -r shop-server)")
+    browser.sees("table", "Unplanned downtime.*Planned downtime")
+    browser.sees(".facts", "running on")
+    browser.wait("document.querySelector('.chart rect.no-data').getAttribute('width') > 500")
+    browser.check_view("service")
+    link = browser.value("document.querySelector('.chart a:has(.unplanned)').getAttribute('href')")
+    browser.click("td a", "Incident")
+    browser.sees("#view", "shop-server failed")
+    assert browser.value("location.hash") == link
+
+
+def test_failures_are_tabled_against_services(browser: Browser) -> None:
+    browser.go("#foresee")
+    browser.sees("thead", "shop-server")
+    browser.sees("tbody tr", "crashes.*down up to")
+    browser.tab_to("tbody summary")
+    browser.press("Enter")
+    browser.sees("tbody details[open] .why", "fenced")
+    browser.check_view("foresee")
+
+
+def test_output_of_a_failed_start_is_found_on_another_node(lab: Lab, browser: Browser) -> None:
+    for node in lab.nodes:
+        node.shell(AGENT).check()
+    run(
+        lab,
+        f"""pcs resource create app ocf:own:Broken password={SECRET} --force --disabled
+        pcs constraint location app avoids worker1 worker3
+        pcs resource enable app""",
+    )
+    browser.go("#resource/app")
+    browser.click("#view a[href^='#logs/app?node=worker2']")
+    browser.sees(".run", r"start of app on worker2.*<b>no login</b> with \*+")
+    browser.sees(".log .warning", "operation-failed: start app")
+    assert SECRET not in browser.sees("#view")
+    browser.check_view("logs")
+
+
+def test_doctor_and_services_list_the_problem_first(lab: Lab, browser: Browser) -> None:
+    browser.go("#doctor")
+    browser.sees("section:first-of-type .finding", "app is DOWN.*cleanup")
+    browser.click("summary", "checks passed")
+    browser.check_view("doctor")
+    browser.go("#services?range=1h")
+    browser.sees(".service:first-child", "^app.*down.*0 %")
+    browser.check_view("services")
+    run(lab, "pcs resource delete app; pcs resource cleanup; pcs status wait")
+
+
+def test_reader_gets_no_logs_and_no_controls(lab: Lab) -> None:
+    run(
+        lab,
+        f"""useradd -G haclient reader; echo reader:{cluster.PASSWORD} | chpasswd
+        pcs acl role create look read xpath /cib; pcs acl user create reader look
+        pcs acl enable""",
+    )
+    with signed_in(lab, user="reader", address="#logs/shop") as reader:
+        reader.sees(".notice.broken", "permission")
+        reader.go("#services/shop")
+        reader.sees("table", "Unplanned downtime")
+        assert not reader.value("document.querySelector('#view button')")
+        reader.go("#fencing")
+        reader.sees("table", "power3")
+        assert not reader.value("document.querySelector('#view button')")
+
+
+def test_fencing_test_reboots_another_node(lab: Lab, browser: Browser) -> None:
+    browser.go("#fencing")
+    browser.sees("tbody tr", "^worker1.*This node serves the page")
+    browser.sees("tbody tr", "^worker3.*power3.*Never")
+    browser.click("button[aria-label='Check and test worker3']")
+    assert "worker3: fencing works" in confirm(browser, "reboot it by fencing")
+    browser.sees("tbody tr", r"^worker3.*power3.*ago\)")
+    browser.check_view("fencing")
+
+
+def test_node_is_removed_and_added_again(lab: Lab, browser: Browser) -> None:
+    run(lab, "timeout 90 sh -c 'until pcs status pcsd worker3; do sleep 0.5; done'")
+    browser.go("#remove-node/worker1")
+    browser.sees("#view", "cannot remove itself")
+    browser.go("#remove-node/worker3")
+    browser.sees("label", "delete its fence device power3")
+    browser.check_view("remove-node")
+    browser.click("button", "Remove the node")
+    confirm(browser, "worker3")
+    browser.sees("#view", "stonith delete power3")
+    assert "worker3" not in run(lab, "pcs host deauth worker3; pcs status nodes")
+
+    browser.go("#add-node")
+    browser.fill("[name='node name']", "worker3")
+    browser.fill("[name=addresses]", "192.168.222.33 172.16.1.33")
+    browser.fill("[name=password]", "wrong password")
+    browser.click("button", "Add the node")
+    browser.sees("form .notice.broken", "worker3")
+    browser.check_view("add-node")
+    browser.fill("[name=password]", cluster.PASSWORD)
+    browser.click("button", "Add the node")
+    confirm(browser, "cluster node add worker3")
+    assert "Online: worker1 worker2 worker3" in run(lab, "pcs status nodes")
+
+
+def test_service_is_removed(lab: Lab, browser: Browser) -> None:
+    browser.go("#services/shop")
+    browser.click("button", "Remove")
+    confirm(browser, "resource delete shop")
+    browser.sees(".empty", "no services")
+    assert "shop" not in run(lab, "pcs resource config")
