@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from tests.history.kept_cluster import KeptCluster
 
+from paceline.commands.foresee import RESOURCES_MAX
+
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> KeptCluster:
@@ -49,3 +51,13 @@ def test_table_has_the_worst_failure_and_service_first(cluster: KeptCluster) -> 
     }
     assert "another failure" in rows["web fails to stop"]["why"]
     assert "stays down" in cluster.pcs.ok("foresee table")
+
+
+def test_of_many_resources_only_the_named_ones_fail(cluster: KeptCluster) -> None:
+    for number in range(RESOURCES_MAX - 1):
+        cluster.pcs.ok(f"resource create job{number} ocf:pacemaker:Dummy")
+    record = json.loads(cluster.pcs.ok("foresee table web --json"))
+    faults = [row["fault"] for row in record["rows"]]
+    assert "b crashes" in faults
+    assert [each.split()[0] for each in faults if " fails on " in each] == ["web"]
+    assert len(record["skipped"]) == RESOURCES_MAX

@@ -55,7 +55,7 @@ def confirm(browser: Browser, previewed: str) -> str:
 def test_web_service_is_added_by_its_form_and_answers(lab: Lab, browser: Browser) -> None:
     browser.click("#sections a", "Services")
     browser.sees(".empty", "no services")
-    browser.click("a", "Add a service")
+    browser.click("a", "Add service")
     browser.sees(".recipes", "postgresql")
     browser.check_view("add-service")
     browser.click(".recipes a", "^web")
@@ -149,6 +149,11 @@ def test_fencing_test_reboots_another_node(lab: Lab, browser: Browser) -> None:
     browser.click("button[aria-label='Check and test worker3']")
     assert "worker3: fencing works" in confirm(browser, "reboot it by fencing")
     browser.sees("tbody tr", r"^worker3.*power3.*ago\)")
+    browser.click("summary", "schedule")
+    browser.fill("[name=every]", "90d")
+    browser.fill("[name=window]", "02:00-04:00")
+    browser.press("Enter")
+    browser.sees("form", "Added to the pending edits")
     browser.check_view("fencing")
 
 
@@ -161,7 +166,7 @@ def test_node_is_removed_and_added_again(lab: Lab, browser: Browser) -> None:
     browser.check_view("remove-node")
     browser.click("button", "Remove the node")
     confirm(browser, "worker3")
-    browser.sees("#view", "stonith delete power3")
+    browser.sees("#view", "stonith schedule set every=90d.*stonith delete power3")
     assert "worker3" not in run(lab, "pcs host deauth worker3; pcs status nodes")
 
     browser.go("#add-node")

@@ -180,7 +180,7 @@ def _remove_attributes(job: Job) -> Sequence[str]:
 
 RECIPE = Recipe(
     kind="postgresql",
-    help="A PostgreSQL primary with streaming standbys and a virtual IP",
+    help="A PostgreSQL primary with streaming standbys and a virtual IP.",
     options=(
         ADDRESS,
         Option(

@@ -8,7 +8,7 @@ import { clock, duration } from "../core/time.js";
 /** @typedef {{began_ms: number, ended_ms: number, state: State, incident: string}} Period */
 /** @typedef {{since_ms: number, until_ms: number}} Window */
 
-/** In the order of drawing: a short outage is widened, and must not be covered. */
+/** In the order of drawing: short periods are widened, and an outage must not be covered. */
 export const STATES = {
   "no-data": "No data",
   up: "Up",
@@ -16,7 +16,7 @@ export const STATES = {
   unplanned: "Unplanned downtime",
 };
 const WIDTH = 1000;
-const OUTAGE_WIDTH_MIN = 5;
+const BAR_WIDTH_MIN = 5;
 /** Colour is not the only difference: each state has its own height. */
 const HEIGHTS = { "no-data": 2, up: 12, planned: 22, unplanned: 32 };
 
@@ -34,7 +34,7 @@ export function chart(periods, { since_ms, until_ms }, label) {
   /** @param {Period} period */
   function bar(period) {
     const { began_ms, ended_ms, state, incident } = period;
-    const width = Math.max((ended_ms - began_ms) * scale, isOutage(period) ? OUTAGE_WIDTH_MIN : 0);
+    const width = Math.max((ended_ms - began_ms) * scale, state === "no-data" ? 0 : BAR_WIDTH_MIN);
     const x = Math.min((began_ms - since_ms) * scale, WIDTH - width);
     const height = HEIGHTS[state];
     const text = `${STATES[state]}: ${duration(ended_ms - began_ms)} from ${clock(began_ms)}`;

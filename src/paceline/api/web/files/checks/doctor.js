@@ -1,7 +1,8 @@
 // #doctor: the checks of `paceline doctor`, by node and worst first.
 
 import { make } from "../core/dom.js";
-import { fold, heading, sentence } from "../core/parts.js";
+import { command, fold, heading, sentence } from "../core/parts.js";
+import { linkTo } from "../core/router.js";
 import { clock } from "../core/time.js";
 import { counted, finding, list, notice, warnings } from "./parts.js";
 import { onRequest, showRecord } from "./reading.js";
@@ -75,10 +76,21 @@ function section(title, checks) {
 }
 
 /** @param {Check} check */
-const item = ({ state, label, detail, cause = [], fix }) =>
-  finding(
+function item({ state, label, detail, cause = [], fix }) {
+  // A problem of the cluster ends with its id. Its own page has the buttons for its remedies.
+  const [, title, id] = /^(.*) \[(\S+)\]$/.exec(label === "problem" ? detail : "") ?? [];
+  return finding(
     LEVELS[state],
-    [make("span.quiet", `${label}: `), sentence(detail)],
+    id
+      ? make("a", { href: linkTo("problem", id) }, title)
+      : [make("span.quiet", `${label}: `), sentence(detail)],
     cause.map((line) => make("p.why", sentence(line))),
-    fix.length > 0 && make("pre.fix", fix.join("\n")),
+    fix.map(remedy),
   );
+}
+
+/** @param {string} line A command follows a colon and two spaces. */
+function remedy(line) {
+  const [, text, words] = /^(.*?:) {2}(\S.*)$/.exec(line) ?? [];
+  return [make("p.fix", sentence(text ?? line)), words && command(words)];
+}

@@ -1,7 +1,7 @@
 // #fencing: which device fences which node, the last results, and the fencing test.
 
 import { runNow } from "../change/run.js";
-import { make } from "../core/dom.js";
+import { make, show } from "../core/dom.js";
 import { onOverview, sparingly } from "../core/live.js";
 import { mayChange, pageOf } from "../core/node.js";
 import { heading, sign } from "../core/parts.js";
@@ -9,12 +9,13 @@ import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
 import { notice, table } from "./parts.js";
 import { showRecord, withValues } from "./reading.js";
+import { setting } from "./setting.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
 /** @typedef {{id: string, agent: string, state: string, monitored_on: string[], targets: string[], is_asked: boolean}} Device */
 /** @typedef {{name: string, is_member: boolean, levels: string[][], problem: string, last_fenced_ms: number | null, is_overdue: boolean, test_problem: string}} Target */
-/** @typedef {{target: string, action: string, state: string, device: string, client: string, completed_ms: number, exit_reason: string}} Fencing */
+/** @typedef {{target: string, action: string, state: string, client: string, completed_ms: number, exit_reason: string}} Fencing */
 /**
  * @typedef {object} Coverage See display/status/fence_coverage.py.
  * @property {string} local_node
@@ -27,6 +28,12 @@ import { showRecord, withValues } from "./reading.js";
  */
 
 const HISTORY_MAX = 20;
+const SCHEDULE = [
+  { name: "every", label: "Reboot each node every", isRequired: true, help: "Such as 90d" },
+  { name: "window", label: "Time of day", isRequired: true, help: "Such as 02:00-04:00" },
+  { name: "days", label: "Days", default: "all", help: "Such as sat,sun" },
+  { name: "zone", label: "Time zone", default: "UTC", help: "Such as Europe/Berlin" },
+];
 /** @type {Record<string, Level>} */
 const LEVELS = {
   working: "well",
@@ -38,16 +45,20 @@ const LEVELS = {
 
 /** @type {import("../core/router.js").Open} */
 export function open(place, _address, signal) {
-  const result = make("div");
-  const add = make("a.button", { href: linkTo("create", "fence-device") }, "Add a fence device");
-  place.append(heading("Fencing", mayChange() && add), result);
-  const refresh = () => showRecord(result, ["stonith", "coverage", "--json"], draw);
+  const [result, tests] = [make("div"), make("div")];
+  const add = make("a.button", { href: linkTo("create", "fence-device") }, "Add fence device");
+  place.append(heading("Fencing", mayChange() && add), result, tests);
+  const refresh = () =>
+    showRecord(result, ["stonith", "coverage", "--json"], (/** @type {Coverage} */ coverage) => {
+      show(tests, [coverage.schedule], () => scheduled(coverage.schedule));
+      return draw(coverage);
+    });
   onOverview(sparingly(refresh, signal), signal);
 }
 
 /** @param {Coverage} coverage */
 function draw(coverage) {
-  const { nodes, devices, history, schedule } = coverage;
+  const { nodes, devices, history } = coverage;
   return [
     !coverage.is_enabled &&
       notice(
@@ -65,12 +76,11 @@ function draw(coverage) {
         ...(mayChange() ? [node.is_member && testControls(node, coverage)] : []),
       ]),
     ),
-    make(
-      "p.quiet.aside",
-      mayChange() &&
-        "A test first shows its safety checks and its forecast, which change nothing. If you confirm, it moves the node's resources away and really reboots it. ",
-      schedule ? ["Scheduled tests: ", make("code", schedule)] : "No tests are scheduled.",
-    ),
+    mayChange() &&
+      make(
+        "p.quiet.aside",
+        "A test first shows its safety checks and its forecast, which change nothing. If you confirm, it moves the node's resources away and really reboots it.",
+      ),
     make("h2", "Devices"),
     devices.length
       ? table("Devices", ["Device", "Agent", "Last check", "Fences"], devices.map(deviceRow))
@@ -83,6 +93,24 @@ function draw(coverage) {
         history.slice(-HISTORY_MAX).reverse().map(historyRow),
       ),
     ],
+  ];
+}
+
+/** @param {string} schedule */
+function scheduled(schedule) {
+  const given = Object.fromEntries(schedule.split(" ").map((pair) => pair.split("=")));
+  return [
+    make("h2", "Scheduled tests"),
+    make("p", schedule ? make("code", schedule) : "No tests are scheduled."),
+    setting({
+      title: "Set the fencing test schedule",
+      fields: SCHEDULE.map((each) => ({ ...each, value: given[each.name] })),
+      set: (values) => [
+        ...["stonith", "schedule", "set"],
+        ...Object.entries(values).flatMap(([name, value]) => (value ? `${name}=${value}` : [])),
+      ],
+      remove: schedule ? ["stonith", "schedule", "remove"] : null,
+    }),
   ];
 }
 
@@ -151,14 +179,9 @@ const deviceRow = ({ id, agent, state, monitored_on, targets, is_asked }) => [
 ];
 
 /** @param {Fencing} fencing */
-const historyRow = ({ target, action, state, device, client, completed_ms, exit_reason }) => [
+const historyRow = ({ target, action, state, client, completed_ms, exit_reason }) => [
   target,
-  signed(
-    LEVELS[state] ?? "warning",
-    `${action} ${state}`,
-    device && ` by ${device}`,
-    exit_reason && `: ${exit_reason}`,
-  ),
+  signed(LEVELS[state] ?? "warning", `${action} ${state}`, exit_reason && ` (${exit_reason})`),
   completed_ms && moment(completed_ms),
   client,
 ];

@@ -1,10 +1,11 @@
-// #foresee: what each single failure would do to each service, and the design check.
+// #foresee[?resources=A+B]: what each single failure would do to each service, and the design check.
 
 import { make, show } from "../core/dom.js";
 import { command, fold, heading, sentence } from "../core/parts.js";
+import { linkTo } from "../core/router.js";
 import { clock } from "../core/time.js";
 import { counted, finding, list, notice, table } from "./parts.js";
-import { onRequest, showRecord } from "./reading.js";
+import { onRequest, showRecord, withValues } from "./reading.js";
 
 /** @import { Level } from "../core/records.js" */
 /** @typedef {{outcome: "twice" | "lost" | "at-risk" | "down", text: string}} Cell */
@@ -19,6 +20,7 @@ import { onRequest, showRecord } from "./reading.js";
  * @property {Finding[]} findings
  * @property {{mistakes: Mistake[], checked: string[], unchecked: string[]}} design
  * @property {string[]} assumptions
+ * @property {string[]} skipped The resources whose own failures were not simulated.
  */
 
 const COLUMNS_MAX = 6;
@@ -27,19 +29,22 @@ const FINDINGS_MAX = 5;
 const LEVELS = { twice: "broken", lost: "broken", "at-risk": "warning", down: "busy" };
 
 /** @type {import("../core/router.js").Open} */
-export function open(place) {
+export function open(place, { query }) {
+  const named = query.get("resources")?.split(" ") ?? [];
+  const words = withValues(["foresee", "table", "--json"], ...named);
+  const busy = "Simulating failures. With hundreds of resources, this can take a minute.";
   const again = make("button", "Simulate again");
   const status = make("p.quiet", { role: "status" });
   const result = make("div");
   place.append(heading("What if something fails?", again), status, result);
-  onRequest(again, status, "Simulating failures. The cluster is not changed.", async () => {
-    await showRecord(result, ["foresee", "table", "--json"], draw);
+  onRequest(again, status, busy, async () => {
+    await showRecord(result, words, (survey) => draw(survey, named));
     return `As of ${clock(Date.now())}. This page does not follow later changes.`;
   });
 }
 
-/** @param {Survey} survey */
-function draw(survey) {
+/** @type {(survey: Survey, named: string[]) => import("../core/dom.js").Child} */
+function draw(survey, named) {
   const { mistakes, design, rows } = survey;
   const verdict = `Simulated ${counted(rows.length, "single failure")}: ${
     mistakes ? counted(mistakes, "configuration mistake") : "no configuration mistakes"
@@ -61,7 +66,7 @@ function draw(survey) {
     more.length > 0 && fold("aside", "weak", `${more.length} more`, () => list(more)),
     make("h2", "Failures and services"),
     survey.services.length
-      ? matrix(survey)
+      ? matrix(survey, named)
       : make("p.card.empty", "No service is running, so none can be lost."),
     make("h2", "What was checked"),
     make(
@@ -83,8 +88,11 @@ const reasons = ({ why, change }) => [
 /**
  * Return the table, a few services at a time, with the controls that choose them.
  * @param {Survey} survey
+ * @param {string[]} named These come first.
  */
-function matrix({ services, rows }) {
+function matrix({ services, rows, skipped }, named) {
+  const rank = (/** @type {string} */ name) => Number(!named.includes(resourceOf(name)));
+  services.sort((one, other) => rank(one) - rank(other));
   const body = make("div");
   const position = make("span.quiet", { role: "status" });
   const filter = make("input", {
@@ -103,16 +111,35 @@ function matrix({ services, rows }) {
     if (wanted >= 0 && wanted < Math.max(1, found.length)) first = wanted;
     const names = found.slice(first, first + COLUMNS_MAX);
     const last = first + names.length;
-    position.textContent = last ? `${first + 1} to ${last} of ${found.length}, worst first` : "";
+    position.textContent = last ? `${first + 1} to ${last} of ${found.length}` : "";
     previous.ariaDisabled = String(first === 0);
     next.ariaDisabled = String(last === found.length);
     show(body, names, () =>
-      last ? page(names, rows) : make("p.card.empty", "No service matches."),
+      last
+        ? [skippedNote(names, skipped), page(names, rows)]
+        : make("p.card.empty", "No service matches."),
     );
   }
   turnTo(0);
   const controls = make("div.toolbar.filters", filter, previous, next, position);
   return [services.length > COLUMNS_MAX && controls, body];
+}
+
+/** @param {string} service Such as "db (promoted)". */
+const resourceOf = (service) => service.split(/[ :]/)[0];
+
+/** @type {(names: string[], skipped: string[]) => import("../core/dom.js").Child} */
+function skippedNote(names, skipped) {
+  const wanted = [...new Set(names.map(resourceOf))].filter((each) => skipped.includes(each));
+  const href = linkTo("foresee", "", { resources: wanted.join(" ") });
+  return (
+    skipped.length > 0 &&
+    notice(
+      "off",
+      `To save time, the failures of ${counted(skipped.length, "resource")} themselves were not simulated. `,
+      wanted.length > 0 && make("a", { href }, "Simulate them for the services below"),
+    )
+  );
 }
 
 /** @type {(names: string[], rows: Row[]) => import("../core/dom.js").Child} */
@@ -131,7 +158,7 @@ function page(names, rows) {
         ...names.map((name) => cellOf(row, name)),
       ]),
     ),
-    make("p.quiet.aside", "Open a failure to see why. Services without an entry keep running."),
+    make("p.quiet.aside", "Open a failure to see why. An empty cell means no downtime."),
     harmless.length > 0 &&
       fold("aside", "harmless", `${counted(harmless.length, "failure")} without downtime`, () =>
         make(

@@ -10,6 +10,7 @@ import { removeButton, replication } from "../setup/service-actions.js";
 import { axis, chart, isOutage, legend, STATES } from "./chart.js";
 import { counted, list, table, warnings } from "./parts.js";
 import { showRecord, withValues } from "./reading.js";
+import { setting } from "./setting.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
@@ -22,7 +23,7 @@ import { showRecord, withValues } from "./reading.js";
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {Record<string, string>} options
- * @property {{url: string, state: string, results: {node: string, problem: string}[]} | null} check
+ * @property {{url: string, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
  * @property {string} seen_by
  * @property {string | null} availability
  * @property {Record<State, number>} totals_ms
@@ -31,6 +32,7 @@ import { showRecord, withValues } from "./reading.js";
 /** @typedef {Window & {basis: string, services: Service[]}} Report */
 
 const RANGES = { "30d": "30 days", "7d": "7 days", "24h": "24 hours", "1h": "1 hour" };
+const BY_NAME = new Intl.Collator([], { numeric: true });
 const LISTED_MAX = 50;
 const ORDER = ["broken", "well", "off"];
 
@@ -69,7 +71,7 @@ const summary = ({ availability, periods }) =>
 
 /** @type {(place: HTMLElement, range: string, words: string[], tabs: Element) => () => Promise<void>} */
 function openAll(place, range, words, tabs) {
-  const add = make("a.button.primary", { href: linkTo("add-service") }, "Add a service");
+  const add = make("a.button", { href: linkTo("add-service") }, "Add service");
   const [result, rows] = [make("div"), make("div")];
   const filter = make("input", {
     type: "search",
@@ -90,7 +92,12 @@ function openAll(place, range, words, tabs) {
     const { services } = report;
     if (!services.length) return make("p.card.empty", "There are no services yet.");
     const rank = (/** @type {Service} */ each) => ORDER.indexOf(levelOf(each));
-    services.sort((a, b) => rank(a) - rank(b) || b.totals_ms.unplanned - a.totals_ms.unplanned);
+    services.sort(
+      (a, b) =>
+        rank(a) - rank(b) ||
+        b.totals_ms.unplanned - a.totals_ms.unplanned ||
+        BY_NAME.compare(a.name, b.name),
+    );
     filter.hidden = services.length < 10;
     drawRows = () => {
       const text = filter.value.trim().toLowerCase();
@@ -131,13 +138,13 @@ function row(service, window, range) {
 
 /** @type {(place: HTMLElement, name: string, words: string[], tabs: Element) => () => Promise<void>} */
 function openOne(place, name, words, tabs) {
-  const [actions, facts, database, past] = [make("div"), make("div"), make("div"), make("div")];
+  const [actions, facts, check, database, past] = Array.from({ length: 5 }, () => make("div"));
   const title = make("h2", { hidden: true }, "Availability");
   const refreshDatabase = () =>
     showRecord(database, withValues(["service", "show", "--json"], name), replication);
   let isDatabase = false;
   tabs.toggleAttribute("hidden", true);
-  place.append(heading(name, actions), facts, database, title, tabs, past);
+  place.append(heading(name, actions), facts, check, database, title, tabs, past);
 
   /** @type {(report: Report, notes: string[]) => Child} */
   function draw(report, notes) {
@@ -147,6 +154,7 @@ function openOne(place, name, words, tabs) {
     tabs.toggleAttribute("hidden", false);
     show(actions, service.kind, () => removeButton(name));
     show(facts, report.until_ms, () => factsOf(service));
+    show(check, [service.check?.url], () => checkSetting(service));
     return [warnings(notes), availabilityOf(service, report)];
   }
   return async () => {
@@ -154,6 +162,28 @@ function openOne(place, name, words, tabs) {
     if (isDatabase) await refreshDatabase();
   };
 }
+
+/** @param {Service} service */
+const checkSetting = ({ name, check }) =>
+  setting({
+    title: `Set the end-to-end check of ${name}`,
+    fields: [
+      {
+        name: "url",
+        label: "URL",
+        value: check?.url,
+        isRequired: true,
+        help: "Another node requests it as a client would: http://, https://, tcp:// or postgresql://",
+      },
+    ],
+    set: ({ url }) => {
+      const times = check
+        ? [`--interval=${check.interval_ms}ms`, `--timeout=${check.timeout_ms}ms`]
+        : [];
+      return withValues(["service", "check", "add", ...times], name, url.trim());
+    },
+    remove: check && withValues(["service", "check", "remove"], name),
+  });
 
 /** @param {Service} service */
 function factsOf(service) {
@@ -203,7 +233,7 @@ function availabilityOf(service, report) {
       axis(report),
       legend(service.totals_ms),
     ),
-    make("p.quiet.aside", report.basis, " Short outages are drawn wider than they were."),
+    make("p.quiet.aside", report.basis, " Short periods are drawn wider than they were."),
     make("h2", "Outages"),
     outages.length
       ? table(

@@ -84,7 +84,7 @@ function recipeForm({ kind, help, options }) {
     label: "Add the service",
     back: linkTo("services"),
     fields: [
-      make("p", help.replace(/\.?$/, "."), " Its software must be installed on the nodes."),
+      make("p", help, " Its software must be installed on the nodes."),
       options.filter((each) => each.is_required).map(optionField),
       field({
         name: "service name",

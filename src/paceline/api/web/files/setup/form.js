@@ -77,6 +77,7 @@ export function commandForm({ fields, label, back, isHarsh = false, action, onDo
     const others = showErrors(form, told.is_ok ? [] : errorsIn(told.lines));
     const lines = others.flatMap((each) => each.message.split("\n"));
     show(errors, lines.length > 0 && lines, failure);
+    if (lines.length > 0) errors.scrollIntoView({ block: "nearest" });
     if (!told.is_ok || !form.isConnected) return;
     if ((await runNow(wanted))?.is_ok && form.isConnected) onDone(values);
   }
