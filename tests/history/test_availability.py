@@ -12,6 +12,7 @@ from paceline.history.availability import FREE_LOOKUPS, Period, Recording, Sampl
 from paceline.history.service_availability import Subject, availability_of, percent_text
 from paceline.model.history import Episode, HistoryEvent, Outage, Span
 from paceline.model.serving import Service
+from paceline.replica.events import EngineConnected
 
 WINDOW = Span(began_ms=0, ended_ms=1000)
 WEB = Subject(needs=(frozenset({Service("web")}),), ids=frozenset({"web"}))
@@ -57,7 +58,9 @@ def test_service_is_not_up_if_its_state_cannot_be_read() -> None:
         (Sample(serving=(), enabled=(), disabled=()), "no-data"),
     ],
 )
-def test_service_that_was_stopped_before_the_recording_is_not_up(sample: Sample, state: str) -> None:
+def test_service_that_was_stopped_before_the_recording_is_not_up(
+    sample: Sample, state: str
+) -> None:
     assert timeline([], sample=sample) == [(0, state)]
 
 
@@ -171,6 +174,18 @@ def test_other_nodes_fill_in_the_time_in_which_this_one_was_down(cluster: KeptCl
     cluster.start("a")
     found = states(cluster, "site")
     assert found[-5:] == ["up", "unplanned", "up", "planned", "up"]
+
+
+def test_empty_status_of_a_starting_node_is_no_outage(cluster: KeptCluster) -> None:
+    cluster.pcs.ok("resource meta site resource-stickiness=100")
+    cluster.cut_power("a")
+    cluster.rest()
+    cluster.nodes["a"].begin()
+    cluster.feed("a", cluster.configured("a"))
+    cluster.feed("a", EngineConnected(address=cluster.nodes["a"].address))
+    cluster.now_ms += 500  # It has recorded a moment, but has no view yet.
+    cluster.regroup(["b", "c", "a"])
+    assert "unplanned" not in states(cluster, "site")
 
 
 def test_clone_is_up_while_one_instance_is_left(cluster: KeptCluster) -> None:

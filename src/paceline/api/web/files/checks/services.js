@@ -33,6 +33,8 @@ import { setting } from "./setting.js";
 
 const RANGES = { "30d": "30 days", "7d": "7 days", "24h": "24 hours", "1h": "1 hour" };
 const BY_NAME = new Intl.Collator([], { numeric: true });
+// A standby that catches up does not change the overview.
+const REFRESH_MS = 10000;
 const LISTED_MAX = 50;
 const ORDER = ["broken", "well", "off"];
 
@@ -55,7 +57,12 @@ export function open(place, { name, query }, signal) {
     ),
   );
   const refresh = name ? openOne(place, name, words, tabs) : openAll(place, range, words, tabs);
-  onOverview(sparingly(refresh, signal), signal);
+  const run = sparingly(refresh, signal);
+  onOverview(run, signal);
+  if (name) {
+    const timer = setInterval(run, REFRESH_MS);
+    signal.addEventListener("abort", () => clearInterval(timer));
+  }
 }
 
 /** @type {(service: Service) => Level} */
