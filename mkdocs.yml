@@ -83,6 +83,7 @@ nav:
           - guide/web-ui.md
           - guide/web-editing.md
           - guide/web-changes.md
+          - guide/web-checks.md
           - guide/graph.md
           - guide/web-certificate.md
       - Larger setups:
