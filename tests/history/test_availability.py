@@ -77,11 +77,13 @@ def test_outage_that_outlasts_its_incident_belongs_to_the_one_that_began_it() ->
 def test_failed_check_lengthens_an_outage_and_is_one_by_itself() -> None:
     found = timeline(
         [
-            incident("configured", 100, 150, outages=outage(110, 140), client_outages=outage(120, 160)),
+            incident(
+                "configured", 100, 150, outages=outage(110, 140), client_outages=outage(120, 160)
+            ),
             incident("check-failed", 500, 600, client_outages=outage(500, 600)),
         ],
         subject=WEB._replace(failing_since_ms=900),
-    )  # fmt: skip
+    )
     assert found == [
         (0, "up"), (110, "planned", "100"), (160, "up"), (500, "unplanned", "500"), (600, "up"),
         (900, "unplanned"),
@@ -92,11 +94,13 @@ def test_unique_clone_is_down_only_without_any_instance() -> None:
     parts = frozenset({Service("ip:0"), Service("ip:1")})
     found = timeline(
         [
-            incident("node-lost", 100, 500, outages=outage(100, 500, "ip:0") + outage(300, 400, "ip:1"))
+            incident(
+                "node-lost", 100, 500, outages=outage(100, 500, "ip:0") + outage(300, 400, "ip:1")
+            )
         ],
         subject=Subject(needs=(parts,), ids=frozenset()),
         sample=Sample(serving=parts, enabled={"ip"}, disabled=()),
-    )  # fmt: skip
+    )
     assert found == [(0, "up"), (300, "unplanned", "100"), (400, "up")]
 
 
@@ -178,6 +182,7 @@ def test_other_nodes_fill_in_the_time_in_which_this_one_was_down(cluster: KeptCl
 
 def test_empty_status_of_a_starting_node_is_no_outage(cluster: KeptCluster) -> None:
     cluster.pcs.ok("resource meta site resource-stickiness=100")
+    before = states(cluster, "site")
     cluster.cut_power("a")
     cluster.rest()
     cluster.nodes["a"].begin()
@@ -185,7 +190,7 @@ def test_empty_status_of_a_starting_node_is_no_outage(cluster: KeptCluster) -> N
     cluster.feed("a", EngineConnected(address=cluster.nodes["a"].address))
     cluster.now_ms += 500  # It has recorded a moment, but has no view yet.
     cluster.regroup(["b", "c", "a"])
-    assert "unplanned" not in states(cluster, "site")
+    assert states(cluster, "site") == before
 
 
 def test_clone_is_up_while_one_instance_is_left(cluster: KeptCluster) -> None:
