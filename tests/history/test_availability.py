@@ -9,10 +9,9 @@ import pytest
 from tests.history.kept_cluster import KeptCluster, Prompt
 
 from paceline.history.availability import FREE_LOOKUPS, Period, Recording, Sample, State
-from paceline.history.service_availability import Subject, availability_of, percent_text
+from paceline.history.service_availability import Subject, availability_of, joined_ms, percent_text
 from paceline.model.history import Episode, HistoryEvent, Outage, Span
 from paceline.model.serving import Service
-from paceline.replica.events import EngineConnected
 
 WINDOW = Span(began_ms=0, ended_ms=1000)
 WEB = Subject(needs=(frozenset({Service("web")}),), ids=frozenset({"web"}))
@@ -104,6 +103,13 @@ def test_unique_clone_is_down_only_without_any_instance() -> None:
     assert found == [(0, "up"), (300, "unplanned", "100"), (400, "up")]
 
 
+def test_record_of_a_starting_node_counts_only_once_it_has_joined() -> None:
+    """Its first moments show nothing running, which would look like an outage."""
+    episodes = [incident("began", 10, 20)[1], incident("began", 504, 520)[1]]
+    assert joined_ms(Span(began_ms=500, ended_ms=900), episodes) == 520
+    assert joined_ms(Span(began_ms=100, ended_ms=400), episodes) == 100
+
+
 def test_few_moments_are_read_of_a_long_history_but_always_the_last() -> None:
     read: list[int] = []
 
@@ -178,19 +184,6 @@ def test_other_nodes_fill_in_the_time_in_which_this_one_was_down(cluster: KeptCl
     cluster.start("a")
     found = states(cluster, "site")
     assert found[-5:] == ["up", "unplanned", "up", "planned", "up"]
-
-
-def test_empty_status_of_a_starting_node_is_no_outage(cluster: KeptCluster) -> None:
-    cluster.pcs.ok("resource meta site resource-stickiness=100")
-    before = states(cluster, "site")
-    cluster.cut_power("a")
-    cluster.rest()
-    cluster.nodes["a"].begin()
-    cluster.feed("a", cluster.configured("a"))
-    cluster.feed("a", EngineConnected(address=cluster.nodes["a"].address))
-    cluster.now_ms += 500  # It has recorded a moment, but has no view yet.
-    cluster.regroup(["b", "c", "a"])
-    assert states(cluster, "site") == before
 
 
 def test_clone_is_up_while_one_instance_is_left(cluster: KeptCluster) -> None:

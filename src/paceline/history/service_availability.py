@@ -15,7 +15,7 @@ from paceline.history.availability import (
     periods_of,
     state_caused_by,
 )
-from paceline.model.history import Span
+from paceline.model.history import Episode, Span
 from paceline.model.identifiers import base_name
 from paceline.model.serving import Service
 from paceline.model.state import ResourceState
@@ -58,6 +58,14 @@ def _parts(
         yield key, Service(recorded, is_promoted), resource.is_disabled
     for child in resource.children:
         yield from _parts(child, is_promoted, resource.id if resource.kind == "bundle" else bundle)
+
+
+def joined_ms(span: Span, episodes: Sequence[Episode]) -> int:
+    """Return when a starting node knew what runs on the others. Its record begins earlier."""
+    for each in episodes:
+        if each.kind == "began" and span.began_ms <= each.causes[0].time_ms <= span.ended_ms:
+            return each.ended_ms or span.ended_ms
+    return span.began_ms
 
 
 def uncovered(span: Span, covered: Iterable[Span]) -> list[Span]:

@@ -18,13 +18,14 @@ from paceline.history.availability import DOWN, Period, Recording, Sample, State
 from paceline.history.service_availability import (
     Subject,
     availability_of,
+    joined_ms,
     needs_of,
     percent_text,
     total_ms,
     uncovered,
 )
 from paceline.model.errors import InvalidRequestError
-from paceline.model.history import Episode, Span
+from paceline.model.history import Span
 from paceline.model.identifiers import base_name
 from paceline.model.json import Json
 from paceline.model.rights import Right
@@ -90,7 +91,7 @@ def _recordings(request: Request, ports: Ports, window: Span) -> Iterator[Record
         episodes = source.past.episodes(since_ms=max(0, window.began_ms - INCIDENT_MS_MAX))
         first_ms = episodes[0].began_ms if len(episodes) == RECORDS_MAX else 0
         for span in with_quorum(spans, episodes):
-            began_ms = max(_joined_ms(span, episodes), window.began_ms, first_ms)
+            began_ms = max(joined_ms(span, episodes), window.began_ms, first_ms)
             for gap in uncovered(Span(began_ms=began_ms, ended_ms=span.ended_ms), covered):
                 during = [
                     (source.name_of(each), each)
@@ -103,14 +104,6 @@ def _recordings(request: Request, ports: Ports, window: Span) -> Iterator[Record
                 yield Recording(gap, during, partial(_find_sample, source))
         if not uncovered(window, covered):
             return
-
-
-def _joined_ms(span: Span, episodes: Sequence[Episode]) -> int:
-    """Return when a starting node knew what runs on the others. Its record begins earlier."""
-    for each in episodes:
-        if each.kind == "began" and span.began_ms <= each.causes[0].time_ms <= span.ended_ms:
-            return each.ended_ms or span.ended_ms
-    return span.began_ms
 
 
 def _find_sample(source: Source, time_ms: int) -> Sample | None:
