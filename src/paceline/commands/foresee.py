@@ -16,7 +16,7 @@ from paceline.foresight.survey.faults import RACK_ATTRIBUTES, FaultKind, all_fau
 from paceline.foresight.survey.report import survey_page, survey_record, survey_text
 from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
 from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
-from paceline.foresight.survey.survey import survey
+from paceline.foresight.survey.survey import Spread, survey
 from paceline.foresight.survey.table import table_record, table_text
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import Timings
@@ -24,7 +24,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
-from paceline.ports.processors import Item, Result
+from paceline.ports.processors import Item, Processors, Result
 
 BAR_WIDTH = 25
 RESOURCES_MAX = 10
@@ -44,14 +44,7 @@ def foresee(request: Request, ports: Ports) -> Outcome:
         times=request.value("times"),
     )
     racks = _racks(steady, request.value("racks"))
-
-    def spread(what: str, do: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
-        done: list[Result] = []
-        with request.waits.saying(lambda: [_bar(what, len(done), len(items))]):
-            for result in ports.open_processors()(do, items):
-                done += [result]
-        return done
-
+    spread = _spread(request, ports.open_processors())
     only = {_subject(steady, racks, request.options["only"])} if request.has("only") else None
     found = survey(steady, racks, spread, has_doubles=not request.has("single"), only=only)
     if only is None:
@@ -76,8 +69,7 @@ def foresee_table(request: Request, ports: Ports) -> Outcome:
             raise refusal("no-such-subject", f"'{name}' is not a running primitive resource")
     skipped = resources - set(request.arguments) if len(resources) > RESOURCES_MAX else set()
     only = {base_name(each.subject) for each in faults} - skipped if skipped else None
-    with request.waits.saying("Simulating failures."):
-        found = survey(steady, racks, _in_turn, has_doubles=False, only=only)
+    found = survey(steady, racks, _spread(request, map), has_doubles=False, only=only)
     if not is_json:
         note = f"\nThe failures of {len(skipped)} resources were skipped. Name those that you want."
         return Outcome(text=table_text(found) + note * bool(skipped))
@@ -85,8 +77,17 @@ def foresee_table(request: Request, ports: Ports) -> Outcome:
     return as_json({**survey_record(found), **table_record(found), "skipped": sorted(skipped)})
 
 
-def _in_turn(_what: str, do: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
-    return [do(item) for item in items]
+def _spread(request: Request, processors: Processors) -> Spread:
+    """Return a way to do the work on these processors, with a progress bar."""
+
+    def spread(what: str, do: Callable[[Item], Result], items: Sequence[Item]) -> list[Result]:
+        done: list[Result] = []
+        with request.waits.saying(lambda: [_bar(what, len(done), len(items))]):
+            for result in processors(do, items):
+                done += [result]
+        return done
+
+    return spread
 
 
 def read_steady(
