@@ -1,11 +1,14 @@
 """Sets of name and value pairs: attributes of resources and nodes, properties, defaults."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+from operator import eq
 
 from lxml import etree
 
 from paceline.cib.names import clean_id
 from paceline.cib.parse.attributes import References, ranked_sets
+from paceline.cib.shared import make_own, resolved
 from paceline.cib.tree import Element, add_element, unique_id
 
 SHORT_NAME_CHARACTERS = 20
@@ -41,12 +44,29 @@ def _overriding_sets(owner: Element, nvset: Element) -> list[Element]:
     references = References(owner.getroottree().getroot())
     ranked = ranked_sets(owner, nvset.tag, references)
     stronger = ranked[: ranked.index(references.resolve(nvset))]
-    return [each for each in stronger if each.find("rule") is None]
+    own = {references.resolve(each): each for each in owner.iterfind(nvset.tag)}
+    return [own[each] for each in stronger if each.find("rule") is None]
 
 
 def pairs_of(nvset: Element) -> dict[str, str]:
     """Return the pairs of a set, in order."""
-    return {pair.get("name", ""): pair.get("value", "") for pair in nvset.findall("nvpair")}
+    pairs = resolved(nvset).iterfind("nvpair")
+    return {pair_name(pair): resolved(pair).get("value", "") for pair in pairs}
+
+
+def pair_name(pair: Element) -> str:
+    """Return a pair's name. One that borrows its value may have a name of its own."""
+    return pair.get("name") or resolved(pair).get("name", "")
+
+
+def own_pairs(sets: Iterable[Element], is_wanted: Callable[[str], bool]) -> None:
+    """Copy what these sets borrow under the wanted names, so that it can be edited."""
+    for nvset in sets:
+        if any(map(is_wanted, pairs_of(nvset))):
+            make_own(nvset)
+            for pair in nvset.findall("nvpair[@id-ref]"):
+                if is_wanted(pair_name(pair)):
+                    make_own(pair)
 
 
 def add_set(
@@ -80,6 +100,7 @@ def add_pair(
     root: Element, nvset: Element, name: str, value: str, *, has_short_id: bool = False
 ) -> None:
     """Add one pair to a set; with `has_short_id` only the name's beginning is in its id."""
+    make_own(nvset)
     shown = name[:SHORT_NAME_CHARACTERS] if has_short_id else name
     pair_id = unique_id(root, clean_id(f"{nvset.get('id')}-{shown}"))
     add_element(nvset, "nvpair", (("id", pair_id), ("name", name), ("value", value)))
@@ -90,6 +111,10 @@ def update_set(
 ) -> None:
     """Change, add, or (with an empty value) remove pairs."""
     for name, value in changes.items():
+        if value == "" or pairs_of(nvset).get(name) != value:
+            own_pairs([nvset], partial(eq, name))
+        elif nvset.get("id-ref") or nvset.find("nvpair[@id-ref]") is not None:
+            continue  # The value is already right, so what is borrowed stays shared.
         existing = [pair for pair in nvset.findall("nvpair") if pair.get("name") == name]
         if value == "":
             for pair in existing:
@@ -108,10 +133,8 @@ def _update_with_overriding_sets(
     """Change a set, and the same names in the owner's sets that would hide the change."""
     update_set(root, nvset, changes)
     for each in _overriding_sets(owner, nvset):
-        # A set that is shared by `id-ref` belongs to another owner.
-        if each.getparent() is owner:
-            present = pairs_of(each)
-            update_set(root, each, {name: changes[name] for name in changes if name in present})
+        present = pairs_of(each)
+        update_set(root, each, {name: changes[name] for name in changes if name in present})
 
 
 def update_first_set(
@@ -135,7 +158,7 @@ def update_first_set(
 def set_plain_attributes(root: Element, node: Element, changes: Mapping[str, str]) -> None:
     """Change a node's permanent attributes, in its first set without a rule; empty ones go."""
     tag = "instance_attributes"
-    plain = next((one for one in node.iterfind(tag) if one.find("rule") is None), None)
+    plain = next((one for one in node.iterfind(tag) if resolved(one).find("rule") is None), None)
     if plain is not None:
         _update_with_overriding_sets(root, node, plain, changes)
     elif any(changes.values()):

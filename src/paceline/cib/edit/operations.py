@@ -13,6 +13,7 @@ from paceline.cib.edit.option_messages import (
 from paceline.cib.names import check_new_id, clean_id
 from paceline.cib.nvsets import add_set
 from paceline.cib.options.meta_attributes import OPERATION_OPTIONS
+from paceline.cib.shared import own_operations
 from paceline.cib.tree import Element, add_element, unique_id
 from paceline.model.booleans import SCHEMA_BOOLEANS, is_true
 from paceline.model.durations import parse_duration_ms
@@ -244,6 +245,7 @@ def add_operation(
     The ids around a check level differ between a resource that is being made and one that is
     changed, because they do in pcs.
     """
+    own_operations(resource)
     container = resource.find("operations")
     if container is None:
         container = add_element(resource, "operations", ())

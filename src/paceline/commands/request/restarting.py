@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from paceline.cib.edit.constraints import LOCATION, add_constraint, iterate_constraints
 from paceline.cib.edit.resources import RESOURCE_TAGS, find_resource
 from paceline.cib.names import clean_id
-from paceline.cib.nvsets import update_first_set
+from paceline.cib.nvsets import own_pairs, update_first_set
 from paceline.cib.tree import Element, remove, unique_id
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.temporary_change import TemporaryChange
@@ -78,6 +78,8 @@ def _by_role(root: Element, resource: str, edit: Edit) -> TemporaryChange:
 
     def stop(root: Element) -> str:
         element = _get(root, resource)
+        for each in list(element.iter(*RESOURCE_TAGS)):
+            own_pairs(each.findall(META), lambda name: name == TARGET_ROLE)
         before.update({pair.get("id"): pair.get("value", "") for pair in _roles(element)})
         update_first_set(root, element, META, {TARGET_ROLE: "Stopped"}, position=0)
         for pair in _roles(element):

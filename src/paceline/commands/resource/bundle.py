@@ -13,6 +13,7 @@ from paceline.cib.edit.option_messages import (
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.names import check_new_id, clean_id
 from paceline.cib.nvsets import add_pair, add_set, find_set, update_first_set
+from paceline.cib.shared import make_own
 from paceline.cib.tree import (
     Element,
     add_element,
@@ -425,6 +426,7 @@ def reset(request: Request, ports: Ports) -> Outcome:
         _set_options(container, parts.container)
         nvset = find_set(bundle, "meta_attributes")
         if nvset is not None:
+            make_own(nvset)
             for pair in nvset.findall("nvpair"):
                 nvset.remove(pair)
         _fill(root, bundle, parts)

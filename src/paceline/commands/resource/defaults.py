@@ -16,7 +16,8 @@ from paceline.cib.edit.rule_parsing import (
 )
 from paceline.cib.edit.rules import add_rule
 from paceline.cib.names import check_new_id
-from paceline.cib.nvsets import add_set, pairs_of, update_set
+from paceline.cib.nvsets import add_set, pair_name, pairs_of, update_set
+from paceline.cib.shared import resolved
 from paceline.cib.tree import Element, find_by_id, find_section, get_section, remove, unique_id
 from paceline.commands.request.arguments import parse_pairs, split_sections
 from paceline.commands.request.contract import (
@@ -152,12 +153,14 @@ def _classic_text(sets: list[Element]) -> str:
 
 
 def _set_lines(nvset: Element, effect: Effect, *, shows_ids: bool, now_ms: int | None) -> list[str]:
+    nvset = resolved(nvset)
     label = "Meta Attrs" if nvset.tag == META else "Attributes"
     score = f" score={nvset.get('score')}" if nvset.get("score") else ""
     lines = [f"{label}{MARKS.get(effect, '')}: {nvset.get('id')}{score}"]
-    for pair in sorted(nvset.iterfind("nvpair"), key=lambda one: one.get("name", "")):
-        mark = f" (id: {pair.get('id')})" if shows_ids else ""
-        lines.append(f"  {pair.get('name')}={quote(pair.get('value', ''))}{mark}")
+    for pair in sorted(nvset.iterfind("nvpair"), key=pair_name):
+        source = resolved(pair)
+        mark = f" (id: {source.get('id')})" if shows_ids else ""
+        lines.append(f"  {pair_name(pair)}={quote(source.get('value', ''))}{mark}")
     for rule in nvset.iterfind("rule"):
         lines += [f"  {line}" for line in rule_lines(rule, shows_ids=shows_ids, now_ms=now_ms)]
     return lines
@@ -276,7 +279,7 @@ def _create_set(section: Section) -> Handler:
 def _find_set(request: Request, root: Element, section: Section, wanted: str) -> Element | None:
     owner = find_section(root, section.tag)
     for nvset in () if owner is None else owner.iterfind("*"):
-        if nvset.get("id") == wanted:
+        if wanted in (nvset.get("id"), nvset.get("id-ref")):
             return nvset
     elsewhere = find_by_id(root, wanted)
     if elsewhere is not None and elsewhere.tag in (META, "instance_attributes"):

@@ -1,7 +1,7 @@
 """Change a resource's meta attributes."""
 
 from paceline.cib.edit.resources import RESOURCE_TAGS
-from paceline.cib.nvsets import update_first_set
+from paceline.cib.nvsets import own_pairs, update_first_set
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Request
 
@@ -20,7 +20,12 @@ def switch_meta(root: Element, owner: Element, name: str, value: str) -> None:
 
 
 def inner_target_roles(element: Element) -> list[Element]:
-    """Return the `target-role` pairs of the resources inside; they override the parent's."""
+    """Return the `target-role` pairs of the resources inside; they override the parent's.
+
+    Borrowed ones are copied first, so that they can be changed.
+    """
+    for inner in list(element.iterdescendants(*RESOURCE_TAGS)):
+        own_pairs(inner.findall(META), lambda name: name == TARGET_ROLE)
     return [
         pair
         for inner in element.iterdescendants(*RESOURCE_TAGS)

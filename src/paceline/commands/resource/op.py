@@ -13,6 +13,7 @@ from paceline.cib.edit.operations import (
 )
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.nvsets import set_values
+from paceline.cib.shared import operations_of, own_operations
 from paceline.cib.tree import Element, find_by_id, remove
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
@@ -74,7 +75,7 @@ def _refuse_duplicates(request: Request, element: Element, operation: OperationO
     name = operation["name"]
     rivals = [
         one
-        for one in element.iterfind("operations/op")
+        for one in operations_of(element)
         if one.get("name") == name and not _may_stand_beside(one, operation)
     ]
     if rivals:
@@ -125,11 +126,9 @@ def _delete_matching(request: Request, root: Element, words: tuple[str, ...]) ->
     if len(wanted) < len(rest):
         matching = []  # a word that is no option is in no operation
     elif not rest:
-        matching = [one for one in element.iterfind("operations/op") if one.get("name") == name]
+        matching = [one for one in own_operations(element) if one.get("name") == name]
     else:
-        matching = [
-            one for one in element.iterfind("operations/op") if _is_exactly(one, name, wanted)
-        ]
+        matching = [one for one in own_operations(element) if _is_exactly(one, name, wanted)]
     if not matching:
         text = " ".join((name, *rest))
         raise refusal("operation-unknown", f"Unable to find operation matching: {text}")

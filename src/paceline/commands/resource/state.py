@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable
 
 from paceline.cib.edit.resources import inner_resources, parent_resource, primitives_of
+from paceline.cib.shared import operations_of, own_operations
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import (
     Command,
@@ -95,13 +96,12 @@ def _manage(request: Request, root: Element, element: Element) -> None:
     for one in _with_parents(element):
         switch_meta(root, one, "is-managed", "")
     for primitive in primitives_of(element):
-        monitors = [
-            one for one in primitive.iterfind("operations/op") if one.get("name") == "monitor"
-        ]
+        monitors = [one for one in operations_of(primitive) if one.get("name") == "monitor"]
         disabled = [one for one in monitors if is_false(one.get("enabled"))]
-        if request.has("monitor"):
-            for one in disabled:
-                one.attrib.pop("enabled")
+        if request.has("monitor") and disabled:
+            for one in own_operations(primitive):
+                if one.get("name") == "monitor" and is_false(one.get("enabled")):
+                    one.attrib.pop("enabled")
         elif monitors and len(disabled) == len(monitors):
             request.findings.warn(
                 "no-monitor",
@@ -116,7 +116,7 @@ def _unmanage(request: Request, root: Element, element: Element) -> None:
     for primitive in primitives_of(element):
         switch_meta(root, primitive, "is-managed", "false")
         if request.has("monitor"):
-            for one in primitive.iterfind("operations/op"):
+            for one in own_operations(primitive):
                 if one.get("name") == "monitor":
                     one.set("enabled", "false")
 

@@ -18,6 +18,7 @@ from paceline.cib.edit.parameters import check_changed_parameters, check_unique
 from paceline.cib.edit.remote_nodes import GUEST_ADDRESS, GUEST_NAME, check_guest
 from paceline.cib.edit.resources import agent_of, find_resource, is_stonith, iterate_resources
 from paceline.cib.nvsets import set_values, update_first_set
+from paceline.cib.shared import operations_of, own_operations
 from paceline.cib.tree import Element, add_element, attributes_of, remove
 from paceline.commands.node import check_integers
 from paceline.commands.request.arguments import parse_pairs, split_sections
@@ -183,11 +184,7 @@ def _find_to_replace(element: Element, operation: Mapping[str, str]) -> Element 
     """Return the operation that is meant: the first of this name, and of this role or of none."""
     meant = (operation["name"], operation.get("role"))
     return next(
-        (
-            one
-            for one in element.iterfind("operations/op")
-            if (one.get("name"), one.get("role")) == meant
-        ),
+        (one for one in own_operations(element) if (one.get("name"), one.get("role")) == meant),
         None,
     )
 
@@ -199,7 +196,7 @@ def refuse_same_interval(
     name, interval_ms = operation["name"], interval_ms_or_none(operation["interval"])
     same = [
         one
-        for one in element.iterfind("operations/op")
+        for one in operations_of(element)
         if one is not except_for
         and one.get("name") == name
         and interval_ms_or_none(one.get("interval", "")) == interval_ms

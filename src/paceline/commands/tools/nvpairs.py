@@ -1,9 +1,10 @@
 """Find, set and delete the `<nvpair>` that a tool's options name: by name, by set, by id."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
+from paceline.cib.nvsets import own_pairs
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.tree import Element, add_element, unique_id
 from paceline.commands.tools.exit_statuses import EXIT_MULTIPLE
@@ -31,6 +32,13 @@ def find_pairs(owner: Element | None, wanted: Wanted) -> list[Element]:
         for pair in nvset.iterfind("nvpair")
         if wanted.name in ("", pair.get("name")) and wanted.pair_id in ("", pair.get("id"))
     ]
+
+
+def own_wanted(owner: Element | None, wanted: Wanted, has_name: Callable[[str], bool]) -> None:
+    """Copy the matching pairs that the owner borrows by `id-ref`, so that they can be changed."""
+    if owner is not None and not wanted.pair_id:
+        sets = owner.findall(wanted.tag)
+        own_pairs([each for each in sets if wanted.set_id in ("", each.get("id"))], has_name)
 
 
 def only_pair(pairs: Sequence[Element]) -> Element | None:

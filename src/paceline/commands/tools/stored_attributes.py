@@ -17,7 +17,14 @@ from paceline.cib.rule_evaluation import Moment
 from paceline.cib.tree import Element, add_element, find_section, get_section, parse_cib, remove
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.editing import edit
-from paceline.commands.tools.nvpairs import Wanted, add_pair, find_pairs, only_pair, set_attributes
+from paceline.commands.tools.nvpairs import (
+    Wanted,
+    add_pair,
+    find_pairs,
+    only_pair,
+    own_wanted,
+    set_attributes,
+)
 from paceline.commands.tools.transient import Found, Selection, not_found, relative, unknown_node
 from paceline.model.node_name import is_same_name
 
@@ -52,6 +59,8 @@ def change(selection: Selection, value: str | None, ports: ToolPorts) -> str:
 
     def apply(root: Element) -> str:
         place = _place(root, selection)
+        wanted = Wanted(place.tag, "", selection.set_id, selection.pair_id)
+        own_wanted(place.find(), wanted, selection.has)
         pairs = _to_change(place, selection, is_delete=value is None)
         if value is None:
             return "\n".join(_delete(pair, selection) for pair in pairs)

@@ -5,6 +5,8 @@ from collections.abc import Iterable
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.edit.resources import agent_of, as_todays_clone, inner_resources
 from paceline.cib.edit.rule_effects import Effect, effect_of
+from paceline.cib.nvsets import pair_name
+from paceline.cib.shared import operations_of, resolved
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.resources import CONTAINER_TAGS
 from paceline.display.configuration.rule_words import condition_expression
@@ -45,11 +47,15 @@ def set_records(owner: Element, tag: str, now_ms: int) -> list[Json]:
             "options": {"score": nvset.get("score")} if nvset.get("score") else {},
             "rule": next((rule_record(rule, now_ms) for rule in nvset.iterfind("rule")), None),
             "nvpairs": [
-                {"id": pair.get("id"), "name": pair.get("name"), "value": pair.get("value", "")}
-                for pair in sorted(nvset.iterfind("nvpair"), key=lambda one: one.get("name", ""))
+                {
+                    "id": pair.get("id"),
+                    "name": pair_name(pair),
+                    "value": resolved(pair).get("value", ""),
+                }
+                for pair in sorted(nvset.iterfind("nvpair"), key=pair_name)
             ],
         }
-        for nvset in owner.iterfind(tag)
+        for nvset in map(resolved, owner.iterfind(tag))
     ]
 
 
@@ -90,9 +96,10 @@ def flag(value: str | None) -> bool | None:
     return None if value is None else is_true(value)
 
 
-def _operation(element: Element, now_ms: int) -> Json:
+def _operation(element: Element, resource: Element, now_ms: int) -> Json:
+    """A borrowed operation has no id, because deleting by that id would change the lender."""
     return {
-        "id": element.get("id"),
+        "id": element.get("id") if resource in element.iterancestors() else None,
         "name": element.get("name"),
         "interval": element.get("interval"),
         "description": element.get("description"),
@@ -118,7 +125,7 @@ def _primitive(element: Element, now_ms: int) -> Json:
             "type": name.type,
         },
         "description": element.get("description"),
-        "operations": [_operation(one, now_ms) for one in element.iterfind("operations/op")],
+        "operations": [_operation(one, element, now_ms) for one in operations_of(element)],
         "meta_attributes": set_records(element, "meta_attributes", now_ms),
         "instance_attributes": set_records(element, "instance_attributes", now_ms),
         "utilization": set_records(element, "utilization", now_ms),

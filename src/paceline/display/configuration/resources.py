@@ -14,6 +14,7 @@ from paceline.cib.edit.resources import (
 )
 from paceline.cib.names import clean_id
 from paceline.cib.nvsets import first_set_values, pairs_of
+from paceline.cib.shared import operations_of, resolved
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.errors import refusal
@@ -60,7 +61,7 @@ def set_lines(owner: Element, tag: str, label: str, only: str | None = None) -> 
     Of values that are kept elsewhere the names alone are listed, by themselves.
     """
     lines: list[str] = []
-    for nvset in owner.iterfind(tag):
+    for nvset in map(resolved, owner.iterfind(tag)):
         pairs = {name: value for name, value in pairs_of(nvset).items() if only in (None, name)}
         if not pairs:
             continue
@@ -105,7 +106,7 @@ def _primitive_lines(element: Element) -> list[str]:
     agent = " ".join(f"{key}={element.get(key)}" for key in keys if element.get(key))
     lines = [f"Resource: {element.get('id')} ({agent})", *_description(element)]
     lines += _indented(_all_sets(element))
-    operations = element.findall("operations/op")
+    operations = operations_of(element)
     if operations:
         lines.append("  Operations:")
     for operation in operations:
@@ -241,7 +242,7 @@ def _create_primitive(element: Element, *, bundle_id: str = "") -> list[str]:
     parameters = sorted(first_set_values(element, "instance_attributes").items())
     if parameters:
         lines.append(f"  {_words(parameters)}")
-    operations = element.findall("operations/op")
+    operations = operations_of(element)
     if operations:
         lines.append("  op")
     for operation in operations:

@@ -13,7 +13,7 @@ from paceline.commands.tools.crm_resource.questions import (
 )
 from paceline.commands.tools.editing import edit
 from paceline.commands.tools.exit_statuses import EXIT_CONFIGURATION, EXIT_MULTIPLE, EXIT_USAGE
-from paceline.commands.tools.nvpairs import Wanted, add_pair, find_pairs, only_pair
+from paceline.commands.tools.nvpairs import Wanted, add_pair, find_pairs, only_pair, own_wanted
 from paceline.commands.tools.options import Given, ToolError
 from paceline.display.xml_answers import element_of
 from paceline.scheduler.query.constraint_links import resource_ties
@@ -60,7 +60,7 @@ def delete_parameter(given: Given, ports: ToolPorts) -> Answer:
     def change(root: Element) -> str:
         lines: list[str] = []
         for owner in _owners(find_element(resource, root), wanted, given, "delete", lines):
-            pair = only_pair(find_pairs(owner, wanted))
+            pair = only_pair(_own_pairs(owner, wanted))
             if pair is not None:
                 remove(pair)
                 lines.append(f"Deleted '{owner.get('id')}' option: id={pair.get('id')} name={name}")
@@ -131,6 +131,11 @@ def _check_not_meta(element: Element, wanted: Wanted) -> None:
         )
 
 
+def _own_pairs(owner: Element, wanted: Wanted) -> list[Element]:
+    own_wanted(owner, wanted, lambda name: name == wanted.name)
+    return find_pairs(owner, wanted)
+
+
 def _members(element: Element) -> list[Element]:
     return list(element.iterdescendants("group", "primitive"))
 
@@ -146,9 +151,9 @@ def _owners(
     if wanted.tag != META or given.has("force"):
         return [named]
     name, holder = named.get("id"), named.getparent()
-    having = [each for each in _members(named) if find_pairs(each, wanted)]
+    having = [each for each in _members(named) if _own_pairs(each, wanted)]
     owner = named
-    if holder is not None and holder.tag in CLONE_TAGS and not find_pairs(named, wanted):
+    if holder is not None and holder.tag in CLONE_TAGS and not _own_pairs(named, wanted):
         owner = holder
         lines.append(
             f"Performing {verb} of '{wanted.name}' on '{holder.get('id')}', the parent of '{name}'"
@@ -169,7 +174,7 @@ def _owners(
 
 def _set(owner: Element, wanted: Wanted, value: str, settings: Element) -> str:
     """Set the value, record it in `settings`, and return what was done in words."""
-    pair, set_id = only_pair(find_pairs(owner, wanted)), wanted.set_id
+    pair, set_id = only_pair(_own_pairs(owner, wanted)), wanted.set_id
     if pair is None:
         set_id = wanted.set_id or f"{owner.get('id')}-{wanted.tag}"
         pair = add_pair(owner, wanted, set_id)

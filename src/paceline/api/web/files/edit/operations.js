@@ -66,9 +66,7 @@ export function operationRow(operation) {
   const sets = [...operation.instance_attributes, ...operation.meta_attributes];
   const level = pairsIn(operation.instance_attributes[0]).OCF_CHECK_LEVEL;
   const extras = pairsText(sets);
-  if (extras && (extras !== `OCF_CHECK_LEVEL=${level}` || sets.some((set) => set.rule))) {
-    return { id, name, fixed: [name, ...assignments({ interval }), extras].join(" ") };
-  }
+  const isFixed = extras && (extras !== `OCF_CHECK_LEVEL=${level}` || sets.some((set) => set.rule));
   const all = {
     ...{ id, name, interval, timeout, role, description, enabled },
     "on-fail": operation.on_fail,
@@ -76,6 +74,7 @@ export function operationRow(operation) {
     "interval-origin": operation.interval_origin,
     "record-pending": operation.record_pending,
     OCF_CHECK_LEVEL: level,
+    ...(isFixed ? { fixed: [name, ...assignments({ interval }), extras].join(" ") } : {}),
   };
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [key, String(value ?? "")]));
 }
@@ -113,8 +112,11 @@ export function newOperations(rows, recommended) {
  * @returns {Command[]}
  */
 export function operationChanges(area, resource, rows, before) {
+  // An operation that is borrowed from another resource has no id.
+  const naming = (/** @type {Values} */ { id, name, fixed: _, OCF_CHECK_LEVEL: __, ...options }) =>
+    id ? [id] : [resource, name, ...assignments(options)];
   return [
-    ...without(before, rows).map(({ id }) => [area, "op", "delete", id]),
+    ...without(before, rows).map((row) => [area, "op", "delete", ...naming(row)]),
     ...without(rows, before).map((row) => [area, "op", "add", resource, ...wordsOf(row)]),
   ];
 }
