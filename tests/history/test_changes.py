@@ -194,3 +194,28 @@ def test_value_that_cibsecret_took_over_later_is_masked() -> None:
         "resource update web trace_file=sesame", "resource update web trace_file=lrm://"
     )
     assert "sesame" not in repr(versions.changes)
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (("tag create T web", "tag update T add other"), "tag T members: web -> web other"),
+        (
+            (
+                "alert create id=A path=/bin/true",
+                "alert recipient add A id=R value=ann options token=hunter2-token",
+                "alert recipient update R value=bob",
+            ),
+            "alert A recipient R value: ann -> bob",
+        ),
+        (
+            (
+                "acl role create R read id web read id other",
+                "acl permission delete R-read",
+            ),
+            "acl role R permission for reference web: read -> (not set)",
+        ),
+    ],
+)
+def test_only_the_changed_part_is_named(lines: tuple[str, ...], expected: str) -> None:
+    assert list(change_lines(Versions(*lines).changes[0])) == [expected]

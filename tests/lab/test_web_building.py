@@ -192,7 +192,7 @@ def test_password_is_never_shown_and_changes_only_if_typed(bare: Lab, page: Brow
 
     open_form(page, "Fencing", "power")
     fill(page, {"parameter/password": "second-s3cret"})
-    assert commands(page) == ["pcs stonith update power 'password=[hidden]'"]
+    assert commands(page) == ["pcs stonith update power 'password=********'"]
     add_to_changes(page)
     open_form(page, "Fencing", "Add fencing level")
     fill(page, {"target": "worker2", "level": "2"})
@@ -314,6 +314,58 @@ def test_constraints_are_changed_without_losing_their_options(bare: Lab, page: B
     assert "chain" not in shown
 
 
+def test_roles_rule_ids_and_borrowed_settings_survive_edits(bare: Lab, page: Browser) -> None:
+    create_stopped(bare, "A")
+    run(
+        bare,
+        """pcs resource create st ocf:pacemaker:Stateful promotable --disabled
+        pcs constraint location add plain st-clone worker1 score=5
+        pcs constraint location add primary st-clone worker1 score=20 role=Promoted
+        pcs constraint location A rule id=r1 constraint-id=ping score-attribute=net 'defined net'
+        cibadmin -C -o resources -X '<primitive id="lender" class="ocf" provider="pacemaker"
+            type="Dummy"><instance_attributes id="set"><nvpair id="pair" name="fake" value="two"/>
+            </instance_attributes><operations id="ops"><op id="op" name="monitor" interval="9s"/>
+            </operations></primitive>'
+        cibadmin -C -o resources -X '<primitive id="ref" class="ocf" provider="pacemaker"
+            type="Dummy"><instance_attributes id-ref="set"/><operations id-ref="ops"/></primitive>'
+        """,
+    )
+    for name, values in {
+        "primary": {"score": "30"},
+        "plain": {"score": "6"},
+        "ping": {"score-attribute": "reach"},
+    }.items():
+        open_form(page, "Constraints", name)
+        fill(page, values)
+        add_to_changes(page)
+    open_form(page, "Constraints", "Add location")
+    unfold(page, "More options")
+    fill(page, {"resource": "st-clone", "node": "worker2", "role": "Promoted", "score": "7"})
+    add_to_changes(page)
+    page.go("#edit/resource/ref")
+    unfold(page, "Operations")
+    assert page.value(f"document.querySelector('{named('parameter/fake')}').value") == "two"
+    fill(page, {"parameter/fake": "three", "op/0/interval": "8s"})
+    add_to_changes(page)
+    run(bare, "pcs constraint location add primary st-clone worker1 score=21 role=Promoted")
+    page.click('#pending a[href="#changes"]')
+    page.sees(".conflict", "21")
+    assert page.value("document.querySelectorAll('.conflict').length") == 1
+    page.click(".conflict button", "^Overwrite")
+    page.wait("!document.querySelector('.conflict')")
+    apply(page)
+    shown = configured(bare, "cluster cib")
+    for part in (
+        'node="worker1" score="30" role="Promoted"',
+        'node="worker1" score="6"',
+        'node="worker2" score="7" role="Promoted"',
+    ):
+        assert part in shown
+    assert re.search('<rule id="r1"[^>]* score-attribute="reach"', shown)
+    assert re.search("fake=two.*interval=9s", configured(bare, "resource config lender"))
+    assert re.search("fake=three.*interval=8s", configured(bare, "resource config ref"))
+
+
 def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     open_form(page, "Properties", "Cluster properties")
     unfold(page, "More properties")
@@ -335,7 +387,10 @@ def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
         add_to_changes(page)
     page.go("#node/worker2")
     page.click("#view a", "^Edit")
-    add_row(page, "attribute", "other-attribute/0", name="site", value="north")
+    add_row(page, "attribute", "other-attribute/0", name="site=a", value="north")
+    page.click(".editor button", "^Add to pending edits")
+    assert "cannot contain '='" in error_at_focus(page, "other-attribute/0/name")
+    fill(page, {"other-attribute/0/name": "site"})
     add_row(page, "capacity", "other-utilization/0", name="cpu", value="8")
     add_to_changes(page)
     apply(page)

@@ -103,7 +103,11 @@ def _facts(element: Element) -> Iterator[tuple[str, str]]:
     for name, value in _meant(element).items():
         if name not in ("id", "uname"):
             yield name, value
-    members = [one.get("id", "") for one in inner_resources(element)]
+    members = [
+        one.get("id", "") for one in (*inner_resources(element), *element.findall("obj_ref"))
+    ]
+    if roles := sorted(one.get("id", "") for one in element.iterfind("role")):
+        yield "roles", " ".join(roles)
     if members:
         yield "members", " ".join(members)
     for name, value in clone_meta(element, {}).items():
@@ -121,7 +125,11 @@ def _facts(element: Element) -> Iterator[tuple[str, str]]:
         elif child.tag == "rule":
             if element.tag not in _SETS:
                 yield f"rule {child.get('id', '')}", " ".join(_flat(child))
-        elif child.tag not in (*RESOURCE_TAGS, "nvpair"):
+        elif child.tag == "recipient":
+            yield from ((f"recipient {child.get('id')} {path}", v) for path, v in _facts(child))
+        elif child.tag == "acl_permission":
+            yield _permission(child)
+        elif child.tag not in (*RESOURCE_TAGS, "nvpair", "obj_ref", "role"):
             yield from _inner(element, child)
 
 
@@ -153,18 +161,25 @@ def _operation(operation: Element) -> Iterator[tuple[str, str]]:
     yield label, " ".join(f"{name}={value}" for name, value in sorted(rest.items()))
 
 
+def _permission(permission: Element) -> tuple[str, str]:
+    """Return what a permission is for, and what it grants. Its place in the role has no effect."""
+    target = attributes_of(permission)
+    target.pop("id", None)
+    kind, description = target.pop("kind", ""), target.pop("description", "")
+    words = " ".join(f"{name} {value}" for name, value in sorted(target.items()))
+    return f"permission for {words}", f"{kind} ({description})" if description else kind
+
+
 def _inner(owner: Element, child: Element) -> Iterator[tuple[str, str]]:
     """Return what a part with no name of its own says: with its place, where order counts."""
     same = [one for one in owner if one.tag == child.tag]
     place = f" {same.index(child) + 1}" if len(same) > 1 else ""
-    name = child.get("id", "") if child.tag == "recipient" else ""
-    yield f"{child.tag}{f' {name}' if name else place}", " ".join(_flat(child))
+    yield f"{child.tag}{place}", " ".join(_flat(child))
 
 
 def _flat(element: Element) -> Iterator[str]:
-    shown_ids = ("resource_ref", "obj_ref", "role")
     for name, value in sorted(_meant(element).items()):
-        if name != "id" or element.tag in shown_ids:
+        if name != "id" or element.tag == "resource_ref":
             yield f"{name}={value}"
     for child in element:
         yield f"{child.tag}({' '.join(_flat(child))})"

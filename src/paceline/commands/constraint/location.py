@@ -10,7 +10,8 @@ from paceline.cib.edit.constraints import (
     get_resource_for_constraint,
     iterate_constraints,
 )
-from paceline.cib.edit.option_messages import bad_score, quoted_sorted
+from paceline.cib.edit.operations import modern_role
+from paceline.cib.edit.option_messages import bad_score, bad_value, quoted_sorted
 from paceline.cib.edit.remote_nodes import find_node
 from paceline.cib.names import clean_id
 from paceline.cib.tree import Element, remove, unique_id
@@ -34,6 +35,8 @@ from paceline.model.node_name import is_same_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.model.scores import parse_score
+
+_ROLES = ("Started", "Promoted", "Unpromoted")
 
 
 def location(request: Request, ports: Ports) -> Outcome:
@@ -126,11 +129,12 @@ def _prefer(
     return Outcome()
 
 
-def _drop_preferences(root: Element, subject: tuple[str, str], node: str) -> None:
-    """Remove what says how a resource likes a node: the new preference replaces it."""
+def _drop_preferences(root: Element, subject: tuple[str, str], node: str, role: str = "") -> None:
+    """Remove the preferences that a new one replaces: with a role, only those for that role."""
     attribute, value = subject
     for old in list(iterate_constraints(root, (LOCATION,))):
-        if old.get(attribute) == value and is_same_name(old.get("node", ""), node):
+        is_same = old.get(attribute) == value and is_same_name(old.get("node", ""), node)
+        if is_same and role in ("", modern_role(old.get("role", "Started"))):
             remove(old)
 
 
@@ -153,6 +157,7 @@ def add(request: Request, ports: Ports) -> Outcome:
         note_bare_score(request)
     score = score.removeprefix("score=")
     extra: list[tuple[str, str]] = []
+    role = ""
     for word in options:
         name, equals, value = word.partition("=")
         if not equals:
@@ -161,6 +166,10 @@ def add(request: Request, ports: Ports) -> Outcome:
             score = value
         elif name == "resource-discovery":
             extra.append((name, value))
+        elif name == "role":
+            role = modern_role(value.capitalize())
+            if role not in _ROLES:
+                raise InvalidRequestError(bad_value(name, value, quoted_sorted(_ROLES)))
         else:
             message = f"bad option '{name}'"
             raise refusal("option-invalid", message, is_forceable=not request.is_forced)
@@ -183,9 +192,9 @@ def add(request: Request, ports: Ports) -> Outcome:
             remove(old)
         else:
             check_given_id(root, wanted_id)
-        _drop_preferences(root, (attribute, value), named)
+        _drop_preferences(root, (attribute, value), named, role)
         pairs = (("id", wanted_id), (attribute, value), ("node", named), ("score", score), *extra)
-        add_constraint(root, LOCATION, pairs)
+        add_constraint(root, LOCATION, (*pairs, ("role", role)))
         return ""
 
     edit_cib(request, ports, change)
@@ -244,10 +253,13 @@ COMMANDS = (
         handler=add,
         needs=Needs.CIB,
         right=Right.WRITE,
-        arguments="<id> <resource> <node> [score=]<score> [resource-discovery=<option>]",
+        arguments="<id> <resource> <node> [score=]<score> [resource-discovery=<option>] "
+        "[role=Started|Promoted|Unpromoted]",
         options=("force",),
         help="Add a location constraint with the given id, or replace the constraint that has "
         "this id.",
+        details="It also replaces the resource's other constraints for that node; with a role, "
+        "only those for the same role.",
     ),
     Command(
         words="constraint location remove",

@@ -16,24 +16,34 @@ export const nameOf = (thing) => `${thing.kind} ${thing.name}`.trim();
 /** @param {ConfigChange} change */
 export const authorOf = (change) => change.user || "An unknown user";
 
-/** @param {ChangedValue} value */
-function valueRow({ path, before, after }) {
+/**
+ * @param {ChangedValue} value
+ * @param {ChangedThing} thing
+ */
+function valueRow({ path, before, after }, thing) {
+  const empty = path.startsWith("op ") ? "default options" : '""';
+  const note = before === null ? "added" : after === null ? "removed" : "";
   return make(
     "li",
     make("span.path", path),
     make(
       "span",
-      before !== null && make("del", before || '""'),
+      before !== null && make("del", before || empty),
       before !== null && after !== null && " → ",
-      after !== null && make("ins", after || '""'),
+      after !== null && make("ins", after || empty),
       before === after && make("small", " (the secret is changed)"),
+      note && thing.change === "changed" && make("small", ` (${note})`),
     ),
   );
 }
 
 /** @param {ChangedThing} thing The many settings of a new or removed thing are folded. */
 function valueList(thing) {
-  const draw = () => make("ul.values", thing.values.map(valueRow));
+  const draw = () =>
+    make(
+      "ul.values",
+      thing.values.map((value) => valueRow(value, thing)),
+    );
   const count = thing.values.length;
   if (thing.change === "changed" || count <= UNFOLDED_MAX) return draw();
   return fold("settings", `${thing.change} ${nameOf(thing)}`, `${count} settings`, draw);
@@ -60,13 +70,29 @@ export function differences(things) {
 export function reportNotices(reports) {
   return reports
     .filter((each) => each.severity !== "info")
-    .map(({ severity, message, advice }) => {
+    .map(({ severity, code, message, advice }) => {
       const level = severity === "error" ? "broken" : "warning";
-      const lines = `${message[0].toUpperCase()}${message.slice(1)}\n${advice}`
-        .trimEnd()
-        .split("\n");
+      // A design mistake may begin with the name of a resource.
+      const first = code === "design-mistake" ? message[0] : message[0].toUpperCase();
+      const lines = `${first}${message.slice(1)}\n${advice}`.trimEnd().split("\n");
       return make(`div.notice.${level}`, sign(level), prose(lines));
     });
+}
+
+/**
+ * Return the conflicts that say something new. Several commands of an edit can meet the same one.
+ * @param {Conflict[]} conflicts
+ */
+export function distinctConflicts(conflicts) {
+  const seen = new Set();
+  return conflicts.filter(({ change, message }) => {
+    const facts = change?.things.flatMap((thing) =>
+      [thing.change, ...thing.values].map((each) => [change.time_ms, nameOf(thing), each]),
+    );
+    const known = seen.size;
+    for (const fact of facts ?? [message]) seen.add(JSON.stringify(fact));
+    return seen.size > known;
+  });
 }
 
 /**

@@ -5,7 +5,7 @@ import { onOverview, sparingly } from "../core/live.js";
 import { ask, askPatiently, mayChange, oneAtATime } from "../core/node.js";
 import { command, failure, heading, loading, prose, sign } from "../core/parts.js";
 import { editCount } from "./bar.js";
-import { conflictNotice, preview, reportNotices } from "./difference.js";
+import { conflictNotice, distinctConflicts, preview, reportNotices } from "./difference.js";
 import { askPending, onPending } from "./pending.js";
 import { runNow } from "./run.js";
 
@@ -100,10 +100,11 @@ export async function open(place, _address, signal) {
     const earlier = pending.edits.slice(0, pending.edits.indexOf(edit));
     const from = earlier.flatMap((each) => each.lines).length;
     const to = from + edit.lines.length;
-    const conflicts =
+    const conflicts = distinctConflicts(
       result?.conflicts.filter(
         ({ command }) => command !== null && command >= from && command < to,
-      ) ?? [];
+      ) ?? [],
+    );
     const remove = () => alter("unstage", { ids: [edit.id] });
     const keep = () => alter("keep", { ids: [edit.id], epoch: result?.epoch });
     const choices = make(

@@ -16,7 +16,7 @@ import { assignments } from "./values.js";
  * @property {Part[]} options Fields that few users need.
  * @property {(old: Constraint) => Record<string, string | boolean | null | undefined>} valuesOf
  * @property {(values: Values) => string} text
- * @property {(values: Values) => string[]} words The arguments after `constraint TYPE`.
+ * @property {(values: Values, configuration: Configuration) => string[]} words The arguments after `constraint TYPE`.
  */
 
 const ROLES = ["Started", "Promoted", "Unpromoted"];
@@ -53,6 +53,9 @@ const present = (...words) => /** @type {string[]} */ (words.filter(Boolean));
 /** @param {Values} values */
 const isByRule = (values) => values.by === "rule";
 
+/** @param {Values} values */
+const scoreAttribute = (values) => (isByRule(values) ? values["score-attribute"] : "");
+
 /** @type {ConstraintType} */
 const LOCATION = {
   intro: "Make a resource prefer or avoid nodes.",
@@ -61,6 +64,7 @@ const LOCATION = {
     {
       name: "sign",
       label: "Preference",
+      when: (values) => !scoreAttribute(values),
       value: "+",
       isRequired: true,
       choices: [
@@ -96,11 +100,23 @@ const LOCATION = {
       name: "score",
       label: "Score",
       default: "INFINITY",
+      when: (values) => !scoreAttribute(values),
       help: "A number is weighed against stickiness and other preferences. INFINITY outweighs them all.",
     },
   ],
   options: [
-    { name: "role", label: "Role", choices: ["Promoted", "Unpromoted"], when: isByRule },
+    {
+      name: "role",
+      label: "Role",
+      choices: ["Promoted", "Unpromoted"],
+      help: "For a promotable clone: Promoted chooses where the primary runs.",
+    },
+    {
+      name: "score-attribute",
+      label: "score-attribute",
+      when: isByRule,
+      help: "Take each node's score from this node attribute, such as pingd.",
+    },
     {
       name: "resource-discovery",
       label: "resource-discovery",
@@ -109,7 +125,7 @@ const LOCATION = {
       help: "Whether the cluster probes the resource on these nodes.",
     },
   ],
-  valuesOf({ resource_id, resource_pattern, attributes }) {
+  valuesOf({ resource_id, resource_pattern, role, attributes }) {
     const [rule] = attributes.rules ?? [];
     return {
       resource: resource_id ?? `regexp%${resource_pattern}`,
@@ -117,39 +133,53 @@ const LOCATION = {
       by: rule ? "rule" : "node",
       node: attributes.node,
       rule: attributes.rules?.map((one) => one.as_string).join("; "),
-      role: rule?.options.role,
+      role: rule ? rule.options.role : role,
+      "score-attribute": rule?.options["score-attribute"],
+      "rule-id": rule?.id,
       "resource-discovery": attributes.resource_discovery,
     };
   },
-  text: ({ resource, role, sign, node, rule, score }) =>
+  text: ({ resource, role, sign, node, rule, score, "score-attribute": attribute }) =>
     present(
       role,
       resource,
-      sign === "+" ? "prefers" : "avoids",
+      sign === "-" ? "avoids" : "prefers",
       node || `nodes where ${rule}`,
-      score && `(${score})`,
+      (attribute || score) && `(${attribute || score})`,
     ).join(" "),
-  words(values) {
+  words(values, { constraints }) {
     const { id, resource, node, role } = values;
     const discovery = assignments({ "resource-discovery": values["resource-discovery"] });
-    const score = signedScore(values);
+    const attribute = scoreAttribute(values);
+    const score = attribute ? "" : signedScore(values);
     if (isByRule(values)) {
       return [
         resource,
         "rule",
-        ...assignments({ "constraint-id": id, role, score }),
+        ...assignments({ id: values["rule-id"], "constraint-id": id, role, score }),
+        ...assignments({ "score-attribute": attribute }),
         ...discovery,
         values.rule,
       ];
     }
-    if (id || discovery.length) {
+    // Without a role, the command would also replace the constraints for other roles.
+    const hasOtherRole = constraints.location.some(
+      (one) =>
+        one.resource_id === resource &&
+        one.attributes.node === node &&
+        one.attributes.constraint_id !== id &&
+        (one.role ?? "Started") !== "Started",
+    );
+    const roles = assignments({ role: role || (hasOtherRole ? "Started" : "") });
+    if (id || discovery.length || roles.length) {
       return [
         "add",
-        id || `location-${resource}-${node}`,
+        id || present("location", resource, node, role).join("-"),
         resource,
         node,
         `score=${score}`,
         ...discovery,
+        ...roles,
       ];
     }
     const verb = values.sign === "+" ? "prefers" : "avoids";
@@ -304,25 +334,26 @@ const TICKET = {
 
 /**
  * Say whether the form can make a constraint again without losing any of it.
- * @param {string} name
  * @param {Constraint} old
  */
-function hasForm(name, old) {
+function hasForm(old) {
   const { rules = [], lifetime = [] } = old.attributes;
   const hasInstance = Object.entries(old).some(
     ([key, value]) => key.endsWith("_instance") && value !== null,
   );
   const hasOddRule = rules.some(
-    ({ id, options, ...rule }) => !options.score || JSON.stringify(rule).includes('"value-source"'),
+    ({ id, options, ...rule }) =>
+      !(options.score || options["score-attribute"]) ||
+      JSON.stringify(rule).includes('"value-source"'),
   );
-  const hasOwnRole = name === "location" && old.role;
+  const hasRoleBesideRule = old.role && rules.length > 0;
   return !(
     old.resource_sets ||
     lifetime.length ||
     rules.length > 1 ||
     hasInstance ||
     hasOddRule ||
-    hasOwnRole
+    hasRoleBesideRule
   );
 }
 
@@ -341,11 +372,10 @@ function valuesFor(type, old) {
  * @param {Constraint} old
  */
 function textFor(type, old) {
-  const { resource_sets: sets, role, attributes } = old;
+  const { resource_sets: sets, role } = old;
   if (sets) return `sets ${sets.map((set) => `(${set.resources_ids.join(", ")})`).join(" ")}`;
-  const scoreAttribute = attributes.rules?.[0]?.options["score-attribute"];
   const values = valuesFor(type, old);
-  return type.text({ ...values, role: role ?? values.role, score: scoreAttribute ?? values.score });
+  return type.text({ ...values, role: role ?? values.role });
 }
 
 /**
@@ -375,7 +405,8 @@ function constraintKind(name, type) {
     ...constraints[name],
     ...constraints[`${name}_set`],
   ];
-  const add = (/** @type {Values} */ values) => ["constraint", name, ...type.words(values)];
+  /** @type {(values: Values, configuration: Configuration) => string[]} */
+  const add = (values, configuration) => ["constraint", name, ...type.words(values, configuration)];
   return {
     noun: `${name} constraint`,
     list: (configuration) =>
@@ -391,21 +422,26 @@ function constraintKind(name, type) {
         node: query.get("node") ?? "",
       }),
       subject: (values) => `"${type.text(values)}"`,
-      commands: (values) => [add(values)],
+      commands: (values) => [add(values, configuration)],
     }),
     edit(configuration, id) {
       const [old] = all(configuration).filter((one) => one.attributes.constraint_id === id);
       const remove = ["constraint", "delete", id];
       const removals = [{ label: "Delete", command: remove }];
-      if (!hasForm(name, old)) {
+      if (!hasForm(old)) {
         const intro = `\`${textFor(type, old)}\` This constraint uses features that the form does not have. You can delete it here; \`pcs constraint config --full\` shows all of it.`;
         return { intro, sections: [], commands: () => [], removals };
       }
+      const stored = valuesFor(type, old);
+      /** @type {Values} */
+      const kept = stored["rule-id"] ? { "rule-id": stored["rule-id"] } : {};
       return {
         intro: type.intro,
-        sections: sectionsFor(type, configuration, valuesFor(type, old)),
+        sections: sectionsFor(type, configuration, stored),
         commands: (values, before) =>
-          JSON.stringify(values) === JSON.stringify(before) ? [] : [remove, add(values)],
+          JSON.stringify(values) === JSON.stringify(before)
+            ? []
+            : [remove, add({ ...values, ...kept }, configuration)],
         removals,
       };
     },

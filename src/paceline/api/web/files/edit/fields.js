@@ -19,6 +19,7 @@ import { MASK } from "./values.js";
  * @property {string[]} [suggestions] Values that are offered while the user types.
  * @property {boolean} [isRequired]
  * @property {boolean} [isCheckedLater] `checkRequired` leaves it to the server, which can be forced.
+ * @property {boolean} [isPairName] It becomes the NAME of NAME=VALUE, so it cannot contain `=`.
  * @property {boolean} [isSecret]
  * @property {boolean} [isCheckbox] Its value is "true" or "".
  * @property {string} [option] The server's name for it in reports, if that is not `name`.
@@ -47,6 +48,7 @@ export function field(spec) {
   const isHidden = control.type === "password" && Boolean(spec.value);
   control.ariaRequired = String(Boolean(spec.isRequired) && !isHidden);
   control.required = control.ariaRequired === "true" && !spec.isCheckedLater;
+  control.toggleAttribute("data-pair-name", Boolean(spec.isPairName));
   control.dataset.option = spec.option ?? spec.name;
   control.setAttribute("aria-describedby", `${id}-error ${id}-help`);
   const isAnswered = spec.choices && spec.value;
@@ -178,13 +180,18 @@ function currentValue(control) {
 }
 
 /**
- * Mark the required fields that are empty, focus the first, and say whether all are filled in.
+ * Mark empty required fields and impossible names, focus the first, and say whether there are none.
  * @param {Element} form
  */
 export function checkRequired(form) {
   const missing = controlsOf(form).filter((one) => one.required && !currentValue(one).trim());
-  markErrors(form, new Map(missing.map((one) => [one, "This field is required."])));
-  return missing.length === 0;
+  const errors = new Map(missing.map((one) => [one, "This field is required."]));
+  for (const one of controlsOf(form)) {
+    if (one.hasAttribute("data-pair-name") && one.value.includes("="))
+      errors.set(one, "A name cannot contain '='.");
+  }
+  markErrors(form, errors);
+  return errors.size === 0;
 }
 
 /**

@@ -6,11 +6,12 @@ import { command, failure, sentence } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { checkRequired, controlsOf, field, showErrors, valuesOf } from "./fields.js";
 import { idList, rowTable } from "./lists.js";
-import { argumentsOf, shellLine } from "./values.js";
+import { argumentsOf, MASK, shellLine } from "./values.js";
 
 /** @import { Form, Part, Removal, Section } from "./kind.js" */
 /** @import { Command, Values } from "./values.js" */
 
+/** Stands for a typed secret while commands are made. MASK would count as unchanged. */
 const HIDDEN = "[hidden]";
 
 /** @param {Part} part */
@@ -131,7 +132,10 @@ class Editor {
   #update() {
     this.#hideUnusedParts();
     const commands = this.form.commands(shownValues(this.element), this.before);
-    show(this.#lines, this.#argumentsOf(commands).map(shellLine), (lines) =>
+    const masked = this.#argumentsOf(commands).map((one) =>
+      shellLine(one).replaceAll(HIDDEN, MASK),
+    );
+    show(this.#lines, masked, (lines) =>
       lines.length ? lines.map(command) : make("p.quiet", "Nothing has been changed yet."),
     );
   }

@@ -149,7 +149,7 @@ export function pairsTable(group, noun, pairs, known = []) {
     name: othersOf(group),
     noun,
     columns: [
-      { name: "name", label: "Name", isRequired: true },
+      { name: "name", label: "Name", isRequired: true, isPairName: true },
       { name: "value", label: "Value" },
     ],
     rows: others.map(([name, value]) => ({ name, value })),
