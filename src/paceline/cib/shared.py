@@ -34,7 +34,7 @@ def make_own(element: Element) -> None:
     holder = next((each.get("id") for each in element.iterancestors() if each.get("id")), None)
     prefix = holder or next(element.iterancestors()).tag
     own_name = element.get("name")  # A pair may borrow a value under another name.
-    element.clear(keep_tail=True)
+    element.clear()
     element.attrib.update(dict(source.items()))
     if own_name:
         element.set("name", own_name)
