@@ -112,6 +112,8 @@ def test_output_of_a_failed_start_is_found_on_another_node(lab: Lab, browser: Br
     browser.sees(".log .warning", "operation-failed: start app")
     assert SECRET not in browser.sees("#view")
     browser.check_view("logs")
+    unknown = lab.nodes[0].shell("paceline logs nothing")
+    assert (unknown.code, "'nothing' does not exist" in unknown.err) == (1, True)
 
 
 def test_doctor_and_services_list_the_problem_first(lab: Lab, browser: Browser) -> None:

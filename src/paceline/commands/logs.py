@@ -34,7 +34,8 @@ def show_logs(request: Request, ports: Ports) -> Outcome:
         read_time_ms(request.options[each], ports.now_ms()) if request.has(each) else 0
         for each in ("since", "until")
     )
-    call = ReadLogs(resources=_resources(ports, name), since_ms=since_ms, until_ms=until_ms)
+    resources, is_known = _resources(ports, name)
+    call = ReadLogs(resources=resources, since_ms=since_ms, until_ms=until_ms)
     asked = [(node, call) for node in _nodes(request, ports)]
     found: dict[str, LogsRead] = {}
     notes: list[str] = []
@@ -44,20 +45,26 @@ def show_logs(request: Request, ports: Ports) -> Outcome:
         else:
             found[node] = answer
             notes += [f"{node} has older entries, which are not shown."] * answer.is_cut
+    if not is_known and not notes and not any(each.runs or each.lines for each in found.values()):
+        raise refusal("no-such-resource", f"resource '{name}' does not exist, and no log names it")
     if is_json:
         return as_json(_record(found, notes))
     lines = [text for _, text in sorted(_entries(found), key=lambda entry: entry[0])]
     return Outcome(text="\n".join((*(lines or [f"No log entries for '{name}'."]), *notes)))
 
 
-def _resources(ports: Ports, name: str) -> tuple[str, ...]:
-    """Return the name and the primitives in it. Logs outlive a resource, and a running cluster."""
+def _resources(ports: Ports, name: str) -> tuple[tuple[str, ...], bool]:
+    """Return the name with the primitives in it, and whether it may be configured.
+
+    Logs outlive a resource, and a running cluster.
+    """
     try:
         configuration = read_configuration(ports.cib.read().document)
     except UnreachableError:
-        return (name,)
-    named = (each for each in with_inner(configuration.resources) if each.id == name)
-    return tuple(dict.fromkeys((name, *(each.id for each in primitives_in(named)))))[:NAMES_MAX]
+        return (name,), True
+    named = [each for each in with_inner(configuration.resources) if each.id == name]
+    names = dict.fromkeys((name, *(each.id for each in primitives_in(named))))
+    return tuple(names)[:NAMES_MAX], bool(named)
 
 
 def _nodes(request: Request, ports: Ports) -> tuple[str, ...]:
