@@ -26,7 +26,12 @@ async function draw() {
       make(
         "div.warning",
         sign("warning"),
-        make("p", `Your last session ended with ${editCount(lost)}. Nothing was applied.`),
+        make(
+          "p",
+          `Your last session ended with ${editCount(lost)}. If you had clicked Apply, see `,
+          make("a", { href: "#checkpoints" }, "what was changed"),
+          ". Otherwise nothing was applied.",
+        ),
         make("button", { click: dismiss }, "Dismiss"),
       ),
     running.map((run) =>
