@@ -207,6 +207,39 @@ def test_restore_notices_a_change_after_its_preview(lab: Lab, page: Browser) -> 
     assert "fake=wrong" not in run(lab, "pcs resource config Web")
 
 
+def test_deliberate_problem_is_acknowledged_and_that_is_ended(lab: Lab, page: Browser) -> None:
+    run(lab, "pcs node maintenance worker1")
+    page.go("#")
+    page.click(".acknowledge summary")
+    page.fill(".acknowledge [name=reason]", "-a test, 'really'")
+    page.choose(".acknowledge [name=for]", "1 week")
+    page.check_view("acknowledge")
+    for button, shown in (("^Acknowledge", "-a test, 'really'"), ("^End ack", "is deliberate")):
+        page.click(".concern button", button)
+        page.click("#confirm")
+        page.sees("#foreseen", "^Done")
+        page.click("#cancel")
+        page.sees(".concern", shown)
+    assert "really" not in run(lab, "paceline problem list")
+    page.click(".remedies button", "^End maintenance")
+    page.click("#confirm")
+    page.sees("#foreseen", "^Done")
+    page.click("#cancel")
+
+
+def test_remote_node_is_removed(lab: Lab, page: Browser) -> None:
+    run(lab, "pcs resource create far ocf:pacemaker:remote --disabled --force --wait=60")
+    page.go("#nodes")
+    page.click("#view a", "^far")
+    page.click("#view a", "Remove node")
+    page.click("#view [name=skip-offline]")
+    page.click("#view button", "Remove the node")
+    page.click("#confirm")
+    page.sees("#foreseen", "^Done")
+    page.click("#cancel")
+    assert "far" not in run(lab, "pcs resource config")
+
+
 def test_edits_that_end_with_their_session_are_not_lost_silently(page: Browser) -> None:
     assert stage(page, "Stop Web", ["resource", "disable", "Web"])["is_ok"]
     page.click("#sign-out")

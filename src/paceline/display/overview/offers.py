@@ -26,6 +26,9 @@ LIFETIMES = (
 _REMEDIES = {
     "pcs resource cleanup ": CLEAN_UP,
     "pcs stonith cleanup ": CLEAN_UP,
+    "pcs stonith history cleanup ": "Clear history",
+    "pcs cluster start ": START,
+    "pcs resource restart ": "Restart",
     "pcs resource clear ": "Clear ban or move",
     "pcs resource enable ": START,
     "pcs stonith enable ": START,
@@ -48,7 +51,7 @@ def offer(label: str, *words: str, is_harsh: bool = False) -> Offer:
 def find_offer(command: str) -> Offer | None:
     """Return the offer that runs a remedy's command, if that is a simple and safe action."""
     for begin, label in _REMEDIES.items():
-        if command.startswith(begin) and not set(command) & set(";&|"):
+        if f"{command} ".startswith(begin) and not set(command) & set(";&|"):
             return Offer(label=label, choices=(Choice("", command),))
     return None
 

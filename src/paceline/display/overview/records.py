@@ -54,7 +54,8 @@ class Concern(Struct, frozen=True, kw_only=True):
     """A `model.problem.Problem`, laid out.
 
     `what` is `impact` ("shop is DOWN") and `title` in one sentence. `command` is that of the first
-    safe remedy, and `offer` runs it, if it is one of the web UI's actions.
+    safe remedy, and `offer` runs it, if it is one of the web UI's actions. `remedy_offers` has the
+    same for each of the `remedies`.
     """
 
     subject: Subject
@@ -72,6 +73,7 @@ class Concern(Struct, frozen=True, kw_only=True):
     affected: tuple[Impact, ...] = ()
     evidence: tuple[str, ...] = ()
     remedies: tuple[Remedy, ...] = ()
+    remedy_offers: tuple[Offer | None, ...] = ()
     consequences: tuple["Concern", ...] = ()
     acknowledged: Acknowledgement | None = None
 

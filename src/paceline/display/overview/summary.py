@@ -69,6 +69,7 @@ def _concern(problem: Problem) -> Concern:
         affected=problem.affected,
         evidence=problem.evidence,
         remedies=problem.remedies,
+        remedy_offers=tuple(None if x.warning else find_offer(x.command) for x in problem.remedies),
         consequences=tuple(map(_concern, problem.consequences)),
         acknowledged=problem.acknowledged,
     )

@@ -25,6 +25,7 @@
  * @property {number} since_ms
  * @property {number} down_since_ms
  * @property {Offer | null} offer
+ * @property {(Offer | null)[]} remedy_offers
  * @property {string[]} evidence
  * @property {Remedy[]} remedies
  * @property {Concern[]} consequences

@@ -1,8 +1,9 @@
-// #remove-node/NAME: the form of `pcs cluster node remove`.
+// #remove-node/NAME: the form of `pcs cluster node remove`, `remove-remote` or `remove-guest`.
 
 import { stage } from "../change/pending.js";
 import { showRecord, withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
+import { live } from "../core/live.js";
 import { mayChange, pageOf } from "../core/node.js";
 import { failure, heading } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
@@ -16,6 +17,8 @@ export function open(place, { name }) {
   const result = make("div");
   place.append(heading(`Remove the node ${name}`), result);
   if (!mayChange()) return result.append(readOnly());
+  const kind = live.overview?.columns.find((each) => each.name === name)?.kind;
+  if (kind === "remote" || kind === "guest") return result.append(remoteForm(name, kind));
   showRecord(result, ["stonith", "coverage", "--json"], (/** @type {Coverage} */ coverage) => {
     const members = coverage.nodes.filter((each) => each.is_member).map((each) => each.name);
     if (!members.includes(name)) return failure([`'${name}' is not a full node of this cluster.`]);
@@ -46,6 +49,29 @@ const elsewhere = (name, members) =>
         ),
     ),
   );
+
+/** @type {(name: string, kind: string) => HTMLElement} */
+const remoteForm = (name, kind) =>
+  commandForm({
+    label: "Remove the node",
+    back: linkTo("node", name),
+    isHarsh: true,
+    fields: [
+      make(
+        "p",
+        `This stops the cluster's resources on the ${kind} node ${name}, and removes it from the cluster.`,
+      ),
+      field({ name: "skip-offline", label: "Go on if it does not respond", isCheckbox: true }),
+    ],
+    action: (values) => ({
+      title: `Remove the node ${name}`,
+      words: withValues(
+        ["cluster", "node", `remove-${kind}`, ...optionsOf(values, [], ["skip-offline"])],
+        name,
+      ),
+    }),
+    onDone: () => go("nodes"),
+  });
 
 /** @type {(name: string, devices: string[]) => HTMLElement} */
 const removalForm = (name, devices) =>

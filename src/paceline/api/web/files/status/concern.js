@@ -5,6 +5,7 @@ import { make } from "../core/dom.js";
 import { command, fold, sentence, sign } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { elapsed, moment } from "../core/time.js";
+import { acknowledging } from "./acknowledge.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Concern, Overview, Remedy } from "../core/records.js" */
@@ -80,6 +81,7 @@ export function concern(each, isHeadline) {
           each.remedies.map((one, at) => make("li", remedy(each, one, at))),
         ),
       ],
+      acknowledging(each),
       consequences.length > 0 &&
         fold("consequences", `related ${id}`, `Related (${consequences.length})`, () =>
           make(
@@ -115,15 +117,11 @@ export function concernLine(each) {
  * Return one remedy. A dangerous one stays folded behind its warning.
  * @type {(each: Concern, remedy: Remedy, at: number) => Child}
  */
-function remedy({ id, offer, subject }, { text, command: line, warning }, at) {
+function remedy({ id, remedy_offers, subject }, { text, command: line, warning }, at) {
+  const offer = remedy_offers[at];
   const step = () => [
     make("p", sentence(text), line ? ":" : "."),
-    line &&
-      make(
-        "div.help",
-        command(line),
-        at === 0 && offer && offerButton(offer, subject.name || "cluster"),
-      ),
+    line && make("div.help", command(line), offer && offerButton(offer, subject.name || "cluster")),
   ];
   return warning ? fold("danger", `remedy ${id} ${at}`, `Last resort. ${warning}`, step) : step();
 }

@@ -1,7 +1,6 @@
 // The links from the status pages to the other views: editing, the graph, logs.
 
 import { make } from "../core/dom.js";
-import { live } from "../core/live.js";
 import { mayChange } from "../core/node.js";
 import { linkTo } from "../core/router.js";
 
@@ -41,14 +40,7 @@ export function pageLinks({ kind, name }) {
   const constraints = link("Constraints", "configure", "constraints", { q: name });
   if (kind === "resource")
     return [editing, constraints, link("Graph", "graph", name), link("Logs", "logs", name)];
-  const isMember = live.overview?.columns.some(
-    (each) => each.name === name && each.kind === "member",
-  );
-  return [
-    editing,
-    constraints,
-    mayChange() && isMember && link("Remove node", "remove-node", name),
-  ];
+  return [editing, constraints, mayChange() && link("Remove node", "remove-node", name)];
 }
 
 /** @type {(row: Row) => Child[]} */
