@@ -8,8 +8,8 @@ from paceline.api.command_server import WARM_PACKAGES
 
 CODE = """
 import sys
-from paceline.api.command_server import _warm_up
-_warm_up({})
+from paceline.api.command_server import warm_up
+warm_up({})
 print(*sys.modules)
 """
 SOURCE = Path(__file__).parents[2] / "src"

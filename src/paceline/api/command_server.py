@@ -21,6 +21,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import cache
 from importlib import import_module
 from typing import NoReturn
 
@@ -145,7 +146,7 @@ class SocketTerminal:
 
 def serve_commands(listener: socket.socket, environment: Mapping[str, str]) -> NoReturn:
     """Serve until the process is ended, or the service that forked it is gone. Never returns."""
-    _warm_up(environment)
+    warm_up(environment)
     service = os.getppid()
     gc.collect()
     gc.freeze()
@@ -222,15 +223,21 @@ def _send_away(one: _Newcomer, why: str) -> None:
         one.link.recv(LINE_BYTES_MAX)  # what is left unread would break the connection
 
 
-def _warm_up(environment: Mapping[str, str]) -> None:
+def warm_up(environment: Mapping[str, str]) -> None:
     """Import everything that a command may use, so that no child has to."""
+    _import_all()
+    make_node(environment)
+    make_peers(environment)
+
+
+@cache
+def _import_all() -> None:
+    """Only once: after a fork, walking the modules again would copy 6 MiB of shared pages."""
     all_commands()
     for package in WARM_PACKAGES:
         folder = import_module(package).__path__
         for found in pkgutil.walk_packages(folder, f"{package}."):
             import_module(found.name)
-    make_node(environment)
-    make_peers(environment)
 
 
 def _ended() -> Iterator[int]:

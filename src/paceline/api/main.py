@@ -20,7 +20,7 @@ from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.process.free_memory import return_large_blocks
 from paceline.adapters.programs.quorumtool import QuorumTool
-from paceline.api.command_server import serve_commands
+from paceline.api.command_server import serve_commands, warm_up
 from paceline.api.fence_schedule import start_fence_schedule
 from paceline.api.monitoring.wiring import make_monitoring
 from paceline.api.node_calls import NodeCalls
@@ -71,13 +71,17 @@ def main() -> int:
     except OSError as error:
         LOG.error("the API service cannot start: %s", error)
         return 1
+    # The two processes share what is loaded before the fork, until one of them writes to it. A
+    # garbage collection writes to every object that is not frozen.
+    warm_up(environment)
+    gc.collect()
+    gc.freeze()
     # Before any thread or loop is there.
     child = os.fork()
     if child == 0:
         serve_commands(listener, environment)
     listener.close()
     return_large_blocks()
-    gc.freeze()  # what is loaded is no garbage: looking for that is quick
     try:
         return asyncio.run(_serve(environment, tls, child))
     except OSError as error:
