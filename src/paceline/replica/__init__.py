@@ -40,4 +40,16 @@ Begin by following the loss of a node:
                               `log/apply_results` adds the results to the history
 """
 
-from paceline.replica.replica import Replica as Replica
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from paceline.replica.replica import Replica as Replica
+else:
+
+    def __getattr__(name: str) -> type:
+        """Load `Replica` when it is used: the workers and the API service need only messages."""
+        if name != "Replica":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from paceline.replica.replica import Replica
+
+        return Replica
