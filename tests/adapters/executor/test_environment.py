@@ -1,11 +1,14 @@
 """What agents are given, by class: the pure parts."""
 
+import os
+import time
 from pathlib import Path
 
 import pytest
 from executor_site import OperationMaker
 
 from paceline.adapters.executor.environment import (
+    SETTLED_NS,
     AgentFolders,
     ProgramLinks,
     base_environment,
@@ -56,6 +59,34 @@ def test_sbin_folder_has_our_tools_and_all_other_programs_also_new_ones(tmp_path
         "sm-notify": "the system's",
         "clvmd": "installed later",
     }
+
+
+def test_unchanged_folders_are_not_listed_again_and_a_new_program_is_still_linked(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    folders = AgentFolders(tools=tmp_path / "tools", sbin=tmp_path / "usr", runtime=tmp_path)
+    folders.tools.mkdir()
+    folders.sbin.mkdir()
+    made_ns = folders.sbin.stat().st_ctime_ns
+    listed, listdir = [], os.listdir
+    monkeypatch.setattr(os, "listdir", lambda path: listed.append(path) or listdir(path))
+    links = ProgramLinks(folders)
+
+    monkeypatch.setattr(time, "time_ns", lambda: made_ns)
+    links.update()
+    links.update()
+    assert listed.count(folders.sbin) == 2, "a folder that has just changed may change unnoticed"
+
+    monkeypatch.setattr(time, "time_ns", lambda: made_ns + 10 * SETTLED_NS)
+    links.update()
+    links.update()
+    assert listed.count(folders.sbin) == 3
+
+    while folders.sbin.stat().st_ctime_ns == made_ns:  # Until the kernel's clock has advanced.
+        (folders.sbin / "clvmd").unlink(missing_ok=True)
+        (folders.sbin / "clvmd").touch()
+    links.update()
+    assert (folders.programs / "clvmd").is_symlink()
 
 
 def test_shell_is_left_for_the_agent_s_own_to_name(tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -16,6 +17,8 @@ _OF_SYSTEMD = (
 """What systemd sets for the daemon itself. An agent's service must not answer in its place."""
 OPERATION_VARIABLE = "PACELINE_OPERATION_ID"
 """Names the operation to what it starts: an orphan can be told from a stranger by it."""
+SETTLED_NS = 2_000_000_000
+"""A folder that changed more recently can change again and keep its date: clocks are coarse."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -56,20 +59,36 @@ class ProgramLinks:
         """Link nothing yet."""
         self._folders = folders
         self._linked: dict[str, Path] = {}
+        self._stamps: tuple[tuple[int, int], ...] | None = None
 
     def update(self) -> None:
         """Link what was installed since the last call. What fails is tried again next time."""
-        wanted: dict[str, Path] = {}
-        for folder in (self._folders.sbin, self._folders.tools):
-            with contextlib.suppress(OSError):
-                wanted |= dict.fromkeys(os.listdir(folder), folder)
-        if wanted == self._linked:
+        folders = self._folders.sbin, self._folders.tools
+        stamps = _settled_stamps(folders)
+        if stamps is not None and stamps == self._stamps:
             return
+        wanted: dict[str, Path] = {}
+        for folder in folders:
+            try:
+                wanted |= dict.fromkeys(os.listdir(folder), folder)
+            except OSError:
+                stamps = None
         with contextlib.suppress(OSError):
-            self._folders.programs.mkdir(mode=0o755, parents=True, exist_ok=True)
-            for name, folder in wanted.items():
-                _link(f"{self._folders.programs}/{name}", f"{folder}/{name}")
-            self._linked = wanted
+            if wanted != self._linked:
+                self._folders.programs.mkdir(mode=0o755, parents=True, exist_ok=True)
+                for name, folder in wanted.items():
+                    _link(f"{self._folders.programs}/{name}", f"{folder}/{name}")
+            self._linked, self._stamps = wanted, stamps
+
+
+def _settled_stamps(folders: tuple[Path, ...]) -> tuple[tuple[int, int], ...] | None:
+    """Return what changes whenever a folder's entries do; None if that is not certain."""
+    try:
+        stamps = tuple((each.st_ino, each.st_ctime_ns) for each in map(os.stat, folders))
+    except OSError:
+        return None
+    settled_ns = time.time_ns() - SETTLED_NS
+    return stamps if all(changed_ns < settled_ns for _, changed_ns in stamps) else None
 
 
 def _link(path: str, target: str) -> None:

@@ -10,7 +10,8 @@ if TYPE_CHECKING:  # low-level tools load this module, and pathlib takes as long
 
 ASIDE_MAX = 5
 """How many damaged copies of a file are kept."""
-PIECE_BYTES = 1 << 20
+PIECE_BYTES = 64 * 1024
+"""Below the size for which the C library maps memory: small files are read all day."""
 
 
 def replace_file(path: "Path", content: bytes, *, mode: int) -> None:
