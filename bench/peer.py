@@ -1,138 +1,108 @@
-"""The real Pacemaker in nodes of the same kind, driven and measured by the peer-lab."""
+"""The real Pacemaker and pcs on the nodes of a lab, and the options that choose to run them.
 
-import json
-import os
-import shutil
-import signal
+A lab lays Paceline's programs over /usr/sbin. `take_over` removes that mount in one node, so every
+command there is the distribution's until the node boots again.
+"""
+
+import argparse
 import subprocess
-import tempfile
 from pathlib import Path
-from typing import Any
 
-from scenarios import PAGE, Row
+from paceline.lab import Lab, Member
+from paceline.lab.cluster import CLUSTER_NAME
 
-from paceline.model.ring_timers import Timers
-
-FOLDER_DEFAULT = Path(__file__).resolve().parents[2] / "shared" / "peer-lab"
-"""Where the peer-lab is, beside a checkout; an option gives another place."""
-TOKEN_MS = 1000
-SECONDS_MAX = 1800
-ATTEMPTS_MAX = 3
-_MEASURES = {
-    "coldstart": "coldstart",
-    "crash": "failover-crash",
-    "stop": "failover-stop",
-    "move": "move",
-    "kill": "apache-kill",
-}
-
-
-def why_absent(folder: Path) -> str:
-    """Return why the peer cannot be run here; nothing where it can."""
-    if not (folder / "peerlab").is_file():
-        return f"there is no peer-lab in {folder}"
-    if not Path("/usr/sbin/pacemakerd").exists():
-        return "Pacemaker is not installed"
-    if not Path("/etc/apache2/apache2.conf").exists():
-        return "the peer-lab needs the package apache2"
-    return "" if os.geteuid() == 0 else "the peer-lab needs root"
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
+LOG = "/var/log/pacemaker/pacemaker.log"
+PROCESSES = "pgrep '^pacemaker'"
+"""A command that lists Pacemaker's processes in a node, without Corosync."""
+START_SECONDS_MAX = 180
+_INSTALLER = Path(__file__).resolve().parents[1] / "tools" / "install-packages.sh"
+_TAKE_OVER = """set -e
+[ -e /usr/sbin/paceline-lab-init ] || exit 0
+systemctl disable --now paceline-api
+umount --lazy /usr/sbin
+install -d -o hacluster -g haclient -m 750 /run/crm /var/log/pacemaker \\
+    /var/lib/pacemaker/{blackbox,cib,cores,pengine}
+"""
+# As the lab sets it for Paceline's Corosync.
+_SYSTEM = """
+system {{
+    sched_rr: {sched_rr}
+    move_to_root_cgroup: no
+    allow_knet_handle_fallback: yes
+}}
+"""
 
 
-class PeerCluster:
-    """A running cluster of two nodes."""
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the options of a benchmark that compares with Pacemaker."""
+    parser.add_argument("--without-peer", action="store_true", help="measure only Paceline")
+    parser.add_argument("--peer-lab", type=_refuse_peer_lab, help=argparse.SUPPRESS)
 
-    name = "pacemaker"
 
-    def __init__(
-        self,
-        folder: Path,
-        session: str,
-        monitor: str,
-        timers: Timers | None = None,
-        *,
-        is_fenced: bool = False,
-    ) -> None:
-        """Make it; takes half a minute."""
-        self._folder = folder
-        self._controllers: list[subprocess.Popen[bytes]] = []
-        self._state = tempfile.mkdtemp(prefix="paceline-bench-peer-")
-        self._environment = {
-            **os.environ,
-            "PEERLAB_STATE": self._state,
-            "PEERLAB_TOKEN": str(timers.token_ms if timers else TOKEN_MS),
-            "PEERLAB_CONSENSUS": str(timers.consensus_ms) if timers else "",
-            "PEERLAB_SESSION": session,
-            "PEERLAB_APACHE_MONITOR": monitor,
-        }
-        try:
-            self._run("up")
-            self._run("session")
-            if is_fenced:
-                self._add_fencing()
-        except BaseException:
-            self.close()
-            raise
+def _refuse_peer_lab(_folder: str) -> str:
+    raise argparse.ArgumentTypeError(
+        "Pacemaker now runs on the project's own lab; leave this option out"
+    )
 
-    def _add_fencing(self) -> None:
-        from peer_power import prepare
 
-        for node, port in (("worker1", 9001), ("worker2", 9002)):
-            simulator, device = prepare(Path(self._state, f"power-{node}"), node, port)
-            words = [str(self._folder / "peerlab"), "run", "client", *simulator]
-            self._controllers.append(
-                subprocess.Popen(words, env=self._environment, start_new_session=True)
-            )
-            self._run("run", "worker1", *device)
-        self._run("run", "worker1", "pcs", "property", "set", "stonith-enabled=true")
+def install(packages: str = "--pacemaker") -> None:
+    """Install one list of tools/install-packages.sh and the lab's needs, or exit."""
+    if subprocess.run(["sh", str(_INSTALLER), packages], check=False).returncode:
+        raise SystemExit("Error: the benchmark's packages could not be installed")
 
-    def close(self) -> None:
-        """Remove it."""
-        for controller in self._controllers:
-            os.killpg(controller.pid, signal.SIGKILL)
-            controller.wait()
-        self._run("down")
-        shutil.rmtree(self._state, ignore_errors=True)
 
-    def measure(self, act: str) -> Row:
-        """Do one thing to the cluster, measure it, and bring everything back."""
-        active = self._run("run", "client", "curl", "-s", PAGE).strip() if act == "crash" else ""
-        row = json.loads(self._measure(_MEASURES[act]).strip().splitlines()[-1])
-        found: dict[str, float] = {}
-        if act == "coldstart":
-            found["served"] = row["http_first_ok"]
-        else:
-            found["outage"] = row["http_outage"]
-        if act == "crash":
-            found[active] = found["outage"]
-            found["membership"] = row["coro_membership"]
-            found["decided"] = row["pcmk_vip_start"] - row["coro_membership"]
-        return found
+def set_up(lab: Lab, *, token_ms: int | None = None, is_real_time: bool = False) -> None:
+    """Configure a cluster of all nodes as pcs does by default. `start_all` starts it."""
+    first = lab.nodes[0]
+    take_over(first)
+    words = ["pcs", "cluster", "setup", CLUSTER_NAME, "--corosync_conf", COROSYNC_CONF]
+    for node in lab.nodes:
+        words += [node.name, *(f"addr={address}" for address in node.addresses)]
+    if token_ms is not None:
+        words += ["totem", f"token={token_ms}", "token_coefficient=0"]
+    first.run(words).check()
+    text = first.read_text(COROSYNC_CONF).replace("timestamp: on", "timestamp: hires")
+    configure(lab, text + _SYSTEM.format(sched_rr="yes" if is_real_time else "no"))
 
-    def scale(self, count: int) -> dict[str, Any]:
-        """Load `count` Dummies and crash a node; of no use for anything else afterwards."""
-        found: dict[str, Any] = json.loads(
-            self._run("measure", "scale", str(count)).splitlines()[-1]
-        )
-        return found
 
-    def _measure(self, name: str) -> str:
-        """Measure once; where the harness itself stumbles (a process that is gone), once more."""
-        for _ in range(ATTEMPTS_MAX - 1):
-            try:
-                return self._run("measure", name, "1")
-            except RuntimeError as error:
-                print(f"the peer-lab stumbled, once more: {str(error).splitlines()[-1]}")
-        return self._run("measure", name, "1")
+def configure(lab: Lab, corosync_conf: str) -> None:
+    """Give all nodes this corosync.conf and one new key."""
+    key = lab.nodes[0].shell("head -c 192 /dev/urandom | base64 -w 0").check().out
+    for node in lab.nodes:
+        node.write_text(COROSYNC_CONF, corosync_conf)
+        node.write_text("/etc/corosync/authkey", key, mode="0400")
 
-    def _run(self, *words: str) -> str:
-        done = subprocess.run(
-            [str(self._folder / "peerlab"), *words],
-            env=self._environment,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=SECONDS_MAX,
-        )
-        if done.returncode:
-            raise RuntimeError(f"peerlab {' '.join(words)}: {done.stdout}{done.stderr}")
-        return done.stdout
+
+def start_all(lab: Lab) -> None:
+    """Start the cluster, and wait until it has a DC and all nodes are online."""
+    for node in lab.nodes:
+        take_over(node)
+        start(node)
+    count = "crm_mon -1 --output-as=xml | grep -c '<node .* online=\"true\"'"
+    wait = f'until [ "$({count})" = {len(lab.nodes)} ]; do sleep 1; done'
+    lab.nodes[0].shell(wait, timeout_s=START_SECONDS_MAX).check()
+
+
+def take_over(node: Member) -> None:
+    """Replace Paceline with the distribution's programs. Call it again after each boot."""
+    node.shell(_TAKE_OVER).check()
+
+
+def start(node: Member) -> None:
+    """Start Corosync, then Pacemaker, as systemd would."""
+    node.run(["systemctl", "start", "corosync"]).check()
+    node.shell("setsid -f pacemakerd </dev/null >>/var/log/lab/pacemakerd.log 2>&1").check()
+
+
+def stop(node: Member) -> None:
+    """Stop Pacemaker, then Corosync."""
+    node.shell("pkill -x pacemakerd; while pgrep -x pacemakerd; do sleep 0.1; done").check()
+    node.run(["systemctl", "stop", "corosync"]).check()
+
+
+def memory_mib(node: Member) -> float:
+    """Return the proportional set size of Pacemaker's processes in a node."""
+    rollups = node.shell(f"for pid in $({PROCESSES}); do cat /proc/$pid/smaps_rollup; done").check()
+    lines = (line.split() for line in rollups.out.splitlines())
+    return sum(int(words[1]) for words in lines if words[0] == "Pss:") / 1024

@@ -47,7 +47,8 @@ def report(measured: Sequence[tuple[Scenario, Measured]]) -> str:
         "- *Setup's timers*: each side keeps the timers of its own `cluster setup`. Paceline's are",
         "  the short ones, which it gives only to two bare-metal nodes with fencing.",
         "- *After `tune`*: both sides have the token and consensus that `paceline tune` chose.",
-        "- *With the fence delay*: the surviving node is the one that waits before it fences.",
+        "- *With the fence delay*: the surviving node is the one that waits before it fences. Only",
+        "  Paceline sets up such a delay.",
         "",
         table(measured),
         *made_by((scenario.name, one.sentence) for scenario, one in measured),
@@ -63,19 +64,18 @@ def table(measured: Sequence[tuple[Scenario, Measured]]) -> str:
     ]
     for scenario, one in measured:
         for figure in scenario.figures:
-            ours, peer = (_values(one.rows.get(side, ()), figure.key) for side in SIDES)
-            lines.append(f"| {figure.title} | {_spread(ours)} | {_spread(peer)} |")
+            ours, peer = (spread(one.rows.get(side, ()), figure.key) for side in SIDES)
+            lines.append(f"| {figure.title} | {ours} | {peer} |")
     return "\n".join(lines) + "\n"
 
 
 SIDES = ("paceline", "pacemaker")
 
 
-def _values(rows: Sequence[Row], key: str) -> list[float]:
-    return sorted(row[key] for row in rows if key in row)
-
-
-def _spread(values: Sequence[float]) -> str:
+def spread(rows: Sequence[Row], key: str, places: int = 2) -> str:
+    """Return a table's cell: the median and the range of one figure."""
+    values = [row[key] for row in rows if key in row]
     if not values:
         return "-"
-    return f"**{statistics.median(values):.2f}** ({values[0]:.2f} to {values[-1]:.2f})"
+    median, low, high = (f"{of(values):.{places}f}" for of in (statistics.median, min, max))
+    return f"**{median}** ({low} to {high})"

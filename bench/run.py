@@ -29,15 +29,14 @@ import sys
 from importlib import import_module
 from pathlib import Path
 
+import peer
 from msgspec.structs import asdict
 from origin import origin_now
-from peer import FOLDER_DEFAULT, PeerCluster, why_absent
 from results import SIDES, Measured, table, write
 from scenarios import SCENARIOS, Row, Scenario, find_scenario
+from stacks import Paceline, Pacemaker
+from web_cluster import WebCluster
 from whole_report import rewrite_report
-
-from paceline.model.corosync_conf import Section
-from paceline.model.ring_timers import read_timers
 
 HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 10
@@ -73,8 +72,7 @@ def main(words: list[str]) -> int:
     parser.add_argument("what", nargs="?", default="")
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO")
     parser.add_argument("--pairs", type=int, default=PAIRS_DEFAULT)
-    parser.add_argument("--peer-lab", type=Path, default=FOLDER_DEFAULT)
-    parser.add_argument("--without-peer", action="store_true")
+    peer.add_arguments(parser)
     parser.add_argument(
         "--output", type=Path, default=HERE, help="folder of results and RESULTS.md"
     )
@@ -88,11 +86,10 @@ def main(words: list[str]) -> int:
         parser.error(f"there is no {', '.join(unknown)}; there is\n{listing()}")
     wanted = list(dict.fromkeys(each for name in wanted for each in (name, f"{name}-tuned")))
     chosen = [find_scenario(name) for name in wanted] if wanted else list(SCENARIOS)
-    absent = "left out by --without-peer" if given.without_peer else why_absent(given.peer_lab)
-    if absent:
-        print(f"Without the peer: {absent}")
+    if not given.without_peer:
+        peer.install()
     for scenario in filter(None, chosen):
-        rows = measure(scenario, given.pairs, None if absent else given.peer_lab)
+        rows = measure(scenario, given.pairs, has_peer=not given.without_peer)
         measured = Measured(
             scenario=scenario.name, rows=rows, **asdict(origin_now("bench", *words))
         )
@@ -105,7 +102,7 @@ def main(words: list[str]) -> int:
 
 def listing() -> str:
     """Return what can be run."""
-    lines = ["failover: all of these, beside the real Pacemaker where it is installed"]
+    lines = ["failover: all of these, beside the real Pacemaker"]
     for scenario in SCENARIOS:
         titles = "; ".join(figure.title for figure in scenario.figures)
         lines.append(f"  {scenario.name:19} {titles}")
@@ -113,20 +110,14 @@ def listing() -> str:
     return "\n".join(lines)
 
 
-def measure(scenario: Scenario, pairs: int, peer_lab: Path | None) -> dict[str, list[Row]]:
+def measure(scenario: Scenario, pairs: int, *, has_peer: bool) -> dict[str, list[Row]]:
     """Measure one scenario on both sides, in turn; which side begins alternates."""
-    # Imported late: listing must not need the lab.
-    from ours import OurCluster
-
-    clusters: dict[str, OurCluster | PeerCluster] = {}
+    clusters: dict[str, WebCluster] = {}
     rows: dict[str, list[Row]] = {side: [] for side in SIDES}
     try:
-        ours = clusters["paceline"] = OurCluster(scenario)
-        if peer_lab is not None:
-            timers = read_timers(Section()) if scenario.timers == "default" else ours.timers()
-            clusters["pacemaker"] = PeerCluster(
-                peer_lab, scenario.session, scenario.monitor, timers, is_fenced=scenario.is_fenced
-            )
+        ours = clusters["paceline"] = WebCluster(scenario, Paceline())
+        if has_peer:
+            clusters["pacemaker"] = WebCluster(scenario, Pacemaker(ours.corosync_conf()))
         for number in range(pairs):
             order = list(clusters) if number % 2 else list(reversed(clusters))
             for side in order:

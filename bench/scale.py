@@ -1,11 +1,11 @@
 """Many resources: how fast they start and fail over, beside the real Pacemaker on this machine.
 
-    ./dev bench scale [COUNT[xNODES] ...] [--without-peer] [--peer-lab FOLDER]
+    ./dev bench scale [COUNT[xNODES] ...] [--without-peer]
 
 Each cell makes a cluster of its own (two nodes without an `xNODES`), loads COUNT `ocf:pacemaker:
 Dummy` with a monitor every 60 s at once, waits until all run, takes the power of a node, and waits
-until all run again. Ours are counted from outside of the product, by the files that the agents
-make; the peer's as its lab does, by crm_mon. The peer is measured on two nodes only.
+until all run again. They are counted from outside of the product, by the files that the agents
+make. The peer is measured on two nodes only.
 
 Rows go to bench/results/scale.json and into their own section of bench/RESULTS.md.
 """
@@ -21,9 +21,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
+import peer
 from msgspec.structs import asdict
 from origin import Origin, made_by, origin_now
-from peer import FOLDER_DEFAULT, PeerCluster, why_absent
 from standstill import Turn, felt_percent, longest_apart, look_out, now
 
 from paceline.adapters.process.diagnosis import find_process
@@ -104,23 +104,21 @@ def main(words: list[str]) -> int:
     """Measure what is asked for."""
     parser = argparse.ArgumentParser(prog="./dev bench scale", description=__doc__.split("\n")[0])
     parser.add_argument("cells", nargs="*", metavar="COUNT[xNODES]", default=list(CELLS_DEFAULT))
-    parser.add_argument("--peer-lab", type=Path, default=FOLDER_DEFAULT)
-    parser.add_argument("--without-peer", action="store_true")
+    peer.add_arguments(parser)
     given = parser.parse_args(words)
+    if not given.without_peer:
+        peer.install()
     if not AGENT.exists():
         print(f"{AGENT} is not there: apt-get install pacemaker-resource-agents", file=sys.stderr)
         return 1
-    absent = "left out by --without-peer" if given.without_peer else why_absent(given.peer_lab)
-    if absent:
-        print(f"Without the peer: {absent}")
     for text in given.cells:
         count, _, nodes = text.partition("x")
         cell = measure_ours(int(count), int(nodes or 2))
         origin = asdict(origin_now("bench", "scale", *words))
         cell = with_earlier_peer(msgspec.structs.replace(cell, **origin))
         record(cell)
-        if not absent and cell.nodes == 2:
-            cell = with_peer(cell, given.peer_lab)
+        if not given.without_peer and cell.nodes == 2:
+            cell = with_peer(cell)
             record(cell)
         print(row(cell), flush=True)
     return 0
@@ -156,25 +154,14 @@ def measure_lab(count: int, nodes: int) -> tuple[Cell, list[list[Turn]]]:
         first = lab.nodes[0]
         if nodes <= (os.cpu_count() or 1):  # more would keep one another from their processors
             run_in_real_time(lab)
-        first.shell("pcs property set stonith-enabled=false").check()
-        first.write_text("/root/resources.xml", dummies(count))
-        folders = {node.name: run_folder(node) for node in lab.nodes}
-        began = time.monotonic()
-        load = "cibadmin --replace -o resources --xml-file /root/resources.xml"
-        first.shell(load).check()
-        started = wait_for(began, lambda: sum(map(running, folders.values())) >= count)
+        started = start_dummies(lab, count)
         wait_idle(first)
         writes = write_times(first)
         cpu, packets = idle(first)
         memory = statistics.mean(number(node, MEMORY) for node in lab.nodes) / 1024
         turns = [longest_turns(node) for node in lab.nodes]
-        # The coordinator's: the hardest case.
-        victim, *rest = lab.nodes
-        moved = running(folders.pop(victim.name))
-        began = time.monotonic()
-        lab.crash(victim.name)
-        failed_over = wait_for(began, lambda: sum(map(running, folders.values())) >= count)
-        turns += [longest_turns(node) for node in rest]
+        moved, failed_over = fail_over(lab, first.name, count)  # It is the coordinator.
+        turns += [longest_turns(node) for node in lab.nodes[1:]]
     finally:
         lab.down()
     cell = Cell(
@@ -191,6 +178,26 @@ def measure_lab(count: int, nodes: int) -> tuple[Cell, list[list[Turn]]]:
         idle_packets=packets,
     )
     return cell, turns
+
+
+def start_dummies(lab: Lab, count: int) -> float:
+    """Add the resources at once; return the seconds until all run."""
+    first = lab.nodes[0]
+    first.shell("pcs property set stonith-enabled=false").check()
+    first.write_text("/root/resources.xml", dummies(count))
+    folders = [run_folder(node) for node in lab.nodes]
+    began = time.monotonic()
+    first.shell("cibadmin --replace -o resources --xml-file /root/resources.xml").check()
+    return wait_for(began, lambda: sum(map(running, folders)) >= count)
+
+
+def fail_over(lab: Lab, victim: str, count: int) -> tuple[int, float]:
+    """Cut a node's power; return how many resources it had, and the seconds until all run."""
+    folders = {node.name: run_folder(node) for node in lab.nodes}
+    moved = running(folders.pop(victim))
+    began = time.monotonic()
+    lab.crash(victim)
+    return moved, wait_for(began, lambda: sum(map(running, folders.values())) >= count)
 
 
 def dummies(count: int) -> str:
@@ -275,19 +282,23 @@ def longest_turns(node: Member) -> list[Turn]:
 # The peer
 
 
-def with_peer(cell: Cell, folder: Path) -> Cell:
+def with_peer(cell: Cell) -> Cell:
     """Return the cell with the peer's figures beside ours."""
-    cluster = PeerCluster(folder, "full", "1min")
-    try:
-        found = cluster.scale(cell.count)
-    finally:
-        cluster.close()
+    with Lab(f"scale-{os.getpid()}"[:16], nodes=cell.nodes) as lab:
+        is_real_time = cell.nodes <= (os.cpu_count() or 1)
+        peer.set_up(lab, token_ms=lab.spec.token_ms, is_real_time=is_real_time)
+        peer.start_all(lab)
+        started = start_dummies(lab, cell.count)
+        wait_idle(lab.nodes[0])
+        memory = statistics.mean(map(peer.memory_mib, lab.nodes))
+        coordinator = lab.nodes[0].shell("crmadmin --dc_lookup --quiet").check()
+        moved, failed_over = fail_over(lab, (coordinator.out + coordinator.err).strip(), cell.count)
     return msgspec.structs.replace(
         cell,
-        peer_started=found["all_started"],
-        peer_failed_over=found["all_failed_over"],
-        peer_moved=found["failed_over"],
-        peer_memory_mib=statistics.mean(found["pss_kb"].values()) / 1024,
+        peer_started=started,
+        peer_failed_over=failed_over,
+        peer_moved=moved,
+        peer_memory_mib=memory,
         peer_made_by="",
     )
 
@@ -346,8 +357,8 @@ def section() -> str:
         "- *Host pauses*: the longest time for which the host stopped a processor, the share of",
         "  the run that pauses affected, and the longest iteration including them. Where they were",
         "  measured, the column before leaves those iterations out.",
-        "- *Memory* per node. Paceline's includes the API service but not Corosync; Pacemaker's",
-        "  includes Corosync but not pcsd.",
+        "- *Memory* per node, without Corosync. Paceline's includes the API service; Pacemaker's",
+        "  does not include pcsd.",
         "",
         "| resources x nodes | start all, s | failover, s | resources moved"
         " | change, median / p99, ms | longest iteration (CPU time), ms | host pauses"
@@ -385,6 +396,6 @@ def standstills(cell: Cell) -> str:
     return f"{cell.standstill_ms} ms, {cell.felt_percent:.0f} %, {cell.all_stall_ms} ms"
 
 
-def beside(ours: float, peer: float) -> str:
+def beside(ours: float, theirs: float) -> str:
     """Return ours and, where there is one, the peer's."""
-    return f"**{ours:.1f}** / {peer:.1f}" if peer else f"**{ours:.1f}**"
+    return f"**{ours:.1f}** / {theirs:.1f}" if theirs else f"**{ours:.1f}**"

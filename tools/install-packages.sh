@@ -3,6 +3,7 @@
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
 # only says what is missing, `--large` installs what the tests with other people's programs need too,
 # `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests.
+# `--pacemaker` and `--alternatives` install what the benchmarks compare Paceline with.
 # Several of these may be given, and are installed together.
 set -eu
 
@@ -11,6 +12,7 @@ agents=/usr/lib/ocf/resource.d/heartbeat
 policy=/usr/sbin/policy-rc.d
 saved=$policy.before-paceline
 unpacked=/usr/local/lib/pacemaker-remote
+alternatives=/usr/local/lib/paceline-alternatives
 
 have() { command -v "$1" >/dev/null 2>&1; }
 say() { printf '%s\n' "$*"; }
@@ -129,6 +131,28 @@ missing_more_machines() {
     missing_remoted
 }
 
+# What `./dev bench failover`, `scale` and `cli` need.
+missing_pacemaker() {
+    [ -x /usr/lib/pacemaker/pacemaker-controld ] || say pacemaker - "the benchmarks compare with it"
+    have crm_mon || say pacemaker-cli-utils - "its tools"
+    [ -d /usr/lib/python3/dist-packages/pcs ] || say pcs - "its command line"
+    missing_bmcs
+}
+
+# What `./dev bench keepalived` and `patroni` need.
+missing_alternatives() {
+    ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
+    [ -x $agents/pgsqlms ] || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
+    [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
+    missing_bmcs
+}
+
+missing_bmcs() {
+    have ipmi_sim || say openipmi - "the BMCs of the lab's nodes"
+    have ipmitool || say ipmitool - "the fence agent calls it"
+    have fence_ipmilan || say fence-agents - "the fence agent for them"
+}
+
 # The lists that were asked for, by the names of their functions.
 lists=missing
 wanted() { for list in $lists; do $list; done | awk '!seen[$1]++'; }
@@ -164,6 +188,11 @@ install_with_apt() {
         # shellcheck disable=SC2046
         set -- $(printf '%s\n' "$@" | grep -vx pacemaker-remote) ;;
     esac
+    case " $* " in *" alternatives "*)
+        unpack_alternatives || { apt-get update -q && unpack_alternatives; }
+        # shellcheck disable=SC2046
+        set -- $(printf '%s\n' "$@" | grep -vx alternatives) ;;
+    esac
     before=$(enabled $(services "$@"))
     apt_install "$@" || { apt-get update -q && apt_install "$@"; }
     # Enabled by their packages: they would start at the next boot.
@@ -183,6 +212,19 @@ unpack_remoted() (
         $(LC_ALL=C apt-cache depends "$@" | awk '$1 == "Depends:" && $2 ~ /^lib/ { print $2 }') &&
         cd "$folder" && chown _apt . && apt-get download -q "$@" &&
         for package in "$@"; do dpkg-deb -x "$package"_*.deb $unpacked || return; done
+)
+
+# Unpacked aside with the dependencies that this machine lacks, so that they add no service, no
+# account and no Python module to it.
+unpack_alternatives() (
+    set -- keepalived patroni python3-etcd etcd-server
+    folder=$(mktemp -d)
+    trap 'rm -rf "$folder" $alternatives.new' EXIT
+    lacking=$(LC_ALL=C apt-get install -s --no-install-recommends "$@" | awk '$1 == "Inst" { print $2 }')
+    # shellcheck disable=SC2046,SC2086
+    cd "$folder" && chown _apt . && apt-get download -q $(printf '%s\n' "$@" $lacking | sort -u) &&
+        for package in *.deb; do dpkg-deb -x "$package" $alternatives.new || return; done &&
+        mv $alternatives.new $alternatives
 )
 
 # Those of the services that start at boot, in one line.
@@ -259,7 +301,8 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --browser | --web-tools | --large | --machines | --more-machines) lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
+               --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives)
+                   lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac
        done

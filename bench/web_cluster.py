@@ -1,38 +1,29 @@
-"""Paceline in a lab of its own: the cluster is made once a session, then disturbed and measured."""
+"""A web server on two lab nodes, under Paceline or Pacemaker: made once, disturbed and measured."""
 
-import re
-import sys
+import os
 import threading
 import time
 import xml.etree.ElementTree as ElementTree
 from collections.abc import Callable
-from pathlib import Path
 
+from peer import COROSYNC_CONF
 from scenarios import PAGE, VIRTUAL_IP, Row, Scenario
+from stacks import Stack, logged_time
 
 from paceline.lab import Lab
-from paceline.lab.cluster import (
-    allow_real_time,
-    fence_device_command,
-    set_password,
-    set_up_commands,
-)
+from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import Member, Probe
 from paceline.model.corosync_conf import parse_corosync_conf
-from paceline.model.ring_timers import Timers, read_timers
+from paceline.model.ring_timers import read_timers
 
-SOURCE = Path(__file__).resolve().parents[1] / "src"
-LAB_NAME = "bench"
 TOKEN_MS = 1000
 WAIT_SECONDS_MAX = 120.0
 POLL_SECONDS = 0.2
 STEADY_SECONDS = 0.7
 """How long the page is watched before and after, so that an outage has good answers around it."""
-_SILENCE_MS = 20
-"""As the peer's probe counts: any time without an answer beyond two of its intervals."""
-_COROSYNC_CONF = "/etc/corosync/corosync.conf"
+SILENCE_MS = 20
+"""Two of the probe's intervals without an answer count as an outage."""
 _COROSYNC_LOG = "/var/log/corosync/corosync.log"
-_STAMP = re.compile(r"(\w{3} [ \d]\d [\d:]{8})\.(\d{3})")
 _STATUS_PAGE = """<Location /server-status>
     SetHandler server-status
     Require local
@@ -47,27 +38,17 @@ pcs resource create VirtualIP ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24
 {web}pcs constraint location WebService prefers worker2=50
 pcs resource defaults update resource-stickiness=100
 """  # noqa: E501  # commands as a person types them
-_STARTED = """
-import sys
-from paceline.adapters.clients.daemon import DaemonClient
-for node in DaemonClient().ask({"do": "state", "parts": ["status"]})["status"]["nodes"]:
-    for entry in node["history"]:
-        if (node["name"], entry["resource"], entry["task"]) == (sys.argv[1], sys.argv[2], "start"):
-            print(entry["last_run_ms"])
-"""
 
 
-class OurCluster:
+class WebCluster:
     """A running cluster of two nodes."""
 
-    name = "paceline"
-
-    def __init__(self, scenario: Scenario) -> None:
-        """Make it; takes some ten seconds."""
-        self._scenario = scenario
+    def __init__(self, scenario: Scenario, stack: Stack) -> None:
+        """Make it; takes up to a minute."""
+        self._scenario, self._stack = scenario, stack
         self._has_web = scenario.session == "full"
-        self._lab = Lab(LAB_NAME, nodes=2, token_ms=TOKEN_MS, controllers=scenario.is_fenced)
-        self._lab.down()
+        name = f"{stack.name[:5]}-{os.getpid()}"
+        self._lab = Lab(name, nodes=2, token_ms=TOKEN_MS, controllers=scenario.is_fenced)
         try:
             self._make(scenario.monitor)
         except BaseException:
@@ -79,18 +60,7 @@ class OurCluster:
         for node in self._lab.nodes:
             node.write_text("/etc/httpd/conf.d/status.conf", _STATUS_PAGE)
             node.write_text("/var/www/html/index.html", f"{node.name}\n")
-        set_password(self._lab)
-        commands = set_up_commands(self._lab)
-        if self._scenario.timers != "token":
-            allow_real_time(self._lab)
-            commands = tuple(c[: c.index("totem")] if "totem" in c else c for c in commands)
-        for command in commands:
-            if "start" in command:
-                # The peer's log has stamps this fine; ours shall be read the same way.
-                for node in self._lab.nodes:
-                    node.shell(f"sed -i 's/timestamp: on/timestamp: hires/' {_COROSYNC_CONF}")
-            if "enable" not in command:
-                self._lab.nodes[0].run(command).check()
+        self._stack.set_up(self._lab, self._scenario.timers)
         self._prepare_nodes()
         first = self._lab.nodes[0]
         text = _SESSION.format(
@@ -106,12 +76,13 @@ class OurCluster:
                 first.shell(fence_device_command(node.name)).check()
         self._settle()
         if self._scenario.timers == "tuned":
-            first.shell("paceline tune --apply --watch 15 --force --without-fencing").check()
-        print(f"{self._scenario.name}: {self.timers()}", flush=True)
+            self._stack.tune(self._lab)
+        timers = read_timers(parse_corosync_conf(self.corosync_conf()))
+        print(f"{self._scenario.name} {self._stack.name}: {timers}", flush=True)
 
-    def timers(self) -> Timers:
-        """Return the timers that its Corosync has."""
-        return read_timers(parse_corosync_conf(self._lab.nodes[0].read_text(_COROSYNC_CONF)))
+    def corosync_conf(self) -> str:
+        """Return the text of its corosync.conf."""
+        return self._lab.nodes[0].read_text(COROSYNC_CONF)
 
     def close(self) -> None:
         """Remove it."""
@@ -138,10 +109,12 @@ class OurCluster:
         for node in self._lab.nodes:
             self._lab.boot(node.name)
         self._prepare_nodes()
-        with self._lab.client.probe(PAGE, silence_ms=_SILENCE_MS) as probe:
+        with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
             time.sleep(STEADY_SECONDS)
             began = time.time()
-            starts = [threading.Thread(target=_start, args=(node,)) for node in self._lab.nodes]
+            starts = [
+                threading.Thread(target=self._stack.start, args=(n,)) for n in self._lab.nodes
+            ]
             for start in starts:
                 start.start()
             for start in starts:
@@ -151,50 +124,50 @@ class OurCluster:
 
     def _crash(self) -> Row:
         active, survivor = self._active_and_other()
-        with self._lab.client.probe(PAGE, silence_ms=_SILENCE_MS) as probe:
+        with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
             time.sleep(STEADY_SECONDS)
             began = time.time()
             # With its power on: one that is off already is fenced sooner.
             (self._lab.freeze if self._scenario.is_fenced else self._lab.crash)(active.name)
             self._wait_served_by(survivor)
-        row = dict.fromkeys(("outage", active.name), _longest(probe, began))
-        membership = _membership_time(survivor, began)
+        row = dict.fromkeys(("outage", active.name), longest_outage(probe, began))
+        membership = logged_time(survivor, _COROSYNC_LOG, "A new membership", began)
         row["membership"] = membership - began
-        row["decided"] = _start_time(survivor, "VirtualIP") - membership
+        row["decided"] = self._stack.start_time(survivor, "VirtualIP", began) - membership
         if not self._scenario.is_fenced:
             self._lab.boot(active.name)
         self._wait("its power", lambda: self._lab.state.power(active.name) == "on")
         self._prepare_nodes()
-        _start(active)
+        self._stack.start(active)
         return row
 
     def _stop(self) -> Row:
         active, survivor = self._active_and_other()
-        with self._lab.client.probe(PAGE, silence_ms=_SILENCE_MS) as probe:
+        with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
             time.sleep(STEADY_SECONDS)
             began = time.time()
-            # As the peer is stopped: by the signal alone. The lab's systemctl is a Python program,
-            # which would take CPU from the agents in the very moment that is measured.
-            active.shell("kill -TERM $(cat /run/paceline/daemon.lock)").check()
+            # By the signal alone. The lab's systemctl is a Python program, which would take CPU
+            # from the agents in the very moment that is measured.
+            active.shell(self._stack.stop_signal).check()
             self._wait_served_by(survivor)
-        active.run(["systemctl", "stop", "paceline", "corosync"]).check()
-        _start(active)
-        return {"outage": _longest(probe, began)}
+        self._stack.stop(active)
+        self._stack.start(active)
+        return {"outage": longest_outage(probe, began)}
 
     def _move(self) -> Row:
         active, target = self._active_and_other()
-        with self._lab.client.probe(PAGE, silence_ms=_SILENCE_MS) as probe:
+        with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
             time.sleep(STEADY_SECONDS)
             began = time.time()
             command = ["crm_resource", "--move", "-r", "VirtualIP", "--node", target.name]
             target.run(command).check()
             self._wait_served_by(target)
         active.run(["crm_resource", "--clear", "-r", "VirtualIP"]).check()
-        return {"outage": _longest(probe, began)}
+        return {"outage": longest_outage(probe, began)}
 
     def _kill(self) -> Row:
         active, _ = self._active_and_other()
-        with self._lab.client.probe(PAGE, silence_ms=_SILENCE_MS) as probe:
+        with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
             # Not in step with the monitor.
             time.sleep(STEADY_SECONDS + (time.time_ns() % 1000) / 1000)
             began = time.time()
@@ -202,14 +175,15 @@ class OurCluster:
             time.sleep(STEADY_SECONDS)
             self._wait_served()
         active.run(["crm_resource", "--cleanup", "-r", "WebService"]).check()
-        return {"outage": _longest(probe, began)}
+        return {"outage": longest_outage(probe, began)}
 
     # Waiting
 
     def _prepare_nodes(self) -> None:
-        """Where the web server is not the cluster's, it runs on every node."""
-        if not self._has_web:
-            for node in self._lab.nodes:
+        """Make booted nodes ready. A web server that is not the cluster's runs on every node."""
+        for node in self._lab.nodes:
+            self._stack.prepare(node)
+            if not self._has_web:
                 node.shell("pidof apache2 httpd || apachectl -f /etc/httpd/conf/httpd.conf")
 
     def _wait(self, what: str, is_so: Callable[[], bool]) -> None:
@@ -236,6 +210,7 @@ class OurCluster:
             return True
 
         self._wait("both nodes online, all started", is_settled)
+        self._lab.nodes[0].shell(f"crm_resource --wait --timeout {WAIT_SECONDS_MAX:.0f}s").check()
         time.sleep(STEADY_SECONDS)
 
     def _active_and_other(self) -> tuple[Member, Member]:
@@ -257,12 +232,6 @@ class OurCluster:
         return self._lab.client.run(["curl", "-s", "-m", "1", PAGE]).out.strip()
 
 
-def _start(node: Member) -> None:
-    """Start Corosync, then the daemon, as systemd would."""
-    node.run(["systemctl", "start", "corosync"]).check()
-    node.run(["systemctl", "start", "paceline"]).check()
-
-
 def _status(node: Member) -> tuple[set[str], dict[str, tuple[str, ...]]]:
     """Return who is online and which resources are Started where, as this node sees it."""
     done = node.run(["crm_mon", "-1", "--output-as=xml"])
@@ -282,7 +251,7 @@ def _status(node: Member) -> tuple[set[str], dict[str, tuple[str, ...]]]:
     return online, running
 
 
-def _longest(probe: Probe, since: float) -> float:
+def longest_outage(probe: Probe, since: float) -> float:
     """Return the longest outage that ended after `since`, in seconds."""
     lengths = [out.duration_ms for out in probe.outages if out.ended_ms / 1000 > since]
     return max(lengths, default=0.0) / 1000
@@ -291,25 +260,3 @@ def _longest(probe: Probe, since: float) -> float:
 def _first_good(probe: Probe) -> float:
     """Return when the outage that was there at the start ended, in seconds since 1970."""
     return probe.outages[0].ended_ms / 1000
-
-
-def _membership_time(node: Member, since: float) -> float:
-    """Return when the node's Corosync said "A new membership", in seconds since 1970."""
-    year = time.strftime("%Y", time.localtime(since))
-    for line in node.read_text(_COROSYNC_LOG).splitlines():
-        stamp = _STAMP.match(line)
-        if stamp and "A new membership" in line:
-            at = time.mktime(time.strptime(f"{year} {stamp[1]}", "%Y %b %d %H:%M:%S"))
-            at += int(stamp[2]) / 1000
-            if at > since:
-                return at
-    raise RuntimeError("Corosync's log has no new membership")
-
-
-def _start_time(node: Member, resource: str) -> float:
-    """Return when the resource's last start on this node began, in seconds since 1970."""
-    done = node.run(
-        [sys.executable, "-c", _STARTED, node.name, resource],
-        environment={"PYTHONPATH": str(SOURCE)},
-    ).check()
-    return int(done.out) / 1000
