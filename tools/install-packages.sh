@@ -63,8 +63,15 @@ missing_web_tools() {
     have npm || say npm npm "it installs the linter, the type checker and axe-core for the web UI"
 }
 
+# What builds the packages' launcher for the tools. Without it, the packages use the Python programs.
+missing_compiler() {
+    have cc || say gcc gcc "it compiles the launcher in the packages"
+    [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "the launcher's headers"
+}
+
 # What `./dev test --all` tries Paceline with, in the same form.
 missing_large() {
+    missing_compiler
     missing_remoted
     have crm || say crmsh crmsh "its command line, over our tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || have dnf || say pcs pcs "its command line, over our tools"
@@ -88,6 +95,7 @@ missing_large() {
 
 # What `./dev machines` and `./dev test --machines` need. Only Debian and Ubuntu have the kernel.
 missing_machines() {
+    missing_compiler
     have linux.uml || say user-mode-linux - "a machine's kernel"
     have uml_watchdog || say uml-utilities - "the place of a machine's watchdog"
     [ -x /lib/systemd/systemd ] || say systemd - "a machine's services"
@@ -133,6 +141,7 @@ missing_more_machines() {
 
 # What `./dev bench failover`, `scale` and `cli` need.
 missing_pacemaker() {
+    missing_compiler
     [ -x /usr/lib/pacemaker/pacemaker-controld ] || say pacemaker - "the benchmarks compare with it"
     have crm_mon || say pacemaker-cli-utils - "its tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || say pcs - "its command line"
