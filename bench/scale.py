@@ -41,7 +41,8 @@ HEADING = "## Many resources"
 TURN = re.compile(r"(\d+) ms \((\d+) of processor\) until ([\d.]+) s")
 CELLS_DEFAULT = ("200", "1000")
 AGENT = OCF_AGENTS / "pacemaker" / "Dummy"
-LIMIT_SECONDS = 600.0
+LIMIT_SECONDS = 1800.0
+"""Pacemaker has needed 870 s to start 1000 resources."""
 POLL_SECONDS = 0.1
 IDLE_SECONDS = 20.0
 WRITES = 40
