@@ -1,12 +1,12 @@
 """Writing a status as a CIB's `<status>`, so that tools which know Pacemaker's can read it."""
 
 import re
+from collections.abc import Mapping
 
 from lxml import etree
 
 from paceline.cib.diff.preserve import keep_comments
 from paceline.cib.parse.attributes import Element
-from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.model.configuration import Configuration
 from paceline.model.plain_text import as_plain_record
@@ -45,8 +45,11 @@ PENDING_RC = 193
 
 def status_element(status: ClusterStatus, configuration: Configuration) -> Element:
     """Return the `<status>` element. Node ids come from the configuration, else the status."""
+    return _status_element(status, {node.name: node.id for node in configuration.nodes})
+
+
+def _status_element(status: ClusterStatus, ids: Mapping[str, str]) -> Element:
     root = etree.Element("status")
-    ids = {node.name: node.id for node in configuration.nodes}
     for node in status.nodes:
         root.append(_node_state(node, ids.get(node.name, _id_of(node)), status.feature_set))
     if status.tickets:
@@ -72,13 +75,14 @@ def cib_with_status(configuration_xml: bytes, status: ClusterStatus) -> bytes:
     """
     status = as_plain_record(status)
     root = parse_cib(configuration_xml)
-    configuration = read_configuration(root)
+    # Reading the whole configuration for these would take longer than all the rest.
+    nodes = root.iterfind("configuration/nodes/node")
+    ids = {each.get("uname") or each.get("id", ""): each.get("id", "") for each in nodes}
     for old in root.findall("status"):
         root.remove(old)
-    root.append(status_element(status, configuration))
+    root.append(_status_element(status, ids))
     root.set("have-quorum", "1" if status.is_quorate else "0")
     if status.coordinator:
-        ids = {str(node.name): node.id for node in configuration.nodes}
         root.set("dc-uuid", ids.get(status.coordinator, status.coordinator))
     origin = status.last_change
     for name, value in (

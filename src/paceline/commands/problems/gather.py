@@ -45,13 +45,19 @@ class Depth(IntEnum):
     """Also what the other nodes must be asked for."""
 
 
-def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Known:
-    """Return what is known about the cluster, or the file, that `read` came from."""
+def gather(
+    ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW, *, lesser: Known | None = None
+) -> Known:
+    """Return what is known about the cluster, or the file, that `read` came from.
+
+    `lesser` is the result for the same `read` at a lesser depth; it saves parsing that again.
+    """
     now_ms, is_live = ports.now_ms(), ports.cib.is_live
-    snapshot = cluster_of(read, now_ms)
+    snapshot = lesser.snapshot if lesser else cluster_of(read, now_ms)
     is_deep = depth >= Depth.OVERVIEW
-    situation = situation_of(snapshot) if is_deep and not read.is_partial else None
-    view = situation.view if situation else view_of(snapshot, updated_ms=now_ms)
+    view = lesser.view if lesser else view_of(snapshot, updated_ms=now_ms)
+    situation = situation_of(snapshot, view) if is_deep and not read.is_partial else None
+    view = situation.view if situation else view
     asks_node = is_live and depth >= Depth.STATUS
     episodes = _episodes(ports) if is_live and is_deep else ()
     return Known(

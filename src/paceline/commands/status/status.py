@@ -98,7 +98,7 @@ def status(request: Request, ports: Ports) -> Outcome:
     view, is_full = _named(request, ports, known.view), request.has("full")
     fenced = last_fenced_of(view, known.fenced_ms) if ports.cib.is_live else ()
     if ports.cib.is_live and request.is_terminal and not request.is_classic:
-        warn_person(request, ports, snapshot, view, fenced)
+        warn_person(request, ports, snapshot, known, fenced)
     if wants_json(request):
         record = status_record(view, has_inactive=not request.has("hide-inactive"))
         states = {

@@ -13,7 +13,6 @@ from paceline.display.status.last_fenced import (
     LastFenced,
     overdue_text,
 )
-from paceline.display.status.view import StatusView
 from paceline.model.problem import Problem, Severity
 from paceline.model.ring_timers import has_setups_step
 from paceline.ports.cib_store import CibSnapshot
@@ -50,11 +49,12 @@ def warn_person(
     request: Request,
     ports: Ports,
     read: CibSnapshot,
-    view: StatusView,
+    known: Known,
     fenced: Sequence[LastFenced],
 ) -> None:
     """Say on standard error what pcs's layout does not say, and scripts do not expect."""
-    if worst := next(filter(_is_news, find_problems(gather(ports, read))), None):
+    view, problems = known.view, find_problems(gather(ports, read, lesser=known))
+    if worst := next(filter(_is_news, problems), None):
         text = f"{problem_line(worst, view.updated_ms)}. For the cure, run:  paceline overview"
         request.findings.warn("outage" if worst.severity is Severity.OUTAGE else "problem", text)
     if not view.option(FENCE_TESTS) and (text := overdue_text(fenced, view.updated_ms)):

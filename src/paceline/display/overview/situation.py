@@ -60,9 +60,13 @@ class Situation:
     has_reasons: bool = True
 
 
-def situation_of(snapshot: Snapshot) -> Situation:
-    """Return the situation; it costs one decision of the scheduler."""
-    view = view_of(snapshot, updated_ms=snapshot.status.now_ms)
+def situation_of(snapshot: Snapshot, view: StatusView | None = None) -> Situation:
+    """Return the situation; it costs one decision of the scheduler.
+
+    `view` is the snapshot's view, if the caller has it already.
+    """
+    now_ms = snapshot.status.now_ms
+    view = replace(view, updated_ms=now_ms) if view else view_of(snapshot, updated_ms=now_ms)
     work = run(snapshot, with_reasons=True)
     reasons = {each.resource: each for each in explanations(work)}
     return Situation(
