@@ -6,7 +6,8 @@ Scripts read the path of the first from standard output, so the second is named 
 Everything is in /opt/paceline: a virtual environment for the system's Python, and the locked
 libraries (`package_lock.py`) for each Python that the supported systems have. Compiled modules say
 in their names which Python they are for, so all lie side by side. One commit gives one package,
-byte for byte: every time in it is the commit's.
+byte for byte: every time in it is the commit's. The launchers (`package_launcher.py`) also depend
+on the C compiler.
 """
 
 import argparse
@@ -26,6 +27,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "src"))
 
 from package_documents import OWN_COPYRIGHT, copyright_text, write_manual
+from package_launcher import LauncherError, add_launchers
 from package_lock import PYTHONS, LockError, fetch_wheels
 from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scripts
 
@@ -186,6 +188,10 @@ def main(words: list[str]) -> int:
     with tempfile.TemporaryDirectory(prefix="paceline-package-") as folder:
         root, lab_root = Path(folder, MAIN), Path(folder, LAB)
         lay_out(root, project, wheels, commit)
+        try:
+            add_launchers(root / PREFIX, "/" / PREFIX)
+        except LauncherError as error:
+            print(f"Warning: the package's tools will start more slowly: {error}", file=sys.stderr)
         move_lab(root, lab_root)
         package, lab_package = make(root, lab_root, given.output.resolve(), project, build)
     print(package)

@@ -17,11 +17,12 @@ PATIENCE_S = 60
 """For what must happen; no test waits that long unless it fails."""
 SERVICE = """
 import os, socket, sys
-from paceline.api.command_server import serve_commands
+from paceline.api.command_server import serve_commands, warm_up
 if os.fork() == 0:
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(os.environ["PACELINE_RUNTIME_DIR"] + "/api.sock")
     listener.listen()
+    warm_up(os.environ)
     print("ready", flush=True)
     serve_commands(listener, dict(os.environ))
 sys.stdin.read()

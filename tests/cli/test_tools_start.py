@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from paceline.adapters.clients.command_socket import PING, PONG
+
 HEAVY = frozenset({"lxml", "msgspec", "dataclasses", "socket", "asyncio", "subprocess"})
 CALLS = (
     "crm_node -n",
@@ -79,5 +81,7 @@ def _serve_one(listener: socket.socket) -> None:
     """Answer one client as the node service does when all went well."""
     link, _ = listener.accept()
     with link:
+        link.recv(len(PING))
+        link.sendall(PONG)
         link.recv(1 << 16)
         link.sendall(b'{"exit":0}\n')

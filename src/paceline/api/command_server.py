@@ -7,6 +7,9 @@ and nothing it leaves behind reaches the next one. It is single-threaded, so for
 A connection: one JSON line `{"words", "program", "cwd", "environment", "is_terminal"}` in; then
 lines `{"out"}`, `{"err"}`, `{"ask", "secret"}` out, where each `ask` is answered by `{"answer"}`;
 last `{"exit"}`, or `{"in_place"}` where a command needs something of its user's own.
+A client may first send `PING` and wait for `PONG`, to learn that the service does not hang.
+
+The same process keeps the workers for the packages' launcher (`quick_workers`).
 """
 
 import contextlib
@@ -29,10 +32,13 @@ import msgspec
 from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_GROUP
+from paceline.adapters.clients.command_socket import PING, PONG
 from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.api.asker import find_asker, read_asker, read_credentials
+from paceline.api.client_environment import command_environment
 from paceline.api.command_places import CommandPlaces
+from paceline.api.quick_workers import QuickWorkers
 from paceline.cib.access.authorize import UNRESTRICTED
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.dispatch.run import Places, Session, run_words
@@ -71,9 +77,6 @@ WARM_PACKAGES = (
 )
 FILE_OPTIONS = frozenset({"f", "corosync_conf"})
 PROGRAMS = frozenset({"pcs", "paceline"})
-FROM_CLIENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "TZ", "PACELINE_STYLE"})
-"""What of the client's environment counts: only how things look. A path of his would let a member
-of haclient run his own programs as root."""
 
 
 class CommandRequest(Struct, frozen=True, kw_only=True):
@@ -172,13 +175,17 @@ class _Door:
         self._listener, self._environment = listener, environment
         self._places = CommandPlaces()
         self._waiting: list[_Newcomer] = []
+        folder = os.path.dirname(listener.getsockname())
+        self._quick = QuickWorkers(folder, environment, self._close_sockets)
 
     def look(self) -> None:
         """Wait a moment for whoever comes; let in who has a place, send away who waited long."""
         for process in _ended():
             self._places.end(process)
-        ready, _, _ = select.select([self._listener], [], [], LOOK_S if self._waiting else IDLE_S)
-        if ready:
+        sockets = [self._listener, *self._quick.sockets()]
+        ready, _, _ = select.select(sockets, [], [], LOOK_S if self._waiting else IDLE_S)
+        self._quick.attend(ready)
+        if self._listener in ready:
             with contextlib.suppress(OSError):
                 self._waiting.append(self._accept())
         for one in tuple(self._waiting):
@@ -204,11 +211,17 @@ class _Door:
         if process:
             self._places.begin(process, one.user, slot)
             return
-        for other in (self._listener, *(each.link for each in self._waiting if each is not one)):
-            other.close()
+        self._waiting.remove(one)
+        self._close_sockets()
+        self._quick.close()
         if one.user != 0:
             os.nice(NICENESS_OF_OTHERS)
         _serve_one(one.link, self._environment, lambda asks: self._places.say(slot, is_asking=asks))
+
+    def _close_sockets(self) -> None:
+        """Close, in a forked process, the listener and the connections that wait."""
+        for each in (self._listener, *(one.link for one in self._waiting)):
+            each.close()
 
 
 def _send_away(one: _Newcomer, why: str) -> None:
@@ -277,6 +290,9 @@ def _run_one(
     asker = read_asker(link)
     terminal = SocketTerminal(link, on_question)
     line = terminal.read_line(REQUEST_S_MAX)
+    if line + b"\n" == PING:
+        link.sendall(PONG)
+        line = terminal.read_line(REQUEST_S_MAX)
     try:
         asked = msgspec.json.decode(line, type=CommandRequest)
     except msgspec.DecodeError:
@@ -318,7 +334,7 @@ def _run_one(
         waits=speaking,
         user=asker.name,
         cwd=asked.cwd,
-        environment=_environment(environment, asked.environment),
+        environment=command_environment(environment, asked.environment),
         is_terminal=asked.is_terminal,
     )
 
@@ -359,11 +375,6 @@ def _refuse(terminal: SocketTerminal, why: str) -> int:
     terminal.err(f"Error: {why}\n")
     terminal.send({"exit": 1})
     return 1
-
-
-def _environment(ours: Mapping[str, str], theirs: Mapping[str, str]) -> dict[str, str]:
-    kept = {name: value for name, value in ours.items() if name not in FROM_CLIENT}
-    return {**kept, **{name: value for name, value in theirs.items() if name in FROM_CLIENT}}
 
 
 def _end_with(link: socket.socket, *, unless: Callable[[], bool]) -> None:

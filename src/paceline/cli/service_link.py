@@ -5,36 +5,52 @@ import sys
 import time
 from collections.abc import Sequence
 
-from paceline.adapters.clients.command_socket import connect, run_command
+from paceline.adapters.clients.command_socket import connect, is_responding, run_command
 from paceline.adapters.clients.raw_socket import RawSocket
 from paceline.cli.short_life import write_output
 
 COLUMNS_DEFAULT = 80
 SENT_ENVIRONMENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "OCF_ROOT", "PATH", "TZ"})
 SENT_PREFIXES = ("PACELINE_",)
+TOOL_PREFIXES = ("OCF_RES", "PACELINE_STYLE", "PACELINE_XML_API")
 PATIENCE_MS = 4000
 """After the time of `--wait=N`. A service that works has ended the command by then."""
 LIMIT_MS_MAX = 10**12
 """A socket takes no time limit of any length."""
+AGENT_PING_S_MAX, PING_S_MAX = 1.0, 5.0
+"""After that, a tool runs in place. Agents have timeouts; for others the service is worth a longer
+wait, because it undoes a temporary change even if the tool is killed."""
 NO_ANSWER = (
     "Error: the API service did not respond in time; the command may still take effect\n"
     "  check:  systemctl status paceline-api; pcs status; pcs config\n"
 )
 
 
-def ask_service(
-    program: str, words: Sequence[str], *, sent_prefixes: tuple[str, ...] = SENT_PREFIXES
-) -> int | None:
+def ask_service(program: str, words: Sequence[str]) -> int | None:
     """Let the node's service run the words; None where none answers, or it leaves them to us."""
     limit_ms = _limit_ms(words)
     try:
         link = connect(os.environ, (limit_ms + PATIENCE_MS) / 1000 if limit_ms else None)
     except OSError:
         return None
-    request = _request(program, words, sent_prefixes)
+    request = _request(program, words, SENT_PREFIXES)
     if limit_ms:
         request["typed_ms"] = time.monotonic_ns() // 1_000_000
     return _show_answers(link, request)
+
+
+def ask_service_for_tool(name: str, words: Sequence[str]) -> int | None:
+    """Let the service run one of Pacemaker's tools; None also if the service hangs."""
+    is_agent = any(variable.startswith("OCF_RES") for variable in os.environ)
+    try:
+        link = connect(os.environ, AGENT_PING_S_MAX if is_agent else PING_S_MAX)
+    except OSError:
+        return None
+    if not is_responding(link):
+        link.close()
+        return None
+    link.settimeout(None)
+    return _show_answers(link, _request(name, words, TOOL_PREFIXES))
 
 
 def _limit_ms(words: Sequence[str]) -> int:

@@ -16,7 +16,6 @@ from paceline.commands.tools.table import HELP_WORDS, TOOLS, is_served, load_too
 from paceline.model.rights import Right
 
 PORT_VARIABLE = "CIB_port"
-SENT_PREFIXES = ("OCF_RES", "PACELINE_STYLE", "PACELINE_XML_API")
 
 
 def main() -> NoReturn:
@@ -64,8 +63,8 @@ def run_tool(name: str, words: list[str]) -> int:
 
         return _show(Said(status=EXIT_UNIMPLEMENTED, err=f"{name}: {refusal_of(PORT_VARIABLE)}"))
     if name == "crm_mon":
-        from paceline.cli.installed_schema import answer_pcs_in_its_version
         from paceline.cli.watching import watch_if_wanted
+        from paceline.runtime.installed_schema import answer_pcs_in_its_version
 
         answer_pcs_in_its_version(words, os.environ)
         status = watch_if_wanted(words, lambda: run_once(name, words))
@@ -95,9 +94,9 @@ def run_once(name: str, words: list[str]) -> int:
     if TOOLS[name].right is Right.ROOT and os.geteuid() != 0 and not HELP_WORDS & set(words):
         return _show(Said(status=EXIT_NOT_PERMITTED, err=f"{name}: only root may do this"))
     if _may_be_served() and is_served(name, words):
-        from paceline.cli.service_link import ask_service
+        from paceline.cli.service_link import ask_service_for_tool
 
-        status = ask_service(name, words, sent_prefixes=SENT_PREFIXES)
+        status = ask_service_for_tool(name, words)
         if status is not None:
             return status
     collect_garbage_rarely()

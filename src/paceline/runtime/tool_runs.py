@@ -46,8 +46,8 @@ def run_served_tool(
         daemon=daemon,
         cib=LiveCib(daemon, user="root", client=name, wants_durable=True),
         environment=asked,
-        read_file=_refuse_file,
-        read_input=_refuse_input,
+        read_file=refuse_file,
+        read_input=refuse_input,
         write_err=lambda text: terminal.err(f"{text}\n"),
         now_ms=lambda: time.time_ns() // 1_000_000,
         load_agents=lambda: InstalledAgents(ours),
@@ -68,9 +68,11 @@ def run_served_tool(
     return {"exit": said.status}
 
 
-def _refuse_file(path: str) -> NoReturn:
+def refuse_file(path: str) -> NoReturn:
+    """Raise InPlaceError: only the user's own process reads the user's files."""
     raise InPlaceError(path)
 
 
-def _refuse_input() -> NoReturn:
+def refuse_input() -> NoReturn:
+    """Raise InPlaceError: the service does not have the user's standard input."""
     raise InPlaceError("the input")

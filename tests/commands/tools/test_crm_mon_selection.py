@@ -7,8 +7,8 @@ from lxml import etree
 from tests.commands.tools.tool_bench import Bench
 
 from paceline.cib.tree import Element
-from paceline.cli.installed_schema import PCS_ARGUMENTS, answer_pcs_in_its_version
 from paceline.commands.tools.crm_mon import crm_mon
+from paceline.runtime.installed_schema import PCS_ARGUMENTS, answer_pcs_in_its_version
 
 
 def primitive(name: str, more: str = "") -> str:

@@ -15,6 +15,7 @@ LAST_LOOK_S = 0.1
 UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""
 SHUT_WR = 1
+PING, PONG = b'{"ping":true}\n', b'{"pong":true}\n'
 
 
 def socket_path(environment: Mapping[str, str]) -> str:
@@ -32,6 +33,18 @@ def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocke
         link.close()
         raise
     return link
+
+
+def is_responding(link: RawSocket) -> bool:
+    """Say whether a process of the service waits for the command. Nothing is carried out yet.
+
+    An older service refuses the question, and so counts as not responding.
+    """
+    try:
+        link.sendall(PING)
+        return link.recv(len(PONG)) == PONG
+    except OSError:
+        return False
 
 
 def run_command(

@@ -14,6 +14,7 @@ from pathlib import Path
 from paceline import PACEMAKER_RELEASE
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.model.errors import refusal
+from paceline.model.quick_programs import LAUNCHER_PROTOCOL
 
 MANIFEST = "var/lib/paceline/installed.json"
 UNIT_FOLDER = "usr/local/lib/systemd/system"
@@ -580,7 +581,8 @@ def _selinux_module(programs: list[str]) -> str:
 def is_our_program(path: Path) -> bool:
     """Say whether a file in the environment's `bin` is one of Paceline's programs."""
     try:
-        text = path.read_text(encoding="utf-8")
-    except (UnicodeDecodeError, OSError):
+        content = path.read_bytes()
+    except OSError:
         return False
-    return "from paceline." in text and os.access(path, os.X_OK)
+    mark = LAUNCHER_PROTOCOL if content.startswith(b"\x7fELF") else "from paceline."
+    return mark.encode() in content and os.access(path, os.X_OK)

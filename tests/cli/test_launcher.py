@@ -1,0 +1,335 @@
+"""The packages' launcher: a call has the same result with and without it, and never runs twice."""
+
+import json
+import os
+import pty
+import re
+import shutil
+import signal
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+import msgspec
+import pytest
+from package_launcher import SCRIPTS, LauncherError, copy_with_launchers
+from tests.cli.slow_node import PATIENCE_S
+from tests.commands.status_cib import CIB
+
+from paceline.adapters.host.installation import is_our_program
+from paceline.api.quick_calls import FRAME, LENGTH
+from paceline.api.quick_workers import WORKERS_MAX
+from paceline.cib.parse.document import read_status
+from paceline.cib.tree import parse_cib
+from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
+
+pytestmark = [
+    pytest.mark.skipif(os.geteuid() != 0, reason="the service runs tools for root only"),
+    pytest.mark.skipif(not shutil.which("cc"), reason="there is no C compiler"),
+]
+
+PYTHON = Path(sys.executable).parent
+FELL_BACK = 99
+SERVICE = """
+import os, socket, sys
+from paceline.api.command_server import serve_commands
+if os.fork() == 0:
+    listener = socket.socket(socket.AF_UNIX)
+    listener.bind(os.environ["PACELINE_RUNTIME_DIR"] + "/api.sock")
+    listener.listen()
+    serve_commands(listener, dict(os.environ))
+sys.stdin.read()
+"""
+UPDATE = "attrd_updater -n x -U 4"
+ANSWERED = (
+    "crm_node -n",
+    "crm_node -l",
+    "crm_node --nonsense",
+    "crm_attribute -n stonith-enabled -G",
+    "crm_attribute -l reboot -n missing -G",
+    "crm_attribute -l reboot -n missing -G -q -d grün\x1b",
+    "crm_attribute -l reboot -n x -v 1 --output-as=xml",
+    "crm_master -l reboot -r A -v 5",
+    "crm_standby -G",
+    "crm_failcount -G -r A -l reboot",
+    UPDATE,
+    "attrd_updater -n x -U 4 -N nowhere",
+    "cibadmin -Q",
+    "crm_mon -1",
+    "crm_mon --one-shot --inactive --output-as xml",
+    "crm_resource -W -r missing",
+    "pcs status --full",
+)
+DECLINED = (
+    "crm_node --version",
+    "crm_attribute --help",
+    "crm_attribute -n cluster-name -v other",
+    "crm_failcount -D -r A -l reboot",
+    "cibadmin -Q --user hacluster",
+    "cibadmin -M -p",
+    "crm_attribute -n stonith-enabled -v true",
+    "CIB_file=/nonexistent crm_mon -1",
+    "CIB_shadow=copy attrd_updater -n x -U 4",
+    "CIB_user=nobody attrd_updater -n x -U 4",
+    "CIB_port=1 cibadmin -Q",
+    "LC_ALL=de_DE.ISO-8859-1 crm_node -n",
+    "crm_attribute -l reboot -n x -v \udcff",
+    f"crm_attribute -l reboot -n x -v {'1' * 70_000}",
+    "pcs resource standards",
+)
+Result = tuple[int, bytes, bytes]
+
+
+class Node:
+    """A daemon that records the changes it gets, and answers them once `go` is set."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.service = folder, 0
+        self.environment = {"PATH": os.environ["PATH"], "PACELINE_RUNTIME_DIR": str(folder)}
+        self.changes: list[dict[str, object]] = []
+        self.go = threading.Event()
+        self.go.set()
+        status = msgspec.to_builtins(read_status(parse_cib(CIB), now_ms=1_700_000_000_000))
+        self._status = {**status, "local_node": status["nodes"][0]["name"]}
+
+    def answer(self, request: dict[str, object]) -> dict[str, object]:
+        if request["do"] != "state":
+            self.changes.append({k: v for k, v in request.items() if k != "request_id"})
+            self.go.wait(PATIENCE_S)
+        return {"ok": True, "version": "1", "configuration": CIB.decode(), "status": self._status}
+
+    def start(self, programs: Path, line: str, **more: int) -> "subprocess.Popen[bytes]":
+        words = line.split(" ")
+        own = dict([words.pop(0).split("=")]) if "=" in words[0] else {}
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE) | more
+        words[0] = str(programs / words[0])
+        # Tests that run in the background have SIGINT ignored.
+        words = ["env", "--default-signal=INT", *words]
+        return subprocess.Popen(words, env=self.environment | own, **streams)
+
+    def run(self, programs: Path, line: str) -> Result:
+        return finish(self.start(programs, line))
+
+    def run_in_worker(self, alone: Path, line: str) -> Result:
+        """Try again while a busy machine makes the launcher give up."""
+        deadline = time.monotonic() + PATIENCE_S
+        while (result := self.run(alone, line))[0] == FELL_BACK:
+            assert time.monotonic() < deadline, "no worker answers this call"
+        return result
+
+    def start_change(self, alone: Path) -> "subprocess.Popen[bytes]":
+        """Return a launcher whose change has reached the daemon, which does not answer yet."""
+        self.go.clear()
+        count, process = len(self.changes), self.start(alone, UPDATE)
+        deadline = time.monotonic() + PATIENCE_S
+        while len(self.changes) == count:
+            assert time.monotonic() < deadline
+            if process.poll() is not None:
+                assert finish(process)[0] == FELL_BACK
+                process = self.start(alone, UPDATE)
+            time.sleep(0.01)
+        return process
+
+
+def finish(process: "subprocess.Popen[bytes]") -> Result:
+    out, err = process.communicate(b"<nodes/>", timeout=PATIENCE_S)
+    return process.returncode, re.sub(rb"\d\d:\d\d:\d\d", b"TIME", out or b""), err
+
+
+def wait_until(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+
+
+@contextmanager
+def running_node(folder: Path, *, is_served: bool = True) -> Iterator[Node]:
+    node = Node(folder)
+
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            answer = node.answer(json.loads(self.rfile.readline()))
+            with suppress(ConnectionError):
+                self.wfile.write(json.dumps(answer).encode() + b"\n")
+
+    with ExitStack() as stack:
+        daemon = socketserver.ThreadingUnixStreamServer(str(folder / "daemon.sock"), Handler)
+        stack.enter_context(daemon)
+        threading.Thread(target=daemon.serve_forever, args=(0.02,)).start()
+        stack.callback(daemon.shutdown)
+        stack.callback(node.go.set)
+        if is_served:
+            words = [sys.executable, "-c", SERVICE]
+            service = subprocess.Popen(
+                words, env=node.environment, process_group=0, stdin=subprocess.PIPE
+            )
+            node.service = stack.enter_context(service).pid
+            stack.callback(os.killpg, node.service, signal.SIGKILL)
+            wait_until((folder / "calls.sock").exists)
+        yield node
+
+
+@pytest.fixture(scope="module")
+def launchers(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return copy_with_launchers(tmp_path_factory.mktemp("launchers"))
+
+
+@pytest.fixture(scope="module")
+def alone(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Launchers whose Python programs do nothing but exit with FELL_BACK."""
+    programs = copy_with_launchers(tmp_path_factory.mktemp("alone"))
+    for script in (programs.parent / SCRIPTS).iterdir():
+        script.write_text(f"#!/bin/sh\nexit {FELL_BACK}\n")
+    return programs
+
+
+@pytest.fixture(scope="module")
+def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with running_node(tmp_path_factory.mktemp("node")) as node:
+        yield node
+
+
+@pytest.fixture
+def node(shared_node: Node) -> Iterator[Node]:
+    shared_node.changes.clear()
+    yield shared_node
+    shared_node.go.set()
+
+
+@pytest.mark.parametrize("line", ANSWERED)
+def test_worker_does_what_the_python_program_does(node: Node, alone: Path, line: str) -> None:
+    expected, changes = node.run(PYTHON, line), list(node.changes)
+    node.changes.clear()
+    assert node.run_in_worker(alone, line) == expected
+    assert node.changes == changes
+
+
+@pytest.mark.parametrize("line", DECLINED, ids=lambda line: ascii(line[:50]))
+def test_other_calls_are_left_to_python(
+    node: Node, alone: Path, launchers: Path, line: str
+) -> None:
+    assert node.run(alone, line) == (FELL_BACK, b"", b"")
+    assert node.changes == []
+    expected, count = node.run(PYTHON, line), len(node.changes)
+    assert node.run(launchers, line) == expected
+    assert len(node.changes) == 2 * count
+
+
+def test_failure_is_noted_for_the_daemon(node: Node, alone: Path, tmp_path: Path) -> None:
+    line = "crm_attribute -l reboot -n missing -G"
+    node.run(PYTHON, f"PACELINE_TOOL_ERRORS={tmp_path}/python {line}")
+    node.run_in_worker(alone, f"PACELINE_TOOL_ERRORS={tmp_path}/worker {line}")
+    assert (tmp_path / "worker").read_text() == (tmp_path / "python").read_text()
+
+
+def test_agents_variables_count_for_its_own_call_only(node: Node, alone: Path) -> None:
+    assert node.run_in_worker(alone, "OCF_RESKEY_CRM_meta_on_node=g crm_node -n")[1] == b"g\n"
+    assert node.run_in_worker(alone, "crm_node -n") == node.run(PYTHON, "crm_node -n")
+
+
+def test_bare_value_is_escaped_on_a_terminal(node: Node, launchers: Path) -> None:
+    ours, theirs = pty.openpty()
+    line = "crm_attribute -l reboot -n missing -G -q -d \x1b"
+    assert finish(node.start(launchers, line, stdout=theirs))[0] == 0
+    assert os.read(ours, 100) == b"\\x1b\r\n"
+    os.close(ours)
+    os.close(theirs)
+
+
+def test_only_root_may_connect(node: Node) -> None:
+    assert (node.folder / "calls.sock").stat().st_mode & 0o777 == 0o600
+
+
+def test_interrupt_ends_the_call_as_in_python(node: Node, alone: Path) -> None:
+    process = node.start_change(alone)
+    process.send_signal(signal.SIGINT)
+    assert finish(process) == (130, b"", b"")
+
+
+def test_calls_go_on_while_every_worker_waits(node: Node, alone: Path, launchers: Path) -> None:
+    waiting = [node.start_change(alone) for _ in range(WORKERS_MAX)]
+    assert node.run(launchers, "crm_node -n")[0] == 0
+    node.go.set()
+    assert [finish(each)[0] for each in waiting] == [0] * WORKERS_MAX
+    assert len(node.changes) == WORKERS_MAX
+
+
+def test_no_change_is_made_for_a_launcher_that_gives_up(node: Node) -> None:
+    request = "\0".join(
+        (LAUNCHER_PROTOCOL, "attrd_updater", "0 0 0 0 2", "-nx", "-U4", "")
+    ).encode()
+    with socket.socket(socket.AF_UNIX) as link:
+        link.settimeout(PATIENCE_S)
+        link.connect(str(node.folder / "calls.sock"))
+        link.sendall(LENGTH.pack(len(request)) + request)
+        link.shutdown(socket.SHUT_WR)
+        with link.makefile("rb") as answer:
+            assert FRAME.pack(ord("C"), 0) in answer.read()
+    assert node.changes == []
+
+
+def test_tools_work_without_the_service(tmp_path: Path, launchers: Path) -> None:
+    with running_node(tmp_path, is_served=False) as node:
+        assert node.run(launchers, UPDATE) == (0, b"", b"")
+        assert len(node.changes) == 1
+
+
+def test_tools_work_once_while_the_service_hangs(
+    tmp_path: Path, launchers: Path, alone: Path
+) -> None:
+    with running_node(tmp_path) as node:
+        node.environment["OCF_RESOURCE_INSTANCE"] = "A"
+        os.killpg(node.service, signal.SIGSTOP)
+        for programs in (PYTHON, launchers):
+            assert node.run(programs, UPDATE)[0] == 0
+            assert node.run(programs, "crm_attribute -n cluster-name -v other")[0] == 0
+            assert node.run(programs, "cibadmin -Q")[0] == 0
+        os.killpg(node.service, signal.SIGCONT)
+        node.run_in_worker(alone, "crm_node -n")  # The abandoned calls come before this one.
+        assert [each["do"] for each in node.changes] == ["set-attributes", "configure"] * 2
+
+
+def test_change_is_not_repeated_when_the_worker_dies(tmp_path: Path, alone: Path) -> None:
+    with running_node(tmp_path) as node:
+        process = node.start_change(alone)
+        os.killpg(node.service, signal.SIGKILL)
+        status, _, err = finish(process)
+        assert status == 102
+        assert b"whether it took effect is unknown" in err
+
+
+def test_change_finishes_when_the_service_is_stopped(tmp_path: Path, alone: Path) -> None:
+    with running_node(tmp_path) as node:
+        process = node.start_change(alone)
+        os.killpg(node.service, signal.SIGTERM)
+        node.go.set()
+        assert finish(process) == (0, b"", b"")
+
+
+def test_installation_links_the_launchers(launchers: Path) -> None:
+    assert {each.name for each in launchers.iterdir() if is_our_program(each)} == QUICK_PROGRAMS
+    assert not is_our_program(Path("/bin/sh"))
+
+
+def test_two_builds_give_the_same_launchers(tmp_path: Path) -> None:
+    first = (copy_with_launchers(tmp_path / "prefix") / "pcs").read_bytes()
+    shutil.rmtree(tmp_path / "prefix")
+    assert (copy_with_launchers(tmp_path / "prefix") / "pcs").read_bytes() == first
+
+
+@pytest.mark.parametrize("compiler", ["no-such-compiler", "false"])
+def test_python_programs_stay_without_a_working_compiler(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compiler: str
+) -> None:
+    monkeypatch.setenv("CC", compiler)
+    with pytest.raises(LauncherError):
+        copy_with_launchers(tmp_path)
+    assert [each.name for each in tmp_path.iterdir()] == ["bin"]
+    assert (tmp_path / "bin/pcs").read_bytes() == (PYTHON / "pcs").read_bytes()

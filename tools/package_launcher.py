@@ -1,0 +1,71 @@
+"""Put the compiled launcher (`launcher.c`) in front of the programs that are called most often."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
+
+SOURCE = Path(__file__).with_name("launcher.c")
+SCRIPTS = "libexec"
+"""The folder beside `bin` that gets the Python programs."""
+FLAGS = (
+    "-std=gnu11", "-Os", "-s", "-Wall", "-Wextra", "-fPIE", "-pie", "-fstack-protector-strong",
+    "-Wl,-z,relro,-z,now,--build-id=none",
+)  # fmt: skip
+GLIBC_MINOR_MAX = 34
+"""RHEL 9 has glibc 2.34, the oldest of the supported systems."""
+
+
+class LauncherError(Exception):
+    """No launcher can be made on this machine."""
+
+
+def add_launchers(prefix: Path, installed_prefix: Path) -> None:
+    """Move the Python programs from `prefix`/bin to `prefix`/libexec, and put launchers there.
+
+    `installed_prefix` is where `prefix` will be when they run. Raises LauncherError, and then has
+    changed nothing.
+    """
+    scripts = installed_prefix / SCRIPTS
+    launchers = {name: _compile(name, scripts / name, prefix) for name in sorted(QUICK_PROGRAMS)}
+    (prefix / SCRIPTS).mkdir()
+    for name, content in launchers.items():
+        program = prefix / "bin" / name
+        program.rename(prefix / SCRIPTS / name)
+        program.write_bytes(content)
+        program.chmod(0o755)
+
+
+def copy_with_launchers(prefix: Path) -> Path:
+    """Return a new folder with this environment's programs, as a package has them.
+
+    Raises LauncherError.
+    """
+    (prefix / "bin").mkdir(parents=True)
+    for name in QUICK_PROGRAMS:
+        shutil.copy(Path(sys.executable).with_name(name), prefix / "bin")
+    add_launchers(prefix, prefix)
+    return prefix / "bin"
+
+
+def _compile(name: str, script: Path, folder: Path) -> bytes:
+    compiler = shutil.which(os.environ.get("CC", "cc"))
+    if compiler is None:
+        raise LauncherError("there is no C compiler")
+    output = folder / "launcher"
+    defined = (f'-DNAME="{name}"', f'-DSCRIPT="{script}"', f'-DPROTOCOL="{LAUNCHER_PROTOCOL}"')
+    # The source comes on standard input, so that the checkout's path cannot get into the result.
+    words = (compiler, *FLAGS, *defined, "-o", str(output), "-x", "c", "-")
+    done = subprocess.run(words, input=SOURCE.read_bytes(), capture_output=True, check=False)
+    if done.returncode != 0:
+        raise LauncherError(f"{compiler} failed: {done.stderr.decode(errors='replace').strip()}")
+    content = output.read_bytes()
+    output.unlink()
+    minors = [int(minor) for minor in re.findall(rb"GLIBC_2\.(\d+)", content)]
+    if not minors or max(minors) > GLIBC_MINOR_MAX:
+        raise LauncherError(f"the launcher would not run with glibc 2.{GLIBC_MINOR_MAX}")
+    return content
