@@ -12,13 +12,19 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 
+ON_TERMINAL = "<tty"
+"""Among the words, this makes the program's input a terminal."""
+
 Cell = tuple[float, float]
 """CPU and wall, in milliseconds."""
 
 
-def once(words: Sequence[str], environment: Mapping[str, str] | None = None) -> Cell:
-    """Run a program once, its outputs thrown away."""
-    nowhere = [(os.POSIX_SPAWN_OPEN, number, os.devnull, os.O_RDWR, 0) for number in (0, 1, 2)]
+def once(
+    words: Sequence[str], environment: Mapping[str, str] | None = None, source: str = os.devnull
+) -> Cell:
+    """Run a program once, with `source` as its input and its outputs thrown away."""
+    paths = enumerate((source, os.devnull, os.devnull))
+    nowhere = [(os.POSIX_SPAWN_OPEN, number, path, os.O_RDWR, 0) for number, path in paths]
     begin = time.perf_counter()
     pid = os.posix_spawnp(words[0], words, environment or os.environ, file_actions=nowhere)
     _, _, used = os.wait4(pid, 0)
@@ -35,5 +41,7 @@ def least(cells: Sequence[Cell]) -> Cell:
 
 if __name__ == "__main__":
     empty = (sys.executable, "-c", "pass")
-    turns = [(once(sys.argv[2:]), once(empty)) for _ in range(int(sys.argv[1]))]
-    print(*least([program for program, _ in turns]), least([python for _, python in turns])[1])
+    program = [word for word in sys.argv[2:] if word != ON_TERMINAL]
+    given = os.ttyname(os.openpty()[1]) if ON_TERMINAL in sys.argv else os.devnull
+    turns = [(once(program, source=given), once(empty)) for _ in range(int(sys.argv[1]))]
+    print(*least([cell for cell, _ in turns]), least([python for _, python in turns])[1])

@@ -1,22 +1,26 @@
 """The command line beside the real pcs and Pacemaker's tools: how long a call takes.
 
-    ./dev bench cli [--runs N] [--without-live]
+    ./dev bench cli [--runs N] [--without-live] [--without-files] [--no-record]
 
-On files: `pcs -f` and each low-level tool, ours and the installed one in turn, in one run. Live, in
-a node with a real systemd and 200 resources: `pcs status` and the tools that agents call, ours
-alone, above what an empty Python takes. Each cell is the shortest of N runs, in milliseconds: CPU
-(user and system) and wall; what else runs on the machine can only add to it. The rows go to
-bench/results/cli.json and into their own section of bench/RESULTS.md.
+On files: `pcs -f` and each low-level tool, ours and the installed one in turn, in one run. Live: a
+node with Paceline and one with Pacemaker, each with a real systemd, in turn. Ours runs as in the
+packages, with the launcher, and also without it. Each cell is the shortest of N runs, in
+milliseconds: CPU (user and system) and wall; what else runs on the machine can only add to it. The
+servers' CPU is what all services of the node used per call. The rows go to bench/results/cli.json
+and into their own section of bench/RESULTS.md.
 """
 
 import argparse
 import json
 import os
+import shlex
 import sys
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 import best_of
 import msgspec
@@ -25,14 +29,19 @@ from origin import Origin, made_by, origin_now
 
 from paceline.lab.systemd_node import SystemdNode, why_not
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
+
+from package_launcher import LauncherError, copy_with_launchers
+
 HERE = Path(__file__).resolve().parent
 OURS = Path(sys.executable).parent
 THEIRS = Path("/usr/sbin")
 HEADING = "## The command line"
 RESOURCES = 200
+LIVE_RESOURCES = (10, RESOURCES)
 RUNS_DEFAULT = 7
-ROUNDS = 4
-"""How often all live calls are gone through: machines are slow for seconds at a time."""
+ROUNDS = 2
+"""How often the sides of a live call take turns: machines are slow for seconds at a time."""
 COROSYNC_CONF = """totem {
     version: 2
     cluster_name: bench
@@ -73,6 +82,7 @@ FILE_CALLS = (
 )
 LIVE_CALLS = (
     "pcs status",
+    "pcs status <tty",
     "pcs resource status",
     "crm_mon -1",
     "crm_mon -1 --output-as=xml",
@@ -103,6 +113,19 @@ class Call(msgspec.Struct, frozen=True):
     peer_wall_ms: float = 0.0
     python_ms: float = 0.0
     """What an empty Python takes in the same place (wall)."""
+    server_ms: float = 0.0
+    peer_server_ms: float = 0.0
+    plain_wall_ms: float = 0.0
+    """Without the launcher."""
+
+
+class Times(NamedTuple):
+    """One side of a live call, in milliseconds."""
+
+    cpu: float
+    wall: float
+    python: float
+    server: float
 
 
 def main(words: list[str]) -> int:
@@ -110,11 +133,14 @@ def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="./dev bench cli", description=__doc__.split("\n")[0])
     parser.add_argument("--runs", type=int, default=RUNS_DEFAULT)
     parser.add_argument("--without-live", action="store_true")
+    parser.add_argument("--without-files", action="store_true")
+    parser.add_argument("--no-record", action="store_true")
     given = parser.parse_args(words)
-    calls = measure_files(given.runs)
+    calls = [] if given.without_files else measure_files(given.runs)
     if not given.without_live:
         calls += measure_live(given.runs)
-    record(calls, origin_now("bench", "cli", *words))
+    if not given.no_record:
+        record(calls, origin_now("bench", "cli", *words))
     return 0
 
 
@@ -156,58 +182,114 @@ def measure_files(runs: int) -> list[Call]:
 
 
 def measure_live(runs: int) -> list[Call]:
-    """Measure ours against a daemon with many resources, from within its node.
+    """Measure both products against a running cluster of one node, from within that node.
 
-    The node has a real systemd: `pcs status` asks it for the services, and a lab's own stand-in
+    The nodes have a real systemd: `pcs status` asks it for the services, and a lab's own stand-in
     takes five times as long to answer.
     """
     if reason := why_not():
         print(f"Nothing live is measured: {reason}.")
         return []
-    with SystemdNode(Path(tempfile.mkdtemp(prefix="bench-cli-"))) as node:
-        begin_cluster(node)
-        rounds = [live_round(node, runs) for _ in range(ROUNDS)]
-    found = []
-    for words, times in zip(LIVE_CALLS, zip(*rounds, strict=True), strict=True):
-        cpu, wall, python = map(min, zip(*times, strict=True))
-        found.append(Call(words=words, where="live", cpu_ms=cpu, wall_ms=wall, python_ms=python))
-        print(row(found[-1]), flush=True)
+    with ExitStack() as stack:
+        # The nodes see this machine's /var, but not its /tmp if that is a file system of its own.
+        folder = stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp"))
+        try:
+            packaged = copy_with_launchers(Path(folder))
+        except LauncherError as error:
+            raise SystemExit(f"The launcher cannot be built: {error}") from error
+        ours = stack.enter_context(new_node("sdnode"))
+        begin_cluster(ours)
+        sides = [(ours, packaged), (ours, OURS)]
+        if (THEIRS / "pacemakerd").exists() and (THEIRS / "pcs").exists():
+            sides.append((stack.enter_context(new_node("worker1")), THEIRS))
+            begin_pacemaker(sides[-1][0])
+        found = []
+        for count in LIVE_RESOURCES:
+            for node, programs in sides[1:]:
+                configure(node, programs, count)
+            for words in LIVE_CALLS:
+                found.append(measure_call(sides, words, runs, where=f"live, {count}"))
+                print(row(found[-1]), flush=True)
     return found
 
 
-def live_round(node: SystemdNode, runs: int) -> list[tuple[float, ...]]:
-    """Return CPU, wall, and an empty Python's wall, of each live call."""
-    line = f"{sys.executable} /root/best_of.py {runs}"
-    return [tuple(map(float, run_checked(node, f"{line} {words}").split())) for words in LIVE_CALLS]
+def measure_call(
+    sides: Sequence[tuple[SystemdNode, Path]], words: str, runs: int, *, where: str
+) -> Call:
+    """Measure one call with the launcher, without it, and with Pacemaker if that is a side."""
+    rounds = [[live_times(*side, words, runs) for side in sides] for _ in range(ROUNDS)]
+    ours, plain, *others = (
+        Times(*map(min, zip(*times, strict=True))) for times in zip(*rounds, strict=True)
+    )
+    peer = others[0] if others else Times(0.0, 0.0, 0.0, 0.0)
+    return Call(
+        words=words, where=where, cpu_ms=ours.cpu, wall_ms=ours.wall, server_ms=ours.server,
+        peer_cpu_ms=peer.cpu, peer_wall_ms=peer.wall, peer_server_ms=peer.server,
+        python_ms=ours.python, plain_wall_ms=plain.wall,
+    )  # fmt: skip
+
+
+def live_times(node: SystemdNode, programs: Path, words: str, runs: int) -> Times:
+    """Run a call once to see that it works, and then `runs` times.
+
+    What `node.run` starts is outside the node's cgroup, so that counts the servers alone.
+    """
+    name, *rest = words.split()
+    call = [str((programs if (programs / name).exists() else OURS) / name), *rest]
+    check = shlex.join(word for word in call if word != best_of.ON_TERMINAL)
+    used = "sed -n 's/^usage_usec //p' /sys/fs/cgroup/cpu.stat"
+    timed = f"{sys.executable} /root/best_of.py {runs} {shlex.join(call)}"
+    said = run_checked(node, f"{check} >/dev/null && {used} && {timed} && {used}", programs)
+    before_us, cpu, wall, python, after_us = map(float, said.split())
+    return Times(cpu, wall, python, server=(after_us - before_us) / 1000 / runs)
+
+
+def new_node(name: str) -> SystemdNode:
+    """Return a node that is not booted yet."""
+    return SystemdNode(Path(tempfile.mkdtemp(prefix="bench-cli-")), name)
 
 
 def begin_cluster(node: SystemdNode) -> None:
-    """Install Paceline, make a cluster of this one node, and let all resources start."""
+    """Install Paceline, and make a cluster of this one node."""
     run_checked(node, f"{OURS}/paceline install")
     run_checked(node, "systemctl enable --now paceline-api.service")
     run_checked(node, "echo hacluster:secret | chpasswd")
     run_checked(node, f"{OURS}/pcs host auth {node.name} -u hacluster -p secret")
     run_checked(node, f"{OURS}/pcs cluster setup bench {node.name} --start --wait")
-    text = document(live_node=node.name)
-    program = Path(best_of.__file__).read_text(encoding="utf-8")
-    for name, content in (("resources.xml", text), ("best_of.py", program)):
-        run_checked(node, f"cat > /root/{name} <<'END'\n{content}\nEND")
-    run_checked(node, f"{OURS}/cibadmin -R -o configuration -x /root/resources.xml")
-    run_checked(node, f"{OURS}/crm_resource --wait --timeout 100s")
 
 
-def run_checked(node: SystemdNode, line: str) -> str:
-    """Run a line in the node, ours before other programs; return what it prints."""
-    done = node.run(f"PATH={OURS}:$PATH; {line}")
+def begin_pacemaker(node: SystemdNode) -> None:
+    """Start the installed Pacemaker as a cluster of this one node."""
+    write_file(node, "/etc/corosync/corosync.conf", COROSYNC_CONF.replace("n1", node.name))
+    run_checked(node, "rm -f /var/lib/pacemaker/cib/*; systemctl start corosync pacemaker", THEIRS)
+    run_checked(node, f"until crmadmin -D -t 1s | grep -q {node.name}; do sleep 1; done", THEIRS)
+
+
+def configure(node: SystemdNode, programs: Path, count: int) -> None:
+    """Give the node's cluster `count` resources, and let them start."""
+    write_file(node, "/root/resources.xml", document(live_node=node.name, count=count))
+    write_file(node, "/root/best_of.py", Path(best_of.__file__).read_text(encoding="utf-8"))
+    run_checked(node, "cibadmin -R -o configuration -x /root/resources.xml", programs)
+    run_checked(node, "crm_resource --wait --timeout 100s", programs)
+
+
+def write_file(node: SystemdNode, path: str, text: str) -> None:
+    """Write a file in the node."""
+    run_checked(node, f"cat > {path} <<'END'\n{text}\nEND")
+
+
+def run_checked(node: SystemdNode, line: str, programs: Path = OURS) -> str:
+    """Run a line in the node, with `programs` first in PATH; return what it prints."""
+    done = node.run(f"PATH={programs}:$PATH; {line}")
     if done.returncode != 0:
         raise SystemExit(f"{line.partition(chr(10))[0]}: {done.stdout}{done.stderr}")
     return done.stdout
 
 
-def document(live_node: str = "") -> str:
+def document(live_node: str = "", count: int = RESOURCES) -> str:
     """Return a configuration with many resources, with their status unless it is for a node."""
     primitives, reported = [], []
-    for number in range(RESOURCES):
+    for number in range(count):
         primitives.append(
             f'<primitive id="r{number}" class="ocf" provider="pacemaker" type="Dummy">'
             f'<meta_attributes id="r{number}-m"><nvpair id="r{number}-m-t" '
@@ -264,22 +346,22 @@ def best(
 
 def row(call: Call) -> str:
     """Return a line of the table."""
-    ratio = f"{call.wall_ms / call.peer_wall_ms:.2f}" if call.peer_wall_ms else "-"
-    above = call.wall_ms - call.python_ms
-    peer = f"{call.peer_wall_ms:.0f}" if call.peer_wall_ms else "-"
-    return (
-        f"| `{call.words}` | {call.where} | {call.cpu_ms:.0f} | {call.wall_ms:.0f} | {above:.0f} "
-        f"| {peer} | {ratio} |"
-    )
+    ours = (call.cpu_ms, call.server_ms, call.wall_ms, call.plain_wall_ms)
+    times = (*ours, call.peer_cpu_ms, call.peer_server_ms, call.peer_wall_ms)
+    cells = [f"{ms:.{1 if ms < 10 else 0}f}" if ms else "-" for ms in times]
+    cpu, peer_cpu = call.cpu_ms + call.server_ms, call.peer_cpu_ms + call.peer_server_ms
+    for own, peer in ((cpu, peer_cpu), (call.wall_ms, call.peer_wall_ms)):
+        cells.append(f"{own / peer:.2f}" if peer else "-")
+    return f"| `{call.words}` | {call.where} | {' | '.join(cells)} |"
 
 
 def record(calls: Sequence[Call], origin: Origin) -> None:
     """Keep the rows; what was not measured now stays."""
     path = HERE / "results" / "cli.json"
-    measured = {each.where for each in calls}
+    measured = {each.where.partition(",")[0] for each in calls}
     known = json.loads(path.read_text(encoding="utf-8"))["calls"] if path.exists() else []
     rows = [{**msgspec.to_builtins(each), **msgspec.to_builtins(origin)} for each in calls]
-    rows += [each for each in known if each["where"] not in measured]
+    rows += [each for each in known if each["where"].partition(",")[0] not in measured]
     path.write_text(json.dumps({"calls": rows}, indent=1) + "\n", encoding="utf-8")
 
 
@@ -293,13 +375,15 @@ def section() -> str:
     lines = [
         HEADING,
         "",
-        f"Milliseconds with {RESOURCES} resources, the best of several runs, on a CIB file or a",
-        "live cluster. *Above Python* is the elapsed time without the start of an empty Python.",
-        "*Ratio* is Paceline's elapsed time divided by that of pcs or Pacemaker's tool, so below 1",
-        "Paceline is faster.",
+        f"Milliseconds, the best of several runs, on a CIB file with {RESOURCES} resources or on a",
+        "live cluster with the given number. Live calls use the packages' launcher and follow each",
+        "other, so they find a worker running; the first call after 30 s of rest also has to start",
+        "one. *Servers* is the CPU time of all the node's services per call. The ratios divide",
+        "Paceline's time by that of pcs or Pacemaker's tool, so below 1 Paceline is faster.",
         "",
-        "| command | on | CPU | elapsed | above Python | pcs or Pacemaker, elapsed | ratio |",
-        "| --- | --- | --- | --- | --- | --- | --- |",
+        "| command | on | client CPU | servers | elapsed | elapsed without launcher "
+        "| peer: client CPU | peer: servers | peer: elapsed | ratio, all CPU | ratio, elapsed |",
+        "|" + " --- |" * 11,
         *(row(each) for each in calls),
         "",
         *made_by((each["where"], msgspec.convert(each, Origin).sentence) for each in rows),
