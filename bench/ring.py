@@ -20,7 +20,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import asdict
 from origin import Origin, origin_now
-from scale import MEMORY, SOURCE, idle, internal, number, wait_idle, write_times
+from scale import SOURCE, idle, internal, number, wait_idle, write_times
 
 from paceline.lab import Lab
 from paceline.lab.cluster import set_up
@@ -116,7 +116,7 @@ def measure(nodes: int, seconds: float, clients: int) -> Found:
         entries = int(internal(first, "position")) - position
         wait_idle(first)
         writes = write_times(first)
-        cpu, packets = idle(first)
+        rest = idle(lab)
         return Found(
             nodes=nodes,
             clients=clients,
@@ -128,9 +128,9 @@ def measure(nodes: int, seconds: float, clients: int) -> Found:
             write_p99_ms=statistics.quantiles(writes, n=100)[98],
             stall_ms=max(int(internal(node, "loop-longest-stall-ms")) for node in lab.nodes),
             work_ms=max(int(internal(node, "loop-longest-work-ms")) for node in lab.nodes),
-            idle_cpu_percent=cpu,
-            idle_packets=packets,
-            memory_mib=statistics.mean(number(node, MEMORY) for node in lab.nodes) / 1024,
+            idle_cpu_percent=rest.cpu_percent,
+            idle_packets=rest.packets,
+            memory_mib=rest.pss_mib,
             pcsd_mib=pcsd_memory(first),
         )
     finally:

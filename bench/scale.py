@@ -19,16 +19,16 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 import peer
 from msgspec.structs import asdict
 from origin import Origin, made_by, origin_now
 from standstill import Turn, felt_percent, longest_apart, look_out, now
+from usage import DAEMON, NodeUsage
 
-from paceline.adapters.process.diagnosis import find_process
 from paceline.lab import Lab
-from paceline.lab.chassis import processes_in
 from paceline.lab.cluster import run_in_real_time, set_up
 from paceline.lab.lab import Member
 from paceline.lab.layout import OCF_AGENTS
@@ -44,14 +44,9 @@ AGENT = OCF_AGENTS / "pacemaker" / "Dummy"
 LIMIT_SECONDS = 1800.0
 """Pacemaker has needed 870 s to start 1000 resources."""
 POLL_SECONDS = 0.1
-IDLE_SECONDS = 20.0
+MONITOR_SECONDS = 60
+"""Also how long an idle node is measured, so that each monitor counts once."""
 WRITES = 40
-# Paceline's own processes of a node, without the lab's and without Corosync.
-OWN = "pgrep -f 'paceline-daemon|paceline-api|paceline.adapters|paceline.api'"
-MEMORY = (
-    f"cat $({OWN} | sed 's#.*#/proc/&/smaps_rollup#') | awk '/^Pss:/ {{s += $2}} END {{print s}}'"
-)
-PROCESSOR = f"cat $({OWN} | sed 's#.*#/proc/&/stat#') | awk '{{s += $14 + $15}} END {{print s}}'"
 PACKETS = "awk '/ens33|ens37/ {s += $3 + $11} END {print s}' /proc/net/dev"
 WRITE = """
 import sys, time
@@ -83,6 +78,7 @@ class Cell(Origin, frozen=True, kw_only=True):
     failed_over: float
     moved: int
     memory_mib: float = 0.0
+    private_mib: float = 0.0
     stall_ms: int = 0
     """Of the turns that felt no standstill of the machine; `all_stall_ms`: of all."""
     all_stall_ms: int = 0
@@ -92,6 +88,7 @@ class Cell(Origin, frozen=True, kw_only=True):
     write_median_ms: float = 0.0
     write_p99_ms: float = 0.0
     idle_cpu_percent: float = 0.0
+    idle_agents_percent: float = 0.0
     idle_packets: float = 0.0
     peer_started: float = 0.0
     peer_failed_over: float = 0.0
@@ -99,6 +96,16 @@ class Cell(Origin, frozen=True, kw_only=True):
     peer_memory_mib: float = 0.0
     peer_made_by: str = ""
     """The origin of the peer's figures; nothing where they are of the same run."""
+
+
+class Idle(NamedTuple):
+    """The mean of the nodes of an idle cluster. Percentages are of one processor."""
+
+    cpu_percent: float
+    agents_percent: float
+    packets: float
+    pss_mib: float
+    private_mib: float
 
 
 def main(words: list[str]) -> int:
@@ -158,8 +165,7 @@ def measure_lab(count: int, nodes: int) -> tuple[Cell, list[list[Turn]]]:
         started = start_dummies(lab, count)
         wait_idle(first)
         writes = write_times(first)
-        cpu, packets = idle(first)
-        memory = statistics.mean(number(node, MEMORY) for node in lab.nodes) / 1024
+        rest = idle(lab)
         turns = [longest_turns(node) for node in lab.nodes]
         moved, failed_over = fail_over(lab, first.name, count)  # It is the coordinator.
         turns += [longest_turns(node) for node in lab.nodes[1:]]
@@ -171,12 +177,14 @@ def measure_lab(count: int, nodes: int) -> tuple[Cell, list[list[Turn]]]:
         started=started,
         failed_over=failed_over,
         moved=moved,
-        memory_mib=memory,
+        memory_mib=rest.pss_mib,
+        private_mib=rest.private_mib,
         work_ms=round(max(turn.worked for each in turns for turn in each) * 1000),
         write_median_ms=statistics.median(writes),
         write_p99_ms=statistics.quantiles(writes, n=100)[98],
-        idle_cpu_percent=cpu,
-        idle_packets=packets,
+        idle_cpu_percent=rest.cpu_percent,
+        idle_agents_percent=rest.agents_percent,
+        idle_packets=rest.packets,
     )
     return cell, turns
 
@@ -205,19 +213,15 @@ def dummies(count: int) -> str:
     """Return the resources' section."""
     return "<resources>" + "".join(
         f'<primitive id="s{i:04d}" class="ocf" provider="pacemaker" type="Dummy"><operations>'
-        f'<op id="s{i:04d}-m" name="monitor" interval="60s" timeout="20s"/></operations>'
-        "</primitive>"
+        f'<op id="s{i:04d}-m" name="monitor" interval="{MONITOR_SECONDS}s" timeout="20s"/>'
+        "</operations></primitive>"
         for i in range(count)
     ) + "</resources>"  # fmt: skip
 
 
 def run_folder(node: Member) -> Path:
     """Return a node's /run as seen from here: a command there would disturb the nodes."""
-    namespace = node.shell("readlink /proc/self/ns/pid").check().out.strip()
-    # The lowest number is not always the oldest: they begin anew somewhere.
-    found = filter(None, map(find_process, processes_in(namespace)))
-    oldest = min(found, key=lambda facts: facts.start_time)
-    return Path(f"/proc/{oldest.pid}/root/run")
+    return NodeUsage(node).root / "run"
 
 
 def running(folder: Path) -> int:
@@ -252,15 +256,33 @@ def write_times(node: Member) -> list[float]:
     return [float(line) for line in done.check().out.split()]
 
 
-def idle(node: Member) -> tuple[float, float]:
-    """Return a node's idle percent of one processor (Paceline's), and its packets a second."""
-    wait_idle(node)
-    before = number(node, PROCESSOR), number(node, PACKETS)
-    time.sleep(IDLE_SECONDS)
-    after = number(node, PROCESSOR), number(node, PACKETS)
-    ticks = os.sysconf("SC_CLK_TCK")
-    cpu = (after[0] - before[0]) / ticks / IDLE_SECONDS * 100
-    return cpu, (after[1] - before[1]) / IDLE_SECONDS
+def idle(lab: Lab) -> Idle:
+    """Leave the cluster alone for a whole monitor interval, and return what it used."""
+    wait_idle(lab.nodes[0])
+    # After its first run, no monitor is due for half an interval. That time would look too cheap.
+    time.sleep(MONITOR_SECONDS / 2)
+    usages = [NodeUsage(node) for node in lab.nodes]
+
+    def counters() -> tuple[float, float, float]:
+        processes = [each for usage in usages for each in usage.processes()]
+        own_s = sum(each.cpu_s + each.children_cpu_s for each in processes)
+        agents_s = sum(each.children_cpu_s for each in processes if each.part == DAEMON)
+        return own_s - agents_s, agents_s, sum(number(node, PACKETS) for node in lab.nodes)
+
+    before, began = counters(), time.monotonic()
+    time.sleep(MONITOR_SECONDS)
+    node_seconds = (time.monotonic() - began) * len(usages)
+    own, agents, packets = (
+        (after - first) / node_seconds for first, after in zip(before, counters(), strict=True)
+    )
+    processes = [each for usage in usages for each in usage.processes()]
+    return Idle(
+        cpu_percent=own * 100,
+        agents_percent=agents * 100,
+        packets=packets,
+        pss_mib=sum(each.pss_mib for each in processes) / len(usages),
+        private_mib=sum(each.private_mib for each in processes) / len(usages),
+    )
 
 
 def internal(node: Member, wanted: str) -> str:
@@ -359,12 +381,16 @@ def section() -> str:
         "  the run that pauses affected, and the longest iteration including them. Where they were",
         "  measured, the column before leaves those iterations out.",
         "- *Memory* per node, without Corosync. Paceline's includes the API service; Pacemaker's",
-        "  does not include pcsd.",
+        "  does not include pcsd. The nodes share their libraries, which lowers these figures.",
+        "  *Private* is Paceline's anonymous memory, which does not depend on that.",
+        "- *Idle*: the share of one processor that a node uses over a whole monitor interval, with",
+        "  no alert, end-to-end check or browser. The first figure is for all of Paceline's",
+        "  processes, the second for the agents that they start. Corosync is in neither.",
         "",
         "| resources x nodes | start all, s | failover, s | resources moved"
         " | change, median / p99, ms | longest iteration (CPU time), ms | host pauses"
-        " | idle: CPU %, packets/s | memory, MiB |",
-        "| --- | --- | --- | --- | --- | --- | --- | --- | --- |",
+        " | idle CPU %: Paceline + agents | idle packets/s | memory, MiB | private, MiB |",
+        "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |",
         *map(row, found),
         "",
         *made_by(
@@ -380,13 +406,15 @@ def section() -> str:
 def row(cell: Cell) -> str:
     """Return a cell's line of the table."""
     peer_memory = f" / {cell.peer_memory_mib:.0f}" if cell.peer_memory_mib else ""
+    idle_cpu = f"{cell.idle_cpu_percent:.2f} + {cell.idle_agents_percent:.2f}"
+    private = f"{cell.private_mib:.0f}" if cell.private_mib else "-"
     return (
         f"| {cell.count} x {cell.nodes} | {beside(cell.started, cell.peer_started)}"
         f" | {beside(cell.failed_over, cell.peer_failed_over)} | {cell.moved}"
         f" | {cell.write_median_ms:.0f} / {cell.write_p99_ms:.0f}"
         f" | {cell.stall_ms} ({cell.work_ms}) | {standstills(cell)}"
-        f" | {cell.idle_cpu_percent:.1f}, {cell.idle_packets:.0f}"
-        f" | **{cell.memory_mib:.0f}**{peer_memory} |"
+        f" | {idle_cpu if cell.idle_cpu_percent else '-'} | {cell.idle_packets:.0f}"
+        f" | **{cell.memory_mib:.0f}**{peer_memory} | {private} |"
     )
 
 
