@@ -16,6 +16,7 @@
     ./dev bench crowd                    calls while others want all of a node
     ./dev bench monitoring               what 100 health checks a second cost a node
     ./dev bench web                      the web UI with 500 resources, and ten browsers
+    ./dev bench soak                     memory, descriptors and disk over two busy hours
     ./dev bench false_alarms             hours under load and loss, with each step of timers
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
@@ -55,6 +56,7 @@ PROGRAMS = (
     "monitoring",
     "history",
     "web",
+    "soak",
     "false_alarms",
 )
 """Benchmarks of their own, each with its own words."""

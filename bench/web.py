@@ -78,7 +78,7 @@ def main(words: list[str]) -> int:
     with Lab(f"web-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
         _fill(lab)
         url = doors.urls["worker1"]
-        with _browser(url, "hacluster") as browser:
+        with open_browser(url, "hacluster") as browser:
             first_view = [_first_view_ms(lab, browser, url, run) for run in range(given.pairs)]
             browser.go("#resources")
             browser.sees("#results")
@@ -129,7 +129,7 @@ def _settle(lab: Lab) -> None:
 
 
 @contextmanager
-def _browser(url: str, user: str, *, is_elsewhere: bool = False) -> Iterator[Browser]:
+def open_browser(url: str, user: str, *, is_elsewhere: bool = False) -> Iterator[Browser]:
     """Sign in. A browser that stands for another machine gets only idle processor time."""
     sys.path.append(str(HERE.parent / "tests" / "lab"))
     module = import_module("browser")
@@ -162,7 +162,7 @@ def _failovers_ms(lab: Lab, url: str, pairs: int) -> tuple[list[int], list[int]]
         for is_watched in (number % 2 == 1, number % 2 == 0):
             with ExitStack() as browsers:
                 for at, user in enumerate(USERS if is_watched else ()):
-                    browser = browsers.enter_context(_browser(url, user, is_elsewhere=True))
+                    browser = browsers.enter_context(open_browser(url, user, is_elsewhere=True))
                     browser.go(VIEWS[at % len(VIEWS)])
                 _settle(lab)
                 times[is_watched].append(_failover_ms(lab))

@@ -37,6 +37,7 @@ def report(folder: Path = HERE) -> str:
     import scale
     import simulation
     import small_files
+    import soak
     import web
 
     import cli
@@ -60,6 +61,7 @@ def report(folder: Path = HERE) -> str:
                 foresee,
                 cli,
                 web,
+                soak,
                 agreement,
             )
         ),
