@@ -10,6 +10,7 @@ from executor_site import OperationMaker, Site
 from stuck_disk import StuckDisk
 
 from paceline.adapters.executor.lanes import Turn
+from paceline.adapters.executor.recurring import Recurring
 from paceline.adapters.process.diagnosis import find_process
 from paceline.model.identifiers import NodeName, OperationId, ResourceId
 from paceline.model.operation import FenceOperation, OperationResult
@@ -266,6 +267,26 @@ def test_what_a_cancelled_monitor_finds_is_not_told(
         assert executor.internals()["recurring-operations"] == "0"
         await executor.close(wait_ms_max=10_000)
         assert len(site.events) == 1
+
+    asyncio.run(play())
+
+
+def test_a_cancelled_monitor_is_freed_before_it_would_be_due(
+    site: Site, make_operation: OperationMaker
+) -> None:
+    site.agent("agent", "exit 0")
+
+    def kept() -> int:
+        gc.collect()
+        return sum(isinstance(each, Recurring) for each in gc.get_objects())
+
+    async def play() -> None:
+        executor, before = site.executor(), kept()
+        executor.execute(make_operation("monitor", interval_ms=86_400_000))
+        await site.wait_for(1)
+        assert kept() == before + 1
+        executor.cancel_recurring(ResourceId("R"), "monitor", 86_400_000)
+        assert kept() == before
 
     asyncio.run(play())
 

@@ -88,7 +88,7 @@ class AgentExecutor:
             recurring = Recurring(operation)
             self.cancel_recurring(*recurring.key)
             self._recurring[recurring.key] = recurring
-            self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
+            recurring.timer = self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
         elif wait:
             self._loop.call_later(wait / 1000, self._ask_once, operation)
         else:
@@ -99,6 +99,8 @@ class AgentExecutor:
         recurring = self._recurring.pop((resource, task, interval_ms), None)
         if recurring is not None:
             recurring.is_cancelled = True
+            if recurring.timer is not None:  # It would keep the operation for a whole interval.
+                recurring.timer.cancel()
 
     def cancel_all_recurring(self) -> None:
         """End every recurring operation (a daemon that leaves)."""
@@ -199,7 +201,7 @@ class AgentExecutor:
                     changed_ms = recurring.last_rc_change_ms
                     self._say(operation, answer, began_ms, changed_ms, queue_ms)
                 wait = wait_ms(recurring.key, self._clock.now_ms())
-                self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
+                recurring.timer = self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
 
             self._runner.run(operation, ended)
 

@@ -1,6 +1,7 @@
 """Recurring operations: when each runs next, and which of its results say something new."""
 
 import zlib
+from asyncio import TimerHandle
 from dataclasses import dataclass
 
 from paceline.model.identifiers import ResourceId
@@ -21,6 +22,7 @@ class Recurring:
     last_rc_change_ms: int = 0
     last_output_crc: int | None = None
     is_cancelled: bool = False
+    timer: TimerHandle | None = None
 
     @property
     def key(self) -> RecurringKey:
