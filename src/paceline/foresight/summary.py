@@ -78,10 +78,11 @@ def _fencings(work: Work) -> Iterator[Change]:
 
 def _container_of_fenced(work: Work, node: Node) -> Resource | None:
     """Return the container whose stop is the fencing of a guest node, None where there is none."""
-    if not any(a.task == "guest-fenced" and a.node is node for a in work.actions):
-        return None
     connection = node.remote_resource
-    return connection.container if connection is not None else None
+    if connection is None or connection.container is None:
+        return None
+    is_fenced = any(a.task == "guest-fenced" and a.node is node for a in work.actions)
+    return connection.container if is_fenced else None
 
 
 def _of_resources(work: Work) -> Iterator[Change]:

@@ -443,6 +443,8 @@ class Resource(ResourceAsItIs):
 
     def walk(self) -> "list[Resource]":
         """Return it and everything below it."""
+        if not self.children:
+            return [self]
         return [self, *(each for child in self.children for each in child.walk())]
 
     def is_active(self) -> bool:
@@ -629,13 +631,23 @@ class Work:
         self.tickets: dict[str, tuple[bool, bool]] = {}
         self.narrowed: dict[Resource, list[Node]] = {}
         """The only nodes that can run a resource, where that saves work (`narrowing`)."""
-        self.score_log: dict[tuple[str, str], list[int]] = {}
+        self.choices: list[tuple[str, dict[str, int]]] = []
+        """For each choice of a node, also a tentative one: the resource and its scores then."""
         self.promotion_log: list[tuple[str, str, int]] = []
         self.reasons: Reasons | None = None
         self.is_blocked = False
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}
+
+    @property
+    def score_log(self) -> dict[tuple[str, str], list[int]]:
+        """The scores of all choices, by resource and node. It is built on each use."""
+        log: dict[tuple[str, str], list[int]] = {}
+        for rsc, scores in self.choices:
+            for node, score in scores.items():
+                log.setdefault((rsc, node), []).append(score)
+        return log
 
     def note(self, severity: str, code: str, message: str, rsc: str = "", node: str = "") -> None:
         """Report something about the configuration or the state."""

@@ -9,7 +9,7 @@ from paceline.scheduler.placement.colocation import (
     this_with,
     with_this,
 )
-from paceline.scheduler.placement.node_order import sort_nodes
+from paceline.scheduler.placement.node_order import find_best_node
 from paceline.scheduler.placement.utilization import consume, release
 from paceline.scheduler.state.remote import expect_connected
 from paceline.scheduler.work import Colocation, Node, Place, Resource, Role, Work
@@ -43,11 +43,10 @@ def log_scores(work: Work, rsc: Resource) -> None:
     """Keep the scores that the choice is made by, for whoever wants to see them."""
     if rsc.is_removed:
         return
-    for name, score in rsc.scores.items():
-        node = work.node_by_name[name]
-        work.score_log.setdefault((rsc.id, node.name), []).append(score)
-        if work.reasons is not None:
-            work.reasons.keep_table(rsc.id, node.name)
+    work.choices.append((rsc.id, dict(rsc.scores)))
+    if work.reasons is not None:
+        for name in rsc.scores:
+            work.reasons.keep_table(rsc.id, name)
 
 
 def _hear_partners(work: Work, rsc: Resource, place: Place) -> None:
@@ -104,13 +103,10 @@ def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:
     if rsc.is_remote_connection and rsc.partial_target is not None:
         # It is on its way there already, and all that runs behind it with it.
         prefer = rsc.partial_target
-    nodes = sort_nodes(work, rsc)
-    if not nodes:
+    best = find_best_node(work, rsc)
+    if best is None:
         return None
-    best = nodes[0]
     best_score = rsc.scores[best.name]
-    if best_score < 0 or not best.can_run():
-        return None
     if prefer is not None:
         score = rsc.scores.get(prefer.name, MINUS_INFINITY)
         if score >= best_score and score >= 0 and prefer.can_run():

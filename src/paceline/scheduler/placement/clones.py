@@ -167,17 +167,17 @@ def _place_instance(
     is_tentative: bool = False,
 ) -> Node | None:
     """Place one instance on a node that is not full, and count it there."""
-    for name in child.scores if child.kind is Kind.PRIMITIVE else _first(child).scores:
+    members = child.primitives()
+    for name in _first(child).scores:
         node = work.node_by_name[name]
-        if clone.scores.get(name) is None or (
-            node.can_run() and clone.clone_counts.get(name, 0) >= node_max
-        ):
-            for each in child.primitives():
+        can_run = node.can_run()
+        if name not in clone.scores or (can_run and clone.clone_counts.get(name, 0) >= node_max):
+            for each in members:
                 each.scores[name] = MINUS_INFINITY
                 work.explain_score(each, name, MINUS_INFINITY, "clone-node-max", clone.id)
-        elif (not node.can_run() and node.bundle is None) or clone.scores[name] < 0:
+        elif (not can_run and node.bundle is None) or clone.scores[name] < 0:
             code = "clone-banned" if clone.scores[name] < 0 else "node-unusable"
-            for each in child.primitives():
+            for each in members:
                 if name in each.scores:
                     each.scores[name] = MINUS_INFINITY
                     work.explain_score(each, name, MINUS_INFINITY, code, clone.id)

@@ -3,21 +3,21 @@
 from paceline.model.scores import MINUS_INFINITY
 from paceline.scheduler.work import Node, Resource, Work
 
+TieKey = tuple[int, bool, str]
 
-def node_key(work: Work, rsc: Resource, name: str) -> tuple[int, int, int, int, str]:
+
+def node_key(work: Work, rsc: Resource, name: str) -> tuple[int, TieKey]:
     """Return the key by which a resource's nodes are sorted, best first."""
     node = work.node_by_name[name]
     score = rsc.scores[name] if node.can_run() else MINUS_INFINITY
-    current = rsc.current_node
+    return -score, _tie_key(work, node, rsc.current_node)
+
+
+def _tie_key(work: Work, node: Node, current: Node | None) -> TieKey:
+    """Of nodes with equal scores prefer the least loaded, then the current one, then by name."""
     if work.options.placement == "minimal":
-        return (-score, 0, 0, 0, node.name)
-    return (
-        -score,
-        0,
-        node.assigned_count,
-        0 if node is current else 1,
-        node.name,
-    )
+        return 0, False, node.name
+    return node.assigned_count, node is not current, node.name
 
 
 def sort_nodes(work: Work, rsc: Resource) -> list[Node]:
@@ -38,6 +38,24 @@ def sort_nodes(work: Work, rsc: Resource) -> list[Node]:
     else:
         names = sorted(rsc.scores, key=lambda name: node_key(work, rsc, name))
     return [work.node_by_name[name] for name in names]
+
+
+def find_best_node(work: Work, rsc: Resource) -> Node | None:
+    """Return the first of `sort_nodes`, if the resource may run there."""
+    highest = 0
+    best: list[Node] = []
+    for name, score in rsc.scores.items():
+        if score >= highest and (node := work.node_by_name[name]).can_run():
+            if score > highest:
+                highest, best = score, []
+            best.append(node)
+    if not best:
+        return None
+    if work.options.placement == "balanced":
+        # Capacities of several kinds have no total order, so only the same sort finds the same.
+        return sort_nodes(work, rsc)[0]
+    current = rsc.current_node
+    return min(best, key=lambda node: _tie_key(work, node, current))
 
 
 def has_capacity_order(left: Node, right: Node) -> int:

@@ -161,8 +161,6 @@ class HistoryReader:
 
     def is_outdated(self, rsc: Resource, node: Node, entry: HistoryEntry) -> bool:
         """Say whether the failure was with parameters that have changed since, secret ones too."""
-        from paceline.scheduler.state.parameters import operation_parameters
-
         if "_last_failure_" not in entry.entry_id or not entry.digest or rsc.is_removed:
             return False
         if not rsc.is_managed:
@@ -171,6 +169,8 @@ class HistoryReader:
             return False
         if rsc.is_bundle_container:
             return False
+        from paceline.scheduler.state.parameters import operation_parameters
+
         parameters = operation_parameters(self._work, rsc, node, entry.task, entry.interval_ms)
         return digest_of(parameters) != entry.digest
 

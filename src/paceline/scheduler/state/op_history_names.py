@@ -64,16 +64,20 @@ class HistoryNames:
         free: Resource | None = None
         migrating = _migrating_groups(clone, node)
         for child in migrating or clone.children:
+            active_on = child.active_nodes()
+            is_here = node in active_on or child in migrating
+            if not is_here and (active_on or free is not None):
+                continue
             member = next((m for m in child.primitives() if m.agent_id == base), None)
             if member is None:
                 continue
             known = member.history.get(node.name)
             if node in member.running_on and known and known[0].resource != name:
                 return self._surplus(clone, base)
-            if child in migrating or any(node in m.running_on for m in child.primitives()):
+            if is_here:
                 return member
-            if (free is None and not child.is_active() and not child.is_removed) and (
-                all(not m.pending_node or m.pending_node is node for m in child.primitives())
+            if not child.is_removed and all(
+                not m.pending_node or m.pending_node is node for m in child.primitives()
             ):
                 free = member
         is_lost = not node.is_remote and (node.is_unclean or not node.is_online)

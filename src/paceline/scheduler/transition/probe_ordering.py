@@ -134,9 +134,10 @@ def _pass_on_probe(probe: Action) -> None:
                 tie(probe, after, Tie.ORDER | Tie.PROBE)
     for stop in _stops_before_in_group(rsc):
         tie(probe, stop, Tie.ORDER | Tie.PROBE)
+    is_instance = rsc.is_instance
     for then, kind in list(probe.before):
         # An instance elsewhere matters to followers of the whole clone only, which are done above.
-        is_elsewhere = rsc.is_instance and then.resource is not rsc and then.node is not probe.node
+        is_elsewhere = is_instance and then.resource is not rsc and then.node is not probe.node
         if then.task == "start" and kind & Tie.BLOCKS and not is_elsewhere:
             _pass_on(probe, then, seen)
 

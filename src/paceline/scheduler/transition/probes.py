@@ -133,25 +133,32 @@ def _probe_clone(work: Work, clone: Resource, nodes: list[Node]) -> None:
                 known_as_surplus.update(each.known_on)
     for siblings in members.values():
         wanted = [each for each in siblings if not each.is_removed] or siblings
+        nearest = _nearest_members(wanted)
         for node in nodes:
             if node.name in known_as_surplus:
                 # An instance beyond the clone's number was there: it is stopped, not asked for.
                 continue
             if not needs_probe(wanted[0], node, siblings):
                 continue
-            rsc = min(wanted, key=lambda each: _distance(each, node))
-            probe = probe_action(work, rsc, node)
+            probe = probe_action(work, nearest.get(node.name, wanted[0]), node)
             order_probe(work, probe, clone)
 
 
-def _distance(member: Resource, node: Node) -> int:
-    """Say how far the instance that a member belongs to is from a node: 0 if it runs there."""
-    instance = member if member.is_instance or member.parent is None else member.parent
-    if node in instance.active_nodes():
-        return 0
-    if member.assigned is node:
-        return 1
-    return 2 if any(node.name in each.known_on for each in instance.primitives()) else 3
+def _nearest_members(members: list[Resource]) -> dict[str, Resource]:
+    """Return by node the first member whose instance runs, else will run, else is known there."""
+    running: dict[str, Resource] = {}
+    assigned: dict[str, Resource] = {}
+    known: dict[str, Resource] = {}
+    for member in members:
+        instance = member if member.is_instance or member.parent is None else member.parent
+        for node in instance.active_nodes():
+            running.setdefault(node.name, member)
+        if member.assigned is not None:
+            assigned.setdefault(member.assigned.name, member)
+        for each in instance.primitives():
+            for name in each.known_on:
+                known.setdefault(name, member)
+    return known | assigned | running
 
 
 def _probe_replicas(work: Work, bundle: Resource) -> None:
@@ -204,17 +211,14 @@ def _is_same_member(one: Resource, other: Resource) -> bool:
 
 def order_probe(work: Work, probe: Action, rsc: Resource) -> None:
     """Put the probe before every start of the resource (of all instances of a clone)."""
-    for each in rsc.primitives():
-        if (rsc.kind is Kind.CLONE and probe.resource is not None) and (
-            not _is_same_member(each, probe.resource)
-        ):
-            continue
-        kind = Tie.ORDER | Tie.BLOCKS
-        # Whether a remote node can be asked shows later, with its connection.
-        is_far = probe.node is not None and probe.node.reach is not None
-        if (is_far or not probe.is_runnable) and each.is_active():
-            # What cannot be asked keeps a resource from starting, but stops none.
-            kind = Tie.ORDER
+    members = rsc.primitives()
+    if rsc.kind is Kind.CLONE and probe.resource is not None:
+        members = [each for each in members if _is_same_member(each, probe.resource)]
+    # Whether a remote node can be asked shows later, with its connection.
+    is_unsure = not probe.is_runnable or (probe.node is not None and probe.node.reach is not None)
+    for each in members:
+        # What cannot be asked keeps a resource from starting, but stops none.
+        kind = Tie.ORDER if is_unsure and each.is_active() else Tie.ORDER | Tie.BLOCKS
         for action in each.actions:
             if action.task == "start":
                 tie(probe, action, kind)

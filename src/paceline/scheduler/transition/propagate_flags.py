@@ -13,6 +13,11 @@ from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
 """A bound on the work: far more than any real configuration needs; a loop ends here."""
+_DEMANDING = ~(Tie.ORDER | Tie.BLOCKS | Tie.PROBE)
+"""A mask: a tie without any of these spreads nothing from a single action that is possible.
+
+Most ties are such: in a clone, there is one from each probe to each start.
+"""
 
 
 def is_required(action: Action, node: Node | None = None) -> bool:
@@ -111,10 +116,10 @@ class Spreader:
             action = queue.popleft()
             action.is_queued = False
             for then, kind in action.before:
-                if kind != Tie.ORDER:
+                if kind & _DEMANDING or action.is_summary or not action.is_runnable:
                     self._update(action, then, kind)
             for first, kind in action.after:
-                if kind != Tie.ORDER:
+                if kind & _DEMANDING or first.is_summary or not first.is_runnable:
                     self._update(first, action, kind)
 
     def _changed(self, action: Action) -> None:
