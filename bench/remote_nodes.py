@@ -130,9 +130,9 @@ def play(count: int) -> tuple[Recorded, list[int]]:
     _run_ms(world, IDLE_MS)
     marks.append(len(member.heard))
     set_attributes("load")
-    for resource, node, _ in world.services.running():
-        if node in world.remotes:
-            world.services.stop(resource, node)
+    for copy in world.services.running():
+        if copy.node in world.remotes:
+            world.services.stop(copy.resource, copy.node)
     _run_ms(world, CHANGES_MS)
     marks.append(len(member.heard))
     world.machines[DYING].power_off("crash")

@@ -39,11 +39,12 @@ PEER = "/usr/sbin/crm_simulate"
 """By its whole name: the search path may have ours first."""
 OURS = """
 import sys
+from paceline.cli.short_life import leave
 from paceline.cli.tools import run_tool
 status = run_tool("crm_simulate", sys.argv[1:])
 with open("/proc/self/status") as file:
     print(next(line for line in file if line.startswith("VmHWM:")), file=sys.stderr)
-sys.exit(status)
+leave(status)
 """
 """It says its largest memory itself: what `wait4` gives has the spawning process's in it."""
 
