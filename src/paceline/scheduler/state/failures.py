@@ -48,8 +48,8 @@ class FailCounts:
         for node in work.nodes:
             for name, value in sorted(node.attributes.items()):
                 self._add(node, name, value)
-        failing = {name for name, _ in self._counts}
-        self.nodes = [node for node in work.nodes if node.name in failing]
+        self._failing = {name for name, _ in self._counts}
+        self.nodes = [node for node in work.nodes if node.name in self._failing]
         """Those on which anything failed."""
 
     def _add(self, node: Node, name: str, value: str) -> None:
@@ -88,6 +88,8 @@ class FailCounts:
 
     def raw(self, rsc: Resource, node: Node) -> int:
         """Return the count as recorded, expired or not, over all operations."""
+        if node.name not in self._failing:
+            return 0
         total = 0
         for name in self._names(rsc):
             for _task, _interval, count in self._counts.get((node.name, name), ()):

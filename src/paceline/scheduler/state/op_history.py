@@ -82,6 +82,11 @@ class HistoryReader:
 
     def _take(self, rsc: Resource, node: Node, entries: list[HistoryEntry]) -> None:
         rsc.history[node.name] = entries
+        if len(entries) == 1 and _only_says_absent(rsc, entries[0]):
+            rsc.known_on[node.name] = node
+            # However old it is, it counts. But an old result lets the fail count go.
+            self._is_expired(rsc, node, entries[0], is_ok=True, is_probe=True)
+            return
         found = Found()
         for entry in entries:
             self._entry(found, rsc, node, entry, entries)
@@ -185,7 +190,6 @@ class HistoryReader:
         if timeout_ms <= 0 or not entry.last_rc_change_ms:
             return False
         end_ms = entry.last_rc_change_ms + timeout_ms
-        last_ms = self._counts.last_failure_s(rsc, node) * 1000
         is_expired = work.moment.now_ms >= end_ms
         if not is_expired:
             if not is_ok or self._counts.raw(rsc, node):
@@ -197,7 +201,9 @@ class HistoryReader:
             if effective_count(work, self._counts, rsc, node):
                 return False
             self.clear_wanted.append((rsc, node, "it expired"))
-        elif rsc.is_remote_connection and reconnect_interval_ms(rsc) and (last_ms or not is_ok):
+        elif (rsc.is_remote_connection and reconnect_interval_ms(rsc)) and (
+            not is_ok or self._counts.last_failure_s(rsc, node)
+        ):
             self.clear_wanted.append((rsc, node, "reconnect interval is set"))
         return not (is_probe and entry.rc in (OK, NOT_RUNNING, RUNNING_PROMOTED))
 
@@ -402,6 +408,18 @@ class HistoryReader:
             code,
             entry.operation_key or entry.entry_id,
         )
+
+
+def _only_says_absent(rsc: Resource, entry: HistoryEntry) -> bool:
+    """Say whether the row is a plain probe that found nothing, as on all nodes but one."""
+    return (
+        entry.rc == NOT_RUNNING
+        and entry.task == "monitor"
+        and not entry.interval_ms
+        and entry.outcome is OperationOutcome.DONE
+        and "_last_failure_" not in entry.entry_id
+        and rsc.bundle is None
+    )
 
 
 def _active_role(rsc: Resource, role: Role) -> Role:

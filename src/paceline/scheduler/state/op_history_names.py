@@ -187,5 +187,9 @@ def ran_other_agent(rsc: Resource, node: str) -> bool:
     entries, agent = rsc.history.get(node), rsc.agent
     if not entries or agent is None:
         return False
-    ran = (entries[0].agent_class, entries[0].provider, entries[0].agent_type)
-    return ran != (agent.agent_class, agent.provider, agent.agent_type)
+    row = entries[0]
+    return (
+        row.agent_type != agent.agent_type
+        or row.provider != agent.provider
+        or row.agent_class != agent.agent_class
+    )

@@ -78,7 +78,8 @@ def _probe(work: Work, rsc: Resource, nodes: list[Node]) -> None:
         _probe_clone(work, rsc, nodes)
         return
     if rsc.kind is Kind.PRIMITIVE:
-        for node in filter(can_probe, work.narrowed[rsc]) if rsc in work.narrowed else nodes:
+        unknown = [node for node in work.narrowed.get(rsc, nodes) if node.name not in rsc.known_on]
+        for node in filter(can_probe, unknown) if rsc in work.narrowed else unknown:
             if needs_probe(rsc, node, [rsc]):
                 probe = probe_action(work, rsc, node)
                 if rsc.is_remote_connection and rsc.container is not None and rsc.bundle:
