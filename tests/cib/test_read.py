@@ -4,7 +4,15 @@ import pytest
 
 from paceline.cib.dates import add_calendar_ms, parse_date_ms
 from paceline.cib.diff.write_status import cib_with_status
-from paceline.cib.parse.document import read_configuration, read_options, snapshot_of_file
+from paceline.cib.parse.document import (
+    read_configuration,
+    read_options,
+    snapshot_of_file,
+    snapshot_of_root,
+)
+from paceline.cib.parse.status import Histories
+from paceline.cib.tree import parse_cib
+from paceline.cib.xml_text import LARGE_PIECE_BYTES
 from paceline.model.configuration import ColocationConstraint, LocationConstraint, Primitive
 from paceline.model.errors import InvalidRequestError
 
@@ -153,3 +161,33 @@ def test_options_are_those_of_the_whole_configuration(options: bytes, wanted: st
 def test_options_of_what_is_no_cib_are_refused(document: bytes) -> None:
     with pytest.raises(InvalidRequestError):
         read_options(document)
+
+
+def test_histories_are_read_the_same_when_taken_out_of_the_tree() -> None:
+    document = CIB.replace(b"</lrm>", b" " * LARGE_PIECE_BYTES + b"</lrm>")
+    histories = Histories()
+    root = parse_cib(document, on_node_state=histories.take)
+    snapshot = snapshot_of_root(root, 0, histories)
+    assert root.find(".//lrm_resource") is None
+    assert snapshot.status.nodes[0].history
+    assert snapshot == snapshot_of_root(parse_cib(document), 0)
+
+
+@pytest.mark.parametrize(
+    "document",
+    [
+        b"",
+        CIB[:-10],
+        b"<!DOCTYPE cib []>" + CIB,
+        b"<!DOCTYPE cib []><cib/>",
+        b"<other><status><node_state/></status></other>",
+        b"<cib>&undefined;".ljust(LARGE_PIECE_BYTES) + CIB,
+    ],
+    ids=["empty", "cut", "type", "type without status", "other root", "entity"],
+)
+def test_refusal_is_the_same_when_read_in_pieces(document: bytes) -> None:
+    with pytest.raises(InvalidRequestError) as whole:
+        parse_cib(document)
+    with pytest.raises(InvalidRequestError) as in_pieces:
+        snapshot_of_file(document, 0)
+    assert in_pieces.value.reports == whole.value.reports

@@ -3,12 +3,12 @@
 For editing only. What a CIB means is read by `cib.parse.document`.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import TypeAlias
 
 from lxml import etree
 
-from paceline.cib.xml_text import XmlTextError, parse_text
+from paceline.cib.xml_text import XmlTextError, parse_in_pieces, parse_text
 from paceline.model.errors import refusal
 
 Element: TypeAlias = etree._Element  # lxml gives its class no public name
@@ -20,13 +20,19 @@ ID_SUFFIX_MAX = 100_000
 INDENT = "  "
 
 
-def parse_cib(document: bytes) -> Element:
+def parse_cib(
+    document: bytes, *, on_node_state: Callable[[Element], None] | None = None
+) -> Element:
     """Return the root of a CIB, without comments and blanks.
 
+    `on_node_state` gets each `<node_state>` before the rest of the text is read.
     Raises InvalidRequestError where it is not well-formed or no `<cib>`.
     """
     try:
-        root = parse_text(document)
+        if on_node_state is None:
+            root = parse_text(document)
+        else:
+            root = parse_in_pieces(document, "node_state", on_node_state)
     except XmlTextError as problem:
         raise refusal("cib-not-xml", f"unable to get cib: it is not XML: {problem}") from problem
     if root.tag != "cib":

@@ -5,6 +5,7 @@ document type (the home of entities) is refused, nothing is fetched, and libxml2
 depth (256) and on the size of one text hold.
 """
 
+from collections.abc import Callable
 from typing import TypeAlias
 
 from lxml import etree
@@ -20,6 +21,8 @@ EMPTY_CIB = (
 
 PIECE_BYTES = 4096
 """How much is read at a time where only the first of something is wanted."""
+LARGE_PIECE_BYTES = 65536
+"""How much is read at a time where the whole text is wanted."""
 
 
 class XmlTextError(ValueError):
@@ -35,11 +38,40 @@ def parse_text(document: bytes, *, keeps_blanks: bool = False) -> Element:
         root = etree.fromstring(document, _careful_parser(keeps_blanks=keeps_blanks))
     except (etree.XMLSyntaxError, ValueError, LookupError) as problem:
         raise XmlTextError(_in_words(problem)) from problem
-    if root.getroottree().docinfo.internalDTD is not None:
+    _check_no_type(root)
+    return root
+
+
+def parse_in_pieces(document: bytes, tag: str, visit: Callable[[Element], None]) -> Element:
+    """Return the root as `parse_text` does, and visit each element of this name at its end.
+
+    A tree takes eight times the memory of its text, unless `visit` removes what it has read.
+    Raises XmlTextError.
+    """
+    parser = _careful_parser(ends_of=tag)
+    try:
+        for begin in range(0, len(document), LARGE_PIECE_BYTES):
+            parser.feed(document[begin : begin + LARGE_PIECE_BYTES])
+            if parser.feed_error_log:
+                # After an undefined entity, lxml would take the next piece for a new document.
+                return parse_text(document)
+            for _, element in parser.read_events():
+                if isinstance(element, etree._Element):
+                    _check_no_type(element)
+                    visit(element)
+        root = parser.close()
+    except etree.XMLSyntaxError:
+        # A parser that has the whole text gives the better message.
+        return parse_text(document)
+    _check_no_type(root)
+    return root
+
+
+def _check_no_type(element: Element) -> None:
+    if element.getroottree().docinfo.internalDTD is not None:
         raise XmlTextError(
             "it has a document type declaration (<!DOCTYPE ...>), which is not supported"
         )
-    return root
 
 
 def _in_words(problem: Exception) -> str:

@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_root
+from paceline.cib.parse.status import Histories
 from paceline.cib.tree import Element, parse_cib
 from paceline.cib.validate import validate
 from paceline.model.errors import InvalidRequestError
@@ -19,11 +20,12 @@ def snapshot_of_input(document: bytes, now_ms: int, *, is_now_given: bool = Fals
     An `execution-date` of the CIB comes before `now_ms`, unless somebody asked for that moment.
     Raises InvalidRequestError with all that is wrong: what is not valid has no decision.
     """
-    root = parse_cib(document)
+    histories = Histories()
+    root = parse_cib(document, on_node_state=histories.take)
     errors = _errors(root)
     if errors:
         raise InvalidRequestError(*(_with_place(each) for each in errors))
-    snapshot = snapshot_of_root(root, now_ms)
+    snapshot = snapshot_of_root(root, now_ms, histories)
     if is_now_given:
         return replace(snapshot, status=replace(snapshot.status, now_ms=now_ms))
     return snapshot

@@ -18,7 +18,7 @@ from paceline.cib.parse.constraints import Names, read_constraints, read_lifetim
 from paceline.cib.parse.legacy_syntax import has_old_words, in_todays_words
 from paceline.cib.parse.options import option_sets_of, possible_values, read_option_sets
 from paceline.cib.parse.resources import read_resources
-from paceline.cib.parse.status import read_node_states, read_tickets
+from paceline.cib.parse.status import Histories, read_node_states, read_tickets
 from paceline.cib.tree import parse_cib
 from paceline.cib.xml_text import find_first
 from paceline.model.booleans import parse_flag
@@ -188,7 +188,9 @@ def _read_levels(parent: Element) -> tuple[FencingLevel, ...]:
     return tuple(found)
 
 
-def read_status(root: Element, *, now_ms: int = 0) -> ClusterStatus | None:
+def read_status(
+    root: Element, *, now_ms: int = 0, histories: Histories | None = None
+) -> ClusterStatus | None:
     """Return the status section of a CIB (its root element), None where it has none."""
     status = root.find("status")
     if status is None:
@@ -199,7 +201,7 @@ def read_status(root: Element, *, now_ms: int = 0) -> ClusterStatus | None:
         now_ms=now_ms,
         is_quorate=parse_flag(root.get("have-quorum"), False),
         coordinator=names.get(coordinator, NodeName("")),
-        nodes=read_node_states(status, names, kinds),
+        nodes=read_node_states(status, names, kinds, histories),
         tickets=read_tickets(status),
         last_change=ChangeOrigin(
             user=root.get("update-user", ""),
@@ -238,18 +240,20 @@ def snapshot(configuration_xml: bytes, status: ClusterStatus) -> Snapshot:
 
 def snapshot_of_file(xml: bytes, now_ms: int) -> Snapshot:
     """Return the snapshot of a whole CIB as text. Raises InvalidRequestError."""
-    return snapshot_of_root(parse_cib(xml), now_ms)
+    histories = Histories()
+    return snapshot_of_root(parse_cib(xml, on_node_state=histories.take), now_ms, histories)
 
 
-def snapshot_of_root(root: Element, now_ms: int) -> Snapshot:
+def snapshot_of_root(root: Element, now_ms: int, histories: Histories | None = None) -> Snapshot:
     """Return the snapshot of a whole CIB; without a status section nothing was ever seen.
 
-    An `execution-date` of the CIB (seconds since 1970) comes before `now_ms`.
+    An `execution-date` of the CIB (seconds since 1970) comes before `now_ms`. `histories` has
+    what was taken out of the tree.
     """
     date_s = number_or(root.get("execution-date"), 0)
     if date_s > 0:
         now_ms = date_s * 1000
-    status = read_status(root, now_ms=now_ms)
+    status = read_status(root, now_ms=now_ms, histories=histories)
     if status is None:
         status = ClusterStatus(
             now_ms=now_ms,

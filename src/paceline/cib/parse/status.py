@@ -1,6 +1,7 @@
 """Reading `<status>`: what each node reported, its transient attributes, and tickets."""
 
 from sys import intern
+from typing import NamedTuple
 
 from paceline.cib.parse.attributes import Element, number_or
 from paceline.model.booleans import is_true, parse_flag
@@ -29,15 +30,48 @@ STATUS_CODES = {
 """`op-status` numbers, with what they mean here. Source: pacemaker-doc, `lrm_rsc_op`."""
 
 
+class NodeHistory(NamedTuple):
+    """What the `<lrm>` of a node says: its rows, and since when resources are locked to it."""
+
+    entries: tuple[HistoryEntry, ...]
+    shutdown_locks: tuple[tuple[ResourceId, int], ...]
+
+
+class Histories:
+    """The operation histories of one CIB, which are nearly all of a large one.
+
+    Taking each out of the tree while the text is parsed saves most of the memory.
+    """
+
+    def __init__(self) -> None:
+        """Begin with all histories still in the tree."""
+        self._taken: dict[Element, NodeHistory] = {}
+
+    def take(self, node_state: Element) -> None:
+        """Read the history of a node, and remove it from the tree."""
+        if [each.tag for each in node_state.iterancestors()] == ["status", "cib"]:
+            self._taken[node_state] = _read_history(node_state)
+            for lrm in node_state.iterchildren("lrm"):
+                lrm.clear()
+
+    def of(self, node_state: Element) -> NodeHistory:
+        """Return the history of a node, whether it was taken or not."""
+        return self._taken.get(node_state) or _read_history(node_state)
+
+
 def read_node_states(
-    status: Element, names: dict[str, NodeName], kinds: dict[NodeName, NodeKind]
+    status: Element,
+    names: dict[str, NodeName],
+    kinds: dict[NodeName, NodeKind],
+    histories: Histories | None = None,
 ) -> tuple[NodeStatus, ...]:
     """Return the node states, sorted by name. `names` are node names by id and by name."""
     found: dict[NodeName, NodeStatus] = {}
+    histories = histories or Histories()
     for order, element in enumerate(status.iterchildren("node_state")):
         raw = element.get("uname", "") or element.get("id", "")
         name = names.get(raw, names.get(element.get("id", ""), NodeName(raw)))
-        found[name] = _read_node(element, name, kinds.get(name), order)
+        found[name] = _read_node(element, name, kinds.get(name), order, histories.of(element))
     return tuple(found[name] for name in sorted(found))
 
 
@@ -51,20 +85,15 @@ def _moment_ms(text: str | None) -> tuple[bool, int]:
     return text == "online" or is_true(text), 0
 
 
-def _read_node(element: Element, name: NodeName, kind: NodeKind | None, order: int) -> NodeStatus:
+def _read_node(
+    element: Element, name: NodeName, kind: NodeKind | None, order: int, history: NodeHistory
+) -> NodeStatus:
     is_member, member_since = _moment_ms(element.get("in_ccm"))
     is_online, online_since = _moment_ms(element.get("crmd"))
     join = element.get("join", "")
     is_expected = element.get("expected") == "member"
     cib_id = element.get("id", "")
     is_remote = parse_flag(element.get("remote_node"), False)
-    history: list[HistoryEntry] = []
-    locks: list[tuple[ResourceId, int]] = []
-    for resource in element.iterfind("lrm/lrm_resources/lrm_resource"):
-        history.extend(_read_entries(resource))
-        since_s = number_or(resource.get("shutdown-lock"), 0)
-        if since_s > 0:
-            locks.append((ResourceId(resource.get("id", "")), since_s * 1000))
     attributes = _transient(element)
     is_leaving = dict(attributes).get("shutdown", "0") != "0"
     return NodeStatus(
@@ -87,9 +116,20 @@ def _read_node(element: Element, name: NodeName, kind: NodeKind | None, order: i
         member_since_ms=member_since,
         online_since_ms=online_since,
         attributes=attributes,
-        history=tuple(history),
-        shutdown_locks=tuple(locks),
+        history=history.entries,
+        shutdown_locks=history.shutdown_locks,
     )
+
+
+def _read_history(node_state: Element) -> NodeHistory:
+    entries: list[HistoryEntry] = []
+    locks: list[tuple[ResourceId, int]] = []
+    for resource in node_state.iterfind("lrm/lrm_resources/lrm_resource"):
+        entries.extend(_read_entries(resource))
+        since_s = number_or(resource.get("shutdown-lock"), 0)
+        if since_s > 0:
+            locks.append((ResourceId(resource.get("id", "")), since_s * 1000))
+    return NodeHistory(tuple(entries), tuple(locks))
 
 
 def _transient(element: Element) -> tuple[tuple[str, str], ...]:
