@@ -3,6 +3,8 @@
     ./dev bench                          list them
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
     ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
+    ./dev bench keepalived               a virtual IP, beside keepalived
+    ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
     ./dev bench ring                     entries, writes and a cluster at rest
@@ -42,6 +44,8 @@ from whole_report import rewrite_report
 HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 10
 PROGRAMS = (
+    "keepalived",
+    "patroni",
     "machines",
     "scale",
     "ring",

@@ -31,6 +31,8 @@ def report(folder: Path = HERE) -> str:
     import agreement
     import false_alarms
     import foresee
+    import keepalived
+    import patroni
     import remote_nodes
     import results
     import ring
@@ -50,6 +52,8 @@ def report(folder: Path = HERE) -> str:
         *(
             part.section()
             for part in (
+                keepalived,
+                patroni,
                 false_alarms,
                 machines,
                 scale,

@@ -150,6 +150,7 @@ missing_pacemaker() {
 
 # What `./dev bench keepalived` and `patroni` need.
 missing_alternatives() {
+    missing_compiler
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
     [ -x $agents/pgsqlms ] || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"

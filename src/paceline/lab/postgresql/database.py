@@ -67,11 +67,18 @@ class Database:
         words = ["paceline", "service", "add", "postgresql", SERVICE]
         done = first.run([*words, f"--address={ADDRESS}/24", *options], timeout_s=2 * WAIT_S)
         done.check()
-        psql = ["runuser", "-u", "postgres", "--", "psql", "-qX", "-v", "ON_ERROR_STOP=1"]
         shown = first.run(["paceline", "service", "show", SERVICE, "--output-format=json"]).check()
-        primary = self.lab.node(json.loads(shown.out)["primary"])
-        primary.run(psql, text=_SCHEMA, folder="/").check()
+        self.create_schema(json.loads(shown.out)["primary"])
         return done.out + done.err
+
+    def create_schema(self, primary: str) -> None:
+        """Add the clients' role and table."""
+        self.administer(primary, _SCHEMA)
+
+    def administer(self, node: str, sql: str) -> str:
+        """Run SQL on a node as the user postgres."""
+        psql = ["runuser", "-u", "postgres", "--", "psql", "-qAtX", "-v", "ON_ERROR_STOP=1"]
+        return self.lab.node(node).run(psql, text=sql, folder="/").check().out.strip()
 
     def ask(self, sql: str, host: str = ADDRESS) -> str:
         """Run SQL from the client."""
@@ -156,5 +163,10 @@ class Database:
         return [line for line in self.lab.client.shell(script).out.splitlines() if line]
 
 
+def connection_string(host: str) -> str:
+    """Return how the client connects to a server."""
+    return f"host={host} dbname=postgres user=client password={_PASSWORD} {_TCP}"
+
+
 def _psql(host: str) -> list[str]:
-    return ["psql", "-qAtX", f"host={host} dbname=postgres user=client password={_PASSWORD} {_TCP}"]
+    return ["psql", "-qAtX", connection_string(host)]

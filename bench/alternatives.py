@@ -1,0 +1,131 @@
+"""The common part of the comparisons with keepalived and Patroni: options, rounds and tables."""
+
+import argparse
+import json
+import os
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import msgspec
+import peer
+from msgspec.structs import asdict
+from origin import Origin, made_by, origin_now
+from results import spread
+from scenarios import Row
+from stacks import Paceline
+
+from paceline.lab import Lab
+from paceline.lab.cluster import fence_device_command
+
+RESULTS = Path(__file__).resolve().parent / "results"
+UNPACKED = Path("/usr/local/lib/paceline-alternatives")
+"""Where tools/install-packages.sh unpacks Debian's packages."""
+PAIRS_DEFAULT = 6
+"""Even, so that each of two nodes is the victim equally often."""
+
+
+class Series(Origin, frozen=True, kw_only=True):
+    """One contender's rows."""
+
+    rows: Sequence[Row]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Contender:
+    """A product with one set of settings. `measure` gets the round's number, from 0."""
+
+    name: str
+    title: str
+    measure: Callable[[int], Row]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Comparison:
+    """A benchmark and its section. `columns` has each figure's key, title and decimal places."""
+
+    name: str
+    introduction: str
+    contenders: tuple[Contender, ...]
+    columns: tuple[tuple[str, str, int], ...]
+
+    def main(self, words: list[str]) -> int:
+        """Obey the command line; return the exit status."""
+        names = [each.name for each in self.contenders]
+        parser = argparse.ArgumentParser(prog=f"./dev bench {self.name}")
+        parser.add_argument("only", nargs="*", metavar="CONTENDER", help=", ".join(names))
+        parser.add_argument("--pairs", type=int, default=PAIRS_DEFAULT, help="runs of each")
+        parser.add_argument("--no-record", action="store_true", help="only print the figures")
+        given = parser.parse_args(words)
+        if unknown := [name for name in given.only if name not in names]:
+            parser.error(f"there is no {', '.join(unknown)}; choose from {', '.join(names)}")
+        if given.pairs < 1:
+            parser.error("--pairs must be at least 1")
+        peer.install("--alternatives")
+        chosen = [each for each in self.contenders if each.name in (given.only or names)]
+        origin = asdict(origin_now("bench", self.name, *words))
+        rows: dict[str, list[Row]] = {each.name: [] for each in chosen}
+        for number in range(given.pairs):
+            for each in reversed(chosen) if number % 2 else chosen:
+                rows[each.name].append(row := each.measure(number))
+                shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
+                print(f"{each.name} {number + 1}/{given.pairs}: {shown}", flush=True)
+            # After each round, so that a late failure does not lose an hour of figures.
+            found = {name: Series(rows=rows[name], **origin) for name in rows}
+            if not given.no_record:
+                self._record(found)
+        print("\n".join(self._table(found)))
+        return 0
+
+    def section(self) -> str:
+        """Return the section of RESULTS.md; empty where nothing was measured."""
+        found = self._recorded()
+        if not found:
+            return ""
+        origins = made_by((name, series.sentence) for name, series in found.items())
+        return "\n".join((self.introduction, *self._table(found), "", *origins)) + "\n"
+
+    def _table(self, found: Mapping[str, Series]) -> list[str]:
+        lines = [
+            ["", "runs", *(title for _, title, _ in self.columns)],
+            ["---"] * (len(self.columns) + 2),
+        ]
+        for each in self.contenders:
+            if each.name in found:
+                rows = found[each.name].rows
+                cells = (spread(rows, key, places) for key, _, places in self.columns)
+                lines.append([each.title, str(len(rows)), *cells])
+        return [f"| {' | '.join(line)} |" for line in lines]
+
+    def _record(self, found: Mapping[str, Series]) -> None:
+        text = json.dumps(msgspec.to_builtins({**self._recorded(), **found}), indent=1) + "\n"
+        (RESULTS / f"{self.name}.json").write_text(text, encoding="utf-8")
+
+    def _recorded(self) -> dict[str, Series]:
+        path = RESULTS / f"{self.name}.json"
+        if not path.exists():
+            return {}
+        return msgspec.json.decode(path.read_bytes(), type=dict[str, Series])
+
+
+def lab_name() -> str:
+    """Return a name that no other benchmark's lab has."""
+    return f"versus-{os.getpid()}"
+
+
+def set_up_paceline(lab: Lab, *, is_tuned: bool) -> None:
+    """Make a cluster as on bare metal, with `fence_ipmilan`, that starts at boot."""
+    stack = Paceline()
+    stack.set_up(lab, "default")
+    lab.nodes[0].shell("pcs cluster enable --all").check()
+    for node in lab.nodes:
+        lab.nodes[0].shell(fence_device_command(node.name)).check()
+    if is_tuned:
+        stack.tune(lab)
+
+
+def isolate(lab: Lab, victim: str) -> None:
+    """Cut a node off from the other nodes. The client and the BMCs stay reachable."""
+    for other in lab.spec.node_names:
+        if other != victim:
+            lab.cut(victim, other)
