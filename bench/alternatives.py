@@ -17,6 +17,8 @@ from stacks import Paceline
 
 from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
+from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.ring_timers import read_timers
 
 RESULTS = Path(__file__).resolve().parent / "results"
 UNPACKED = Path("/usr/local/lib/paceline-alternatives")
@@ -122,6 +124,9 @@ def set_up_paceline(lab: Lab, *, is_tuned: bool) -> None:
         lab.nodes[0].shell(fence_device_command(node.name)).check()
     if is_tuned:
         stack.tune(lab)
+    # `tune` keeps long timers on a busy machine, which would spoil the comparison unnoticed.
+    conf = parse_corosync_conf(lab.nodes[0].read_text(peer.COROSYNC_CONF))
+    print(read_timers(conf), flush=True)
 
 
 def isolate(lab: Lab, victim: str) -> None:
