@@ -16,7 +16,7 @@ from itertools import pairwise
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
 from scenarios import PAGE, VIRTUAL_IP, Row
 from stacks import SOURCE
-from web_cluster import SILENCE_MS, STEADY_SECONDS, longest_outage
+from web_cluster import SILENCE_MS, STEADY_SECONDS, longest_outage, start_web_server
 
 from paceline.lab import Lab, Member
 from paceline.lab.layout import PUBLIC
@@ -116,7 +116,7 @@ def measure(product: Keepalived | Paceline, number: int) -> Row:
     """Make a cluster, and measure each event once."""
     with Lab(lab_name(), nodes=2, controllers=product.has_fencing) as lab:
         for node in lab.nodes:
-            _start_web_server(node)
+            start_web_server(node)
         product.set_up(lab)
         row = {}
         # Every other round switches back, so that the faults hit the other node.
@@ -129,14 +129,9 @@ def measure(product: Keepalived | Paceline, number: int) -> Row:
         if not product.has_fencing:
             lab.boot(active.name)
         wait_for(f"{active.name} to boot", lambda: active.run(["true"]).is_ok)
-        _start_web_server(active)
+        start_web_server(active)
         product.rejoin(active)
         return row | _partition(lab)
-
-
-def _start_web_server(node: Member) -> None:
-    node.write_text("/var/www/html/index.html", node.name)
-    node.shell("$(command -v apache2 || command -v httpd) -f /etc/httpd/conf/httpd.conf").check()
 
 
 def _page(lab: Lab) -> str:

@@ -184,7 +184,7 @@ class WebCluster:
         for node in self._lab.nodes:
             self._stack.prepare(node)
             if not self._has_web:
-                node.shell("pidof apache2 httpd || apachectl -f /etc/httpd/conf/httpd.conf")
+                start_web_server(node)
 
     def _wait(self, what: str, is_so: Callable[[], bool]) -> None:
         until = time.monotonic() + WAIT_SECONDS_MAX
@@ -230,6 +230,13 @@ class WebCluster:
 
     def _page(self) -> str:
         return self._lab.client.run(["curl", "-s", "-m", "1", PAGE]).out.strip()
+
+
+def start_web_server(node: Member) -> None:
+    """Start Apache outside the cluster's control, unless it runs. The page is the node's name."""
+    node.write_text("/var/www/html/index.html", node.name)
+    program = "$(command -v apache2 || command -v httpd)"
+    node.shell(f"pidof apache2 httpd || {program} -f /etc/httpd/conf/httpd.conf").check()
 
 
 def _status(node: Member) -> tuple[set[str], dict[str, tuple[str, ...]]]:
