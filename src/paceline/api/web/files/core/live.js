@@ -8,6 +8,8 @@ import { setNodeTime } from "./time.js";
 
 const ANSWER_MS_MAX = 15000;
 const RETRY_MS = 1000;
+const RESTS_PER_RUN = 4;
+const REST_MS_MAX = 5000;
 
 const events = new EventTarget();
 
@@ -27,7 +29,7 @@ export function onOverview(listener, signal) {
 
 /**
  * Return a function that runs `work`, for a view that reads again when the cluster changes. It
- * waits while the tab is hidden, and rests as long as the last run took: a failover needs the
+ * waits while the tab is hidden, and rests longer than the last run took: a failover needs the
  * node's processors more.
  * @param {() => Promise<unknown>} work
  * @param {AbortSignal} signal
@@ -42,7 +44,7 @@ export function sparingly(work, signal) {
     if (signal.aborted) return;
     const beganMs = performance.now();
     await work();
-    await pause(performance.now() - beganMs);
+    await pause(Math.min(RESTS_PER_RUN * (performance.now() - beganMs), REST_MS_MAX));
   });
 }
 
