@@ -24,7 +24,7 @@ from places import find
 PackedPlan = find("paceline.replica", "PackedPlan")
 pack_plan = find("paceline.replica", "pack_plan")
 Plan = find("paceline.model", "Plan")
-ASKED_ALONE = ("daemon settings",)
+ASKED_ALONE = ("daemon settings", "web certificate")
 """Newer names of files. Each goes in a request of its own, which an old node may refuse."""
 
 
