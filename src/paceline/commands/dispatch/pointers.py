@@ -62,9 +62,10 @@ POINTERS: Mapping[str, Pointer] = {
         ("config checkpoint list", "List earlier versions of the configuration."),
         ("config checkpoint restore NUMBER", "Roll back to one of them."),
     ),
-    "log, logs, journal, audit, cluster log, cluster logs, resource log, resource logs": (
+    "log, journal, audit, cluster log, cluster logs, resource log, resource logs": (
         _HISTORY,
         ("events --follow", "Follow cluster events as they happen."),
+        ("logs RESOURCE", "Show a resource's agent output and log lines from all nodes."),
         _AGENT_LOG,
         _REPORT,
     ),
