@@ -56,7 +56,7 @@ def main() -> None:
             page.sees("#verdict", "No problems found")
             page.sees(".happening", "worker2 was lost.*down for")
             page.sees(".happening", "worker2 joined.*started fence-worker1")
-            page.look_like(1000, 701)
+            page.look_like(1000, 745)
             picture = page.call("Page.captureScreenshot", format="png")["data"]
     (ROOT / "docs/images/web-ui.png").write_bytes(base64.b64decode(picture))
 
