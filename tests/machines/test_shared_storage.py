@@ -5,6 +5,7 @@ Agents and scripts are the distribution's, unchanged, on machines where Paceline
 """
 
 import re
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,6 +16,7 @@ from tests.guide_pages import Block, section
 
 from paceline.lab.lab import Lab, Member
 
+DLM_POST_JOIN_DELAY_S = 30
 pytestmark = pytest.mark.machines
 
 CONSTRAINT = "drbd-fence-by-handler-data-copy-clone"
@@ -123,6 +125,8 @@ def test_gfs2_goes_on_after_one_fencing_and_loses_nothing(lab: Lab, tmp_path: Pa
     lab.shell_everywhere("rm -f /usr/lib/ocf/resource.d/pacemaker/controld; sync")
     [script] = scripts(section("shared-storage", "GFS2"))
     done(one, script)
+    # DLM asks for no fencing soon after a join, and never if the lost node is back by then.
+    time.sleep(DLM_POST_JOIN_DELAY_S)
     append = "echo {}-$i | dd of=/srv/shared/log oflag=append conv=notrunc,fsync"
     lost, left = (
         Writer(each, append.format(each.name), tmp_path / each.name) for each in lab.nodes
