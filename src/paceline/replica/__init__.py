@@ -42,6 +42,8 @@ Begin by following the loss of a node:
 
 from typing import TYPE_CHECKING
 
+__all__ = ["Replica"]
+
 if TYPE_CHECKING:
     from paceline.replica.replica import Replica as Replica
 else:
