@@ -17,6 +17,7 @@ processors and have no real network between them. Expect other absolute times on
 commands for the two, they ran alternately in the same run. Memory is the proportional set size
 (PSS) where nodes are compared. Memory figures dated before 2026-12-25 do not include the
 [history process](#cost-of-the-history-and-of-monitoring), which did not exist then.
+Pacemaker's memory figures dated before 2026-12-27 include Corosync.
 """
 
 
