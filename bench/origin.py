@@ -1,24 +1,47 @@
-"""Where figures come from: the command that makes them anew, the day, and the machine."""
+"""The origin of figures: the command, the date, the product code and the machine.
 
+A benchmark stores `origin_now("bench", NAME, *words)` with its figures in bench/results, and ends
+its section with that origin's `sentence`, or with `made_by` if there are several.
+"""
+
+import hashlib
+import json
 import os
+import platform
+import re
 import shlex
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from functools import cache
+from pathlib import Path
 
+import msgspec
 from msgspec import Struct
+
+from paceline import __version__
+
+CHECKOUT = Path(__file__).resolve().parents[1]
+RESULTS = CHECKOUT / "bench/results"
+DIGEST_LENGTH = 10
 
 
 class Origin(Struct, frozen=True, kw_only=True):
-    """What is kept beside figures; empty where nobody noted it."""
+    """Stored with figures. A field is empty if it was not recorded."""
 
     command: str = ""
     date: str = ""
+    code: str = ""
     machine: str = ""
 
     @property
+    def setting(self) -> str:
+        """The code and the machine. The report removes this where it is the whole page's."""
+        return f" (**Paceline {self.code or 'of unknown age'} on {self.machine}**)"
+
+    @property
     def sentence(self) -> str:
-        """The origin as it stands in a report."""
-        return ", ".join(filter(None, (f"`{self.command}`", self.date, self.machine)))
+        """The origin as it appears in the report."""
+        return f"`{self.command}`, {self.date}{self.setting}"
 
 
 def origin_now(*words: str) -> Origin:
@@ -26,12 +49,57 @@ def origin_now(*words: str) -> Origin:
     return Origin(
         command=shlex.join(("./dev", *words)),
         date=time.strftime("%Y-%m-%d"),
-        machine=f"{os.cpu_count()} cores",
+        code=code_now(),
+        machine=machine_now(),
     )
 
 
+@cache
+def code_now(checkout: Path = CHECKOUT) -> str:
+    """Return the version and a digest of the product's files, as they were at the first call.
+
+    The lab is left out: like the benchmarks, it is the equipment and not what is measured.
+    """
+    package = checkout / "src/paceline"
+    files = [checkout / "package-requirements.txt", *checkout.glob("tools/*.[ch]")]
+    files += (
+        path
+        for path in package.rglob("*")
+        if path.is_file()
+        and not path.is_relative_to(package / "lab")
+        and "__pycache__" not in path.parts
+        and path.name != "commit.txt"
+    )
+    digest = hashlib.sha256()
+    for path in sorted(files):
+        digest.update(bytes(path.relative_to(checkout)))
+        digest.update(hashlib.sha256(path.read_bytes()).digest())
+    return f"{__version__}+{digest.hexdigest()[:DIGEST_LENGTH]}"
+
+
+def machine_now() -> str:
+    """Return the number of cores and the processor's model."""
+    model = re.search(r"^model name\s*: (.+)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    return f"{os.cpu_count()} cores of {model[1] if model else platform.machine()}"
+
+
+def read_origins(path: Path) -> set[Origin]:
+    """Return the origins in a file of results, at any depth."""
+    return set(_origins(json.loads(path.read_bytes())))
+
+
+def _origins(value: object) -> Iterator[Origin]:
+    if isinstance(value, dict):
+        if {"command", "date", "machine"} <= value.keys():
+            yield msgspec.convert(value, Origin)
+        value = list(value.values())
+    if isinstance(value, list):
+        for each in value:
+            yield from _origins(each)
+
+
 def made_by(figures: Iterable[tuple[str, str]]) -> list[str]:
-    """Return the last lines of a section, of its figures' names and their origins' sentences."""
+    """Return the last lines of a section, from its figures' names and their origins' sentences."""
     names: dict[str, dict[str, None]] = {}
     for name, sentence in figures:
         names.setdefault(sentence, {})[name] = None

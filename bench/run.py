@@ -34,7 +34,7 @@ from pathlib import Path
 
 import peer
 from msgspec.structs import asdict
-from origin import origin_now
+from origin import code_now, origin_now
 from results import SIDES, Measured, table, write
 from scenarios import SCENARIOS, Row, Scenario, find_scenario
 from stacks import Paceline, Pacemaker
@@ -70,6 +70,8 @@ def main(words: list[str]) -> int:
     """Obey the command line; return the exit status."""
     # As an interrupt from the keyboard: the labs are taken down on the way out.
     signal.signal(signal.SIGTERM, lambda _number, _frame: sys.exit(1))
+    # Before measuring: the files may be edited while a benchmark runs.
+    code_now()
     if words and words[0] in PROGRAMS:
         status: int = import_module(words[0]).main(words[1:])
         rewrite_report()

@@ -1,23 +1,23 @@
-"""RESULTS.md, made anew of all that was ever measured: each benchmark keeps its own figures."""
+"""Generate RESULTS.md from the figures that the benchmarks store in bench/results."""
 
+from collections import Counter
 from pathlib import Path
+
+from origin import Origin, read_origins
 
 HERE = Path(__file__).resolve().parent
 INTRODUCTION = """\
 # Benchmark results
 
-This page is generated from `bench/results`. Each section ends with the command that measures it
-again, the date, and the number of processor cores. A dash means "not measured".
+This page is generated from `bench/results`, and `./dev bench all` measures it again. Each section
+ends with its own command and date. A dash means "not measured".
 
-**Hardware.** Each benchmark ran on a single Linux machine; its processor model was not recorded.
-All nodes of a cluster are [lab](../docs/guide/lab.md) nodes on that machine, so they share its
+**Code and machine.** {setting}
+All nodes of a cluster are [lab](../docs/guide/lab.md) nodes on one machine, so they share its
 processors and have no real network between them. Expect other absolute times on real servers.
 
-**Method.** Comparisons are with Pacemaker 2.1.5 and pcs 0.11.5. Unless a section lists separate
-commands for the two, they ran alternately in the same run. Memory is the proportional set size
-(PSS) where nodes are compared. Memory figures dated before 2026-12-25 do not include the
-[history process](#cost-of-the-history-and-of-monitoring), which did not exist then.
-Pacemaker's memory figures dated before 2026-12-27 include Corosync.
+**Method.** The other products are Debian's packages, and run in turn with Paceline in the same run.
+Memory is the proportional set size (PSS) where nodes are compared.
 """
 
 
@@ -27,7 +27,7 @@ def rewrite_report(folder: Path = HERE) -> None:
 
 
 def report(folder: Path = HERE) -> str:
-    """Return the text: of the fail-overs in `folder`/results, and everybody's sections."""
+    """Return the page, with the failover figures of `folder`/results."""
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
     import false_alarms
@@ -48,7 +48,6 @@ def report(folder: Path = HERE) -> str:
     import scheduler
 
     sections = (
-        INTRODUCTION,
         results.report(results.read_all(folder / "results")),
         *(
             part.section()
@@ -73,4 +72,23 @@ def report(folder: Path = HERE) -> str:
         # Figures that their commands only print; this file is updated by hand.
         (HERE / "results/other.md").read_text(encoding="utf-8"),
     )
-    return "\n".join(section for section in sections if section)
+    paths = {path.name: path for each in (HERE, folder) for path in each.glob("results/*.json")}
+    origins = [origin for path in paths.values() for origin in read_origins(path)]
+    return with_introduction("\n".join(filter(None, sections)), origins)
+
+
+def with_introduction(sections: str, origins: list[Origin]) -> str:
+    """Name the most common code and machine once, at the top. Any other stays in its section."""
+    known = [each for each in origins if each.code]
+    setting = "Each section names them."
+    if known:
+        counts = Counter(each.setting for each in known)
+        usual = max(known, key=lambda each: (counts[each.setting], each.date, each.setting))
+        sections = sections.replace(usual.setting, "")
+        setting = (
+            f"Paceline {usual.code} (the version, and a digest of the product's source)\n"
+            f"on {usual.machine}."
+        )
+        if any(each.setting != usual.setting for each in origins):
+            setting += " **Some figures are from other code or another machine**, named in bold."
+    return f"{INTRODUCTION.format(setting=setting)}\n{sections}"
