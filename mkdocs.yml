@@ -40,6 +40,7 @@ extra:
     internals/architecture.md: ARCHITECTURE.md
     internals/contributing.md: CONTRIBUTING.md
     internals/tests.md: tests/README.md
+    internals/benchmarks.md: bench/README.md
   # Most readers are operators, so a match in the guide counts most. The first prefix that fits
   # applies. Pages with the weight 0 are left out of the search.
   search_weights:
@@ -153,4 +154,5 @@ nav:
       - internals/contributing.md
       - style.md
       - internals/tests.md
+      - internals/benchmarks.md
       - internals/releasing.md

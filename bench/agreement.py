@@ -1,10 +1,13 @@
 """How often ours decides as Pacemaker and answers as pcs: found by `./dev conformance --record`."""
 
+import argparse
+import subprocess
+import sys
 from collections.abc import Mapping
 from pathlib import Path
 
 import msgspec
-from origin import Origin, made_by, origin_now
+from origin import CHECKOUT, Origin, made_by, origin_now
 
 KEPT = Path(__file__).resolve().parent / "results" / "agreement.json"
 HEADING = "## Agreement with Pacemaker and pcs"
@@ -15,6 +18,15 @@ class Share(Origin, frozen=True):
 
     agreeing: int
     total: int
+
+
+def main(words: list[str]) -> int:
+    """Compare and record; fail only if nothing was recorded, since some cases always differ."""
+    argparse.ArgumentParser(prog="./dev bench agreement", description=__doc__).parse_args(words)
+    before_ns = KEPT.stat().st_mtime_ns if KEPT.exists() else 0
+    program = CHECKOUT / "tools/conformance.py"
+    subprocess.run([sys.executable, program, "--record", "--failures", "0"], check=False)
+    return 0 if KEPT.exists() and KEPT.stat().st_mtime_ns > before_ns else 1
 
 
 def keep(shares: Mapping[str, Share]) -> None:

@@ -5,12 +5,12 @@ import json
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
 import msgspec
 import peer
 from msgspec.structs import asdict
-from origin import Origin, made_by, origin_now
+from origin import RESULTS, Origin, made_by, origin_now
+from origin import UNPACKED as UNPACKED  # for the contenders
 from results import spread
 from scenarios import Row
 from stacks import Paceline
@@ -20,9 +20,6 @@ from paceline.lab.cluster import fence_device_command
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.ring_timers import read_timers
 
-RESULTS = Path(__file__).resolve().parent / "results"
-UNPACKED = Path("/usr/local/lib/paceline-alternatives")
-"""Where tools/install-packages.sh unpacks Debian's packages."""
 PAIRS_DEFAULT = 6
 """Even, so that each of two nodes is the victim equally often."""
 

@@ -1,6 +1,6 @@
-"""What keeping the past costs in a fail-over, in processor time and on the disk.
+"""The cost of the history during a failover, in processor time and on the disk.
 
-    ./dev bench history [COUNT ...]
+    ./dev bench history [COUNT ...] [--no-record]
 
 Two nodes with COUNT `ocf:pacemaker:Dummy`; one loses its power. It is measured on the other.
 """
@@ -10,15 +10,26 @@ import json
 import os
 import time
 
+import msgspec
+from origin import RESULTS, Origin, origin_now
+
 from paceline.lab import Lab
 from paceline.lab.cluster import set_up
 from paceline.lab.members import Member
 
+KEPT = RESULTS / "history.json"
 WAIT_SECONDS_MAX = 600
 RESOURCE = (
     '<primitive id="r{0}" class="ocf" provider="pacemaker" type="Dummy"><operations>'
     '<op id="r{0}-monitor" name="monitor" interval="600s"/></operations></primitive>'
 )
+
+
+class Measured(msgspec.Struct, frozen=True, kw_only=True):
+    """The cells of the table's rows."""
+
+    rows: list[list[str]]
+    origin: Origin
 
 
 def run(node: Member, line: str) -> str:
@@ -50,7 +61,7 @@ def read_costs(node: Member) -> dict[str, float]:
     }
 
 
-def measure(count: int) -> str:
+def measure(count: int) -> list[str]:
     """Return a row of the table."""
     with Lab(f"history-{os.getpid()}", nodes=2) as lab:
         set_up(lab, lambda line: None)
@@ -65,18 +76,41 @@ def measure(count: int) -> str:
         whole_ms = wait_for_episode(node, "node-lost")
         after = read_costs(node)
     loop, worker, disk = (after[name] - before[name] for name in ("loop", "worker", "disk"))
-    return (
-        f"| {count} | {whole_ms / 1000:.1f} s | {loop:.1f} ms | {after['step']:.1f} ms "
-        f"| {worker:.0f} ms | {disk:.0f} KiB |"
-    )
+    cells = (whole_ms / 1000, loop, after["step"], worker)
+    return [str(count), *(f"{each:.1f}" for each in cells), f"{disk:.0f}"]
 
 
 def main(words: list[str]) -> int:
-    """Print the table."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    """Measure, print and record."""
+    parser = argparse.ArgumentParser(prog="./dev bench history", description=__doc__)
     parser.add_argument("counts", nargs="*", type=int, default=[4, 100], metavar="COUNT")
-    counts = parser.parse_args(words).counts
-    print("| resources | fail-over | in the loop | longest step | beside it | disk |")
-    for count in counts:
-        print(measure(count), flush=True)
+    parser.add_argument("--no-record", action="store_true", help="write no results")
+    given = parser.parse_args(words)
+    rows = [measure(count) for count in given.counts]
+    measured = Measured(rows=rows, origin=origin_now("bench", "history", *words))
+    print(_section_of(measured))
+    if not given.no_record:
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
+
+
+def section() -> str:
+    """Return the section of RESULTS.md; empty where nothing was measured."""
+    if not KEPT.exists():
+        return ""
+    return _section_of(msgspec.json.decode(KEPT.read_bytes(), type=Measured))
+
+
+def _section_of(measured: Measured) -> str:
+    rows = "\n".join(f"| {' | '.join(row)} |" for row in measured.rows)
+    return f"""## Cost of the history
+
+CPU time on the surviving node while one of two nodes loses power.
+
+| resources | failover, s | in the daemon, ms | longest step there, ms \
+| in the history process, ms | file growth, KiB |
+| --- | --- | --- | --- | --- | --- |
+{rows}
+
+Measured with {measured.origin.sentence}.
+"""

@@ -13,7 +13,8 @@ from collections.abc import Callable
 from functools import partial
 from itertools import pairwise
 
-from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
+from alternatives import Comparison, Contender, isolate, lab_name, set_up_paceline
+from origin import UNPACKED
 from scenarios import PAGE, VIRTUAL_IP, Row
 from stacks import SOURCE
 from web_cluster import SILENCE_MS, STEADY_SECONDS, longest_outage, start_web_server
@@ -23,7 +24,7 @@ from paceline.lab.layout import PUBLIC
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import wait_for
 
-PARTITION_SECONDS = 15
+PARTITION_SECONDS = 10
 INTRODUCTION = f"""\
 ## A virtual IP, compared with keepalived
 

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 import msgspec
+import peer
 from origin import Origin, origin_now
 
 HERE = Path(__file__).resolve().parent
@@ -29,6 +30,7 @@ def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="./dev bench machines", description=__doc__)
     parser.add_argument("--rounds", type=int, default=3)
     rounds = parser.parse_args(words).rounds
+    peer.install("--machines")
     maker = [sys.executable, HERE.parent / "tools/make_package.py"]
     package = Path(subprocess.check_output(maker, text=True).strip())
     seconds: dict[str, list[float]] = {}

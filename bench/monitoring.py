@@ -1,19 +1,24 @@
-"""What load balancers and Prometheus cost a node.
+"""The cost of a load balancer's health checks on a node.
 
-    ./dev bench monitoring [--seconds N]
+    ./dev bench monitoring [--seconds N] [--no-record]
 
-A lab of one node with 20 resources. Another host asks `/resource/NAME` 100 times a second: over
-connections that stay, then with a whole TLS handshake each time. Metrics, events and the page
-are fetched once, and the service's memory is read. Exit status 1 where an answer is wrong.
+A lab of one node with 20 resources. Another host requests `/resource/NAME` 100 times a second: over
+open connections, then with a full TLS handshake each time. A wrong answer ends it with an error.
 """
 
 import argparse
 import os
 
-from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, Member
+import msgspec
+from origin import RESULTS, Origin, origin_now
+from usage import NodeUsage
 
+from paceline.lab.cluster import set_up
+from paceline.lab.lab import Lab
+
+KEPT = RESULTS / "monitoring.json"
 ASKS_A_SECOND = 100
+WAYS = {"keep-alive": "on an open connection", "close": "with a full TLS handshake"}
 SETUP = """set -e
 pcs property set stonith-enabled=false
 for n in $(seq 20); do pcs resource create R$n ocf:lab:Witness op monitor interval=1h; done
@@ -33,39 +38,71 @@ def ask(first):
         took.append((time.monotonic() - asked) * 1000)
 list(concurrent.futures.ThreadPoolExecutor(20).map(ask, range(20)))
 took.sort()
-print(f"{count / (time.monotonic() - began):.0f} asks a second,", end=" ")
-print(f"median {took[count // 2]:.1f} ms, longest {took[-1]:.0f} ms")
+print(count / (time.monotonic() - began), took[count // 2], took[-1])
 """
-SERVICE = "$(pgrep -f 'paceline.ap[i]' | head -n 2)"
 
 
-def processor_ms(node: Member) -> int:
-    """Return what the service's two processes, and their children that ended, have used."""
-    lines = node.shell(f"for p in {SERVICE}; do cut -d' ' -f14-17 /proc/$p/stat; done").check().out
-    return sum(map(int, lines.split())) * 1000 // os.sysconf("SC_CLK_TCK")
+class Measured(msgspec.Struct, frozen=True, kw_only=True):
+    """By kind of request: the rate, the median and longest latency, and CPU milliseconds."""
+
+    rows: dict[str, list[float]]
+    origin: Origin
 
 
-def memory(node: Member) -> str:
-    """Return the resident memory of the two."""
-    sizes = node.shell(f"ps -o rss= {SERVICE}").check().out.split()
-    return " + ".join(f"{int(size) / 1024:.1f}" for size in sizes) + " MiB"
+def processor_ms(usage: NodeUsage) -> float:
+    """Return the CPU time of Paceline's processes, and of their children that have ended."""
+    return 1000 * sum(each.cpu_s + each.children_cpu_s for each in usage.processes())
 
 
-def main(arguments: list[str]) -> int:
-    """Measure, and print the figures."""
-    parser = argparse.ArgumentParser(description=__doc__)
+def main(words: list[str]) -> int:
+    """Measure, print and record."""
+    parser = argparse.ArgumentParser(prog="./dev bench monitoring", description=__doc__)
     parser.add_argument("--seconds", type=int, default=10)
-    count = parser.parse_args(arguments).seconds * ASKS_A_SECOND
+    parser.add_argument("--no-record", action="store_true", help="write no results")
+    given = parser.parse_args(words)
+    if given.seconds < 1:
+        parser.error("--seconds must be at least 1")
+    count, rows = given.seconds * ASKS_A_SECOND, {}
     with Lab(f"monitoring-{os.getpid()}", nodes=1) as lab:
         set_up(lab, lambda _: None)
         (node,) = lab.nodes
         node.shell(SETUP).check()
-        print(f"memory before: {memory(node)}")
-        for way in ("keep-alive", "close"):
-            before_ms = processor_ms(node)
+        # The first request may load code or start a process.
+        lab.client.shell("curl -fsk https://worker1:2224/resource/R1").check()
+        usage = NodeUsage(node)
+        for way, title in WAYS.items():
+            before_ms = processor_ms(usage)
             asker = ["python3", "-c", ASKER, str(count), str(ASKS_A_SECOND), way]
-            said = lab.client.run(asker, timeout_s=count).check().out.strip()
-            print(f"{way}: {said}, {(processor_ms(node) - before_ms) / count:.2f} ms of processor")
-        node.shell("curl -fsk https://localhost:2224/{metrics,events,}").check()
-        print(f"memory after: {memory(node)}")
+            timed = map(float, lab.client.run(asker, timeout_s=count).check().out.split())
+            each_ms = (processor_ms(usage) - before_ms) / count
+            rows[title] = [round(figure, 2) for figure in (*timed, each_ms)]
+    measured = Measured(rows=rows, origin=origin_now("bench", "monitoring", *words))
+    print(_section_of(measured))
+    if not given.no_record:
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
+
+
+def section() -> str:
+    """Return the section of RESULTS.md; empty where nothing was measured."""
+    if not KEPT.exists():
+        return ""
+    return _section_of(msgspec.json.decode(KEPT.read_bytes(), type=Measured))
+
+
+def _section_of(measured: Measured) -> str:
+    rows = "\n".join(
+        f"| {title} | {rate:.0f} | {median:.1f} | {longest:.0f} | {cpu:.2f} |"
+        for title, (rate, median, longest, cpu) in measured.rows.items()
+    )
+    return f"""## Cost of health checks
+
+A load balancer asks one node whether a resource runs there. The CPU time is that of all of
+Paceline's processes.
+
+| request | per second | median latency, ms | longest, ms | CPU time per request, ms |
+| --- | --- | --- | --- | --- |
+{rows}
+
+Measured with {measured.origin.sentence}.
+"""

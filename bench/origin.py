@@ -4,12 +4,15 @@ A benchmark stores `origin_now("bench", NAME, *words)` with its figures in bench
 its section with that origin's `sentence`, or with `made_by` if there are several.
 """
 
+import gzip
 import hashlib
 import json
 import os
 import platform
 import re
 import shlex
+import shutil
+import subprocess
 import time
 from collections.abc import Iterable, Iterator
 from functools import cache
@@ -22,6 +25,10 @@ from paceline import __version__
 
 CHECKOUT = Path(__file__).resolve().parents[1]
 RESULTS = CHECKOUT / "bench/results"
+UNPACKED = Path("/usr/local/lib/paceline-alternatives")
+"""Where tools/install-packages.sh unpacks keepalived, Patroni and etcd."""
+PACKAGES = ("corosync", "pacemaker", "pcs", "postgresql", "fence-agents", "resource-agents")
+UNPACKED_PACKAGES = ("keepalived", "patroni", "etcd-server")
 DIGEST_LENGTH = 10
 
 
@@ -32,6 +39,7 @@ class Origin(Struct, frozen=True, kw_only=True):
     date: str = ""
     code: str = ""
     machine: str = ""
+    software: str = ""
 
     @property
     def setting(self) -> str:
@@ -51,6 +59,7 @@ def origin_now(*words: str) -> Origin:
         date=time.strftime("%Y-%m-%d"),
         code=code_now(),
         machine=machine_now(),
+        software=software_now(),
     )
 
 
@@ -81,6 +90,21 @@ def machine_now() -> str:
     """Return the number of cores and the processor's model."""
     model = re.search(r"^model name\s*: (.+)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     return f"{os.cpu_count()} cores of {model[1] if model else platform.machine()}"
+
+
+@cache
+def software_now() -> str:
+    """Return the upstream versions of Python and of the Debian packages that are compared."""
+    found = [("Python", platform.python_version())]
+    if shutil.which("dpkg-query"):
+        words = ["dpkg-query", "--show", "--showformat=${Package} ${Version}\n", *PACKAGES]
+        listed = subprocess.run(words, capture_output=True, text=True, check=False).stdout
+        found += re.findall(r"^(\S+) (?:\d+:)?([\d.]+)", listed, re.MULTILINE)
+    for name in UNPACKED_PACKAGES:
+        if (path := UNPACKED / f"usr/share/doc/{name}/changelog.Debian.gz").exists():
+            with gzip.open(path, "rt") as changelog:
+                found += re.findall(r"^(\S+) \((?:\d+:)?([\d.]+)", changelog.readline())
+    return ", ".join(map(" ".join, found))
 
 
 def read_origins(path: Path) -> set[Origin]:

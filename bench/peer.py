@@ -37,18 +37,11 @@ system {{
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the options of a benchmark that compares with Pacemaker."""
     parser.add_argument("--without-peer", action="store_true", help="measure only Paceline")
-    parser.add_argument("--peer-lab", type=_refuse_peer_lab, help=argparse.SUPPRESS)
-
-
-def _refuse_peer_lab(_folder: str) -> str:
-    raise argparse.ArgumentTypeError(
-        "Pacemaker now runs on the project's own lab; leave this option out"
-    )
 
 
 def install(packages: str = "--pacemaker") -> None:
-    """Install one list of tools/install-packages.sh and the lab's needs, or exit."""
-    if subprocess.run(["sh", str(_INSTALLER), packages], check=False).returncode:
+    """Install these lists of tools/install-packages.sh and the lab's needs, or exit."""
+    if subprocess.run(["sh", str(_INSTALLER), *packages.split()], check=False).returncode:
         raise SystemExit("Error: the benchmark's packages could not be installed")
 
 

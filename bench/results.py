@@ -14,6 +14,8 @@ class Measured(Origin, frozen=True, kw_only=True):
     """One scenario's rows by side, and how they were made."""
 
     scenario: str
+    timers: Mapping[str, str]
+    """Corosync's token and consensus timeouts by side."""
     rows: Mapping[str, Sequence[Row]]
 
 
@@ -34,38 +36,52 @@ def read_all(folder: Path) -> list[tuple[Scenario, Measured]]:
     return found
 
 
+INTRODUCTION = """\
+## Failover
+
+Downtime in seconds, as seen by a client that requests a web page every 10 ms: the **median** and
+the range. Both clusters have two nodes with a virtual IP and Apache, and use knet with aes256 and
+sha256. *Timers* are Corosync's token and consensus timeouts in milliseconds. The active node
+fails, and the nodes take turns. So Pacemaker nearly always loses its coordinator (DC) as well,
+except in the row that says otherwise. The BMCs are simulated, and switch at once.
+"""
+SAME_TIMERS = """\
+### With the same timers on both sides
+
+Timers below 1000 + 1200 were chosen by `paceline tune`. With fencing, Pacemaker's `fence_ipmilan`
+devices are set to what Paceline does by default: `power_wait=0`, and a delay of 1 s for one node.
+Most of Pacemaker's cold start is its `dc-deadtime`, which is left at the default.
+"""
+DEFAULTS = """\
+### With each product's defaults
+
+Each side has what its own `pcs cluster setup` and `pcs stonith create` give it on bare metal.
+Paceline chooses shorter timers only there and only with fencing, and in return tolerates
+[shorter stalls](../docs/guide/tuning.md). Pacemaker has no fence delay by default, and waits for
+the agent's whole reboot, with its `power_wait`.
+"""
+
+
 def report(measured: Sequence[tuple[Scenario, Measured]]) -> str:
     """Return the failover section of RESULTS.md."""
-    lines = [
-        "## Failover",
-        "",
-        "Downtime in seconds, as seen by a client that requests a web page every 10 ms. Each cell",
-        "has the **median** and the range. Both clusters have two nodes with a virtual IP and",
-        "Apache, and use knet with aes256 and sha256. Unless a row says otherwise, Corosync's",
-        "token timeout is 1000 ms and fencing is off.",
-        "",
-        "- *Setup's timers*: each side keeps the timers of its own `cluster setup`. Paceline's are",
-        "  the short ones, which it gives only to two bare-metal nodes with fencing.",
-        "- *After `tune`*: both sides have the token and consensus that `paceline tune` chose.",
-        "- *With the fence delay*: the surviving node is the one that waits before it fences. Only",
-        "  Paceline sets up such a delay.",
-        "",
-        table(measured),
-        *made_by((scenario.name, one.sentence) for scenario, one in measured),
-    ]
-    return "\n".join(lines) + "\n"
+    parts = [INTRODUCTION]
+    for text, is_default in ((SAME_TIMERS, False), (DEFAULTS, True)):
+        if some := [each for each in measured if (each[0].timers == "default") == is_default]:
+            parts += [text, table(some)]
+    if measured:
+        parts += [*made_by((scenario.name, one.sentence) for scenario, one in measured), ""]
+    return "\n".join(parts)
 
 
 def table(measured: Sequence[tuple[Scenario, Measured]]) -> str:
     """Return the results as a Markdown table."""
-    lines = [
-        "| event | Paceline | Pacemaker |",
-        "| --- | --- | --- |",
-    ]
+    lines = ["| event | timers | runs | Paceline | Pacemaker |", "| --- " * 5 + "|"]
     for scenario, one in measured:
+        timers = " against ".join(dict.fromkeys(one.timers.values()))
+        runs = len(one.rows["paceline"])
         for figure in scenario.figures:
             ours, peer = (spread(one.rows.get(side, ()), figure.key) for side in SIDES)
-            lines.append(f"| {figure.title} | {ours} | {peer} |")
+            lines.append(f"| {figure.title} | {timers} | {runs} | {ours} | {peer} |")
     return "\n".join(lines) + "\n"
 
 

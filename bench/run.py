@@ -1,6 +1,7 @@
 """The benchmarks: what they are, and running them.
 
     ./dev bench                          list them
+    ./dev bench all                      everything on the page, in parts that can be resumed
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
     ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
     ./dev bench keepalived               a virtual IP, beside keepalived
@@ -20,6 +21,8 @@
     ./dev bench web                      the web UI with 500 resources, and ten browsers
     ./dev bench soak                     memory, descriptors and disk over two busy hours
     ./dev bench false_alarms             hours under load and loss, with each step of timers
+    ./dev bench agreement                ./dev conformance --record
+    ./dev bench report                   only generate bench/RESULTS.md from bench/results
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
 it touches both. The rows of each scenario go to bench/results/NAME.json, with the command that made
@@ -29,9 +32,12 @@ them, and bench/RESULTS.md is made of all of these.
 import argparse
 import signal
 import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
 from importlib import import_module
 from pathlib import Path
 
+import everything
 import peer
 from msgspec.structs import asdict
 from origin import code_now, origin_now
@@ -42,7 +48,7 @@ from web_cluster import WebCluster
 from whole_report import rewrite_report
 
 HERE = Path(__file__).resolve().parent
-PAIRS_DEFAULT = 10
+PAIRS_DEFAULT = 5
 PROGRAMS = (
     "keepalived",
     "patroni",
@@ -62,6 +68,7 @@ PROGRAMS = (
     "web",
     "soak",
     "false_alarms",
+    "agreement",
 )
 """Benchmarks of their own, each with its own words."""
 
@@ -72,6 +79,11 @@ def main(words: list[str]) -> int:
     signal.signal(signal.SIGTERM, lambda _number, _frame: sys.exit(1))
     # Before measuring: the files may be edited while a benchmark runs.
     code_now()
+    if words[:1] == ["all"]:
+        return everything.main(words[1:])
+    if words == ["report"]:
+        rewrite_report()
+        return 0
     if words and words[0] in PROGRAMS:
         status: int = import_module(words[0]).main(words[1:])
         rewrite_report()
@@ -88,54 +100,66 @@ def main(words: list[str]) -> int:
     if not given.what:
         print(listing())
         return 0
+    if given.pairs < 1:
+        parser.error("--pairs must be at least 1")
     wanted = [*given.scenarios] if given.what == "failover" else [given.what, *given.scenarios]
     unknown = [name for name in wanted if find_scenario(name) is None]
     if unknown:
         parser.error(f"there is no {', '.join(unknown)}; there is\n{listing()}")
     wanted = list(dict.fromkeys(each for name in wanted for each in (name, f"{name}-tuned")))
-    chosen = [find_scenario(name) for name in wanted] if wanted else list(SCENARIOS)
-    if not given.without_peer:
-        peer.install()
-    for scenario in filter(None, chosen):
-        rows = measure(scenario, given.pairs, has_peer=not given.without_peer)
-        measured = Measured(
-            scenario=scenario.name, rows=rows, **asdict(origin_now("bench", *words))
-        )
-        write(given.output / "results", measured)
-        print(table([(scenario, measured)]), flush=True)
-        rewrite_report(given.output)
+    chosen = [each for each in SCENARIOS if not wanted or each.name in wanted]
+    peer.install()
+    origin = asdict(origin_now("bench", *words))
+    for kind in dict.fromkeys(each.cluster for each in chosen):
+        scenarios = [each for each in chosen if each.cluster == kind]
+        with open_clusters(scenarios[0], has_peer=not given.without_peer) as clusters:
+            timers = {side: cluster.timers() for side, cluster in clusters.items()}
+            for scenario in scenarios:
+                rows = measure(scenario, clusters, given.pairs)
+                measured = Measured(scenario=scenario.name, timers=timers, rows=rows, **origin)
+                write(given.output / "results", measured)
+                print(table([(scenario, measured)]), flush=True)
+                rewrite_report(given.output)
     print(f"Written to {given.output / 'RESULTS.md'}")
     return 0
 
 
 def listing() -> str:
     """Return what can be run."""
-    lines = ["failover: all of these, beside the real Pacemaker"]
+    lines = [
+        "all: everything in bench/RESULTS.md; --list shows the parts and how long they take",
+        "failover: all of these, beside the real Pacemaker",
+    ]
     for scenario in SCENARIOS:
-        titles = "; ".join(figure.title for figure in scenario.figures)
-        lines.append(f"  {scenario.name:19} {titles}")
+        title = scenario.figures[0].title
+        lines.append(f"  {scenario.name:19} {title} (timers: {scenario.timers})")
     lines.append(f"{', '.join(PROGRAMS)}: each has a --help of its own")
+    lines.append("report: generate bench/RESULTS.md from bench/results, and measure nothing")
     return "\n".join(lines)
 
 
-def measure(scenario: Scenario, pairs: int, *, has_peer: bool) -> dict[str, list[Row]]:
-    """Measure one scenario on both sides, in turn; which side begins alternates."""
-    clusters: dict[str, WebCluster] = {}
-    rows: dict[str, list[Row]] = {side: [] for side in SIDES}
-    try:
-        ours = clusters["paceline"] = WebCluster(scenario, Paceline())
+@contextmanager
+def open_clusters(scenario: Scenario, *, has_peer: bool) -> Iterator[dict[str, WebCluster]]:
+    """Make a scenario's cluster for each side, and remove them afterwards."""
+    with ExitStack() as stack:
+        ours = stack.enter_context(closing(WebCluster(scenario, Paceline())))
+        clusters = {"paceline": ours}
         if has_peer:
-            clusters["pacemaker"] = WebCluster(scenario, Pacemaker(ours.corosync_conf()))
-        for number in range(pairs):
-            order = list(clusters) if number % 2 else list(reversed(clusters))
-            for side in order:
-                row = clusters[side].measure(scenario.act)
-                rows[side].append(row)
-                shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
-                print(f"{scenario.name} {number + 1}/{pairs} {side}: {shown}", flush=True)
-    finally:
-        for cluster in clusters.values():
-            cluster.close()
+            theirs = WebCluster(scenario, Pacemaker(ours.corosync_conf()))
+            clusters["pacemaker"] = stack.enter_context(closing(theirs))
+        yield clusters
+
+
+def measure(
+    scenario: Scenario, clusters: dict[str, WebCluster], pairs: int
+) -> dict[str, list[Row]]:
+    """Measure one scenario on both sides, in turn; which side begins alternates."""
+    rows: dict[str, list[Row]] = {side: [] for side in SIDES}
+    for number in range(pairs):
+        for side in clusters if number % 2 else reversed(clusters):
+            rows[side].append(row := clusters[side].measure(scenario.act))
+            shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
+            print(f"{scenario.name} {number + 1}/{pairs} {side}: {shown}", flush=True)
     return rows
 
 

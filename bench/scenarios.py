@@ -22,9 +22,9 @@ class Scenario:
     `full`: the address and the web server. `vip`: the address alone, while a web server that the
     cluster does not know runs on every node, so that the outage is the address's alone.
 
-    `timers`: `token` is 1000 ms on both sides; `default` what each side's `cluster setup` leaves
-    on bare metal, which without fencing are Corosync's default timers;
-    `tuned` what `paceline tune` sets, and the same token and consensus for the peer.
+    `timers`: `token` is 1000 ms on both sides; `default` is what each side's `cluster setup` leaves
+    on bare metal, which without fencing are Corosync's default timers; `tuned` is what
+    `paceline tune` sets, with the same corosync.conf and fencing delays for the peer.
     """
 
     name: str
@@ -35,67 +35,51 @@ class Scenario:
     timers: str = "token"
     is_fenced: bool = False
 
+    @property
+    def cluster(self) -> tuple[object, ...]:
+        """Equal for scenarios that can run on one cluster."""
+        return (self.session, self.monitor, self.timers, self.is_fenced)
 
-def _crash(name: str, timers: str, *figures: Figure, is_fenced: bool = False) -> Scenario:
+
+def _crash(name: str, timers: str) -> Scenario:
+    figure = Figure(key="outage", title="power cut, no fencing")
+    return Scenario(
+        name=name, session="full", act="crash", monitor="1min", figures=(figure,), timers=timers
+    )
+
+
+def _hang(name: str, timers: str) -> Scenario:
+    figures = (
+        Figure(key="worker2", title="hang, fenced by IPMI"),
+        Figure(key="worker1", title="the same, for the other node (fence delay)"),
+    )
     return Scenario(
         name=name,
         session="full",
-        act="crash",
+        act="hang-each",
         monitor="1min",
         figures=figures,
         timers=timers,
-        is_fenced=is_fenced,
+        is_fenced=True,
     )
 
 
 SCENARIOS = (
-    Scenario(
-        name="coldstart",
-        session="full",
-        act="coldstart",
-        monitor="1min",
-        figures=(
-            Figure(
-                key="served",
-                title="cold start, from starting both daemons until the page is served",
-            ),
-        ),
-    ),
+    _hang("crash-fenced", "default"),
+    _hang("crash-fenced-tuned", "tuned"),
+    _crash("crash-default", "default"),
+    _crash("crash-default-tuned", "tuned"),
     Scenario(
         name="crash",
         session="full",
-        act="crash",
+        act="crash-each-role",
         monitor="1min",
         figures=(
-            Figure(
-                key="decided",
-                title="crash, only the time from the new membership to the first start",
-            ),
-            Figure(
-                key="outage",
-                title="crash of the active node",
-            ),
+            Figure(key="coordinator", title="power cut of the coordinator (DC), no fencing"),
+            Figure(key="coordinator_decided", title="of that, from the membership to the start"),
+            Figure(key="other", title="power cut of the other node, no fencing"),
+            Figure(key="other_decided", title="of that, from the membership to the start"),
         ),
-    ),
-    _crash("crash-default", "default", Figure(key="outage", title="crash, setup's timers")),
-    _crash(
-        "crash-default-tuned",
-        "tuned",
-        Figure(key="outage", title="crash, after `tune`"),
-    ),
-    _crash(
-        "crash-fenced",
-        "default",
-        Figure(key="worker2", title="hang, fenced by `fence_ipmilan`, setup's timers"),
-        Figure(key="worker1", title="the same, with the fence delay"),
-        is_fenced=True,
-    ),
-    _crash(
-        "crash-fenced-tuned",
-        "tuned",
-        Figure(key="worker2", title="hang, fenced by `fence_ipmilan`, after `tune`"),
-        Figure(key="worker1", title="the same, with the fence delay"),
-        is_fenced=True,
     ),
     Scenario(
         name="stop-vip",
@@ -132,6 +116,13 @@ SCENARIOS = (
         monitor="1s",
         figures=(Figure(key="outage", title="`kill -9` of Apache, monitor every 1 s"),),
     ),
+    Scenario(
+        name="coldstart",
+        session="full",
+        act="coldstart",
+        monitor="1min",
+        figures=(Figure(key="served", title="cold start, until the page is served"),),
+    ),
 )
 
 
@@ -141,4 +132,4 @@ def find_scenario(name: str) -> Scenario | None:
 
 
 Row = Mapping[str, float]
-"""One measurement: figures by key, in seconds; a crash's outage also by the node it hit."""
+"""One measurement: figures by key, in seconds."""

@@ -48,6 +48,10 @@ class Paceline:
         """Set the shortest timers that the measurements allow."""
         lab.nodes[0].shell("paceline tune --apply --watch 15 --force --without-fencing").check()
 
+    def fence_options(self, victim: str, timers: str) -> str:
+        """Return further options for a node's fence device: none, the defaults apply."""
+        return ""
+
     def prepare(self, node: Member) -> None:
         """Do nothing: a node boots with Paceline's programs."""
 
@@ -91,6 +95,16 @@ class Pacemaker:
 
     def tune(self, lab: Lab) -> None:
         """Do nothing: the cluster was started with the tuned timers."""
+
+    def fence_options(self, victim: str, timers: str) -> str:
+        """Return further options for a node's fence device.
+
+        For the same timers, Pacemaker gets what Paceline does by default: the agent does not pause
+        after a power command, and the second node waits a second before it fences the first.
+        """
+        if timers == "default":
+            return ""
+        return "power_wait=0 pcmk_delay_base=1s" if victim == "worker1" else "power_wait=0"
 
     def start_time(self, node: Member, resource: str, since: float) -> float:
         """Return when the resource's first start after `since` began on this node."""

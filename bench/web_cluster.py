@@ -73,12 +73,16 @@ class WebCluster:
                 first.shell(line).check()
         if self._scenario.is_fenced:
             for node in self._lab.nodes:
-                first.shell(fence_device_command(node.name)).check()
+                options = self._stack.fence_options(node.name, self._scenario.timers)
+                first.shell(f"{fence_device_command(node.name)} {options}").check()
         self._settle()
         if self._scenario.timers == "tuned":
             self._stack.tune(self._lab)
+
+    def timers(self) -> str:
+        """Return Corosync's token and consensus timeouts, in milliseconds."""
         timers = read_timers(parse_corosync_conf(self.corosync_conf()))
-        print(f"{self._scenario.name} {self._stack.name}: {timers}", flush=True)
+        return f"{timers.token_ms} + {timers.consensus_ms}"
 
     def corosync_conf(self) -> str:
         """Return the text of its corosync.conf."""
@@ -93,6 +97,8 @@ class WebCluster:
         acts: dict[str, Callable[[], Row]] = {
             "coldstart": self._coldstart,
             "crash": self._crash,
+            "crash-each-role": self._crash_each_role,
+            "hang-each": self._hang_each,
             "stop": self._stop,
             "move": self._move,
             "kill": self._kill,
@@ -122,6 +128,28 @@ class WebCluster:
             self._wait_served()
         return {"served": _first_good(probe) - began}
 
+    def _crash_each_role(self) -> Row:
+        """Crash the active node as the coordinator and as the other: only one needs an election."""
+        row = {}
+        for role in ("coordinator", "other"):
+            active, _ = self._active_and_other()
+            if (active.name == _coordinator(active)) != (role == "coordinator"):
+                self._move()
+                self._settle()
+            crashed = self._crash()
+            row |= {role: crashed["outage"], f"{role}_decided": crashed["decided"]}
+            self._settle()
+        return row
+
+    def _hang_each(self) -> Row:
+        """Hang both nodes in turn: only one of them is fenced with a delay."""
+        row = {}
+        for _ in self._lab.nodes:
+            active, _ = self._active_and_other()
+            row[active.name] = self._crash()["outage"]
+            self._settle()
+        return row
+
     def _crash(self) -> Row:
         active, survivor = self._active_and_other()
         with self._lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
@@ -130,7 +158,7 @@ class WebCluster:
             # With its power on: one that is off already is fenced sooner.
             (self._lab.freeze if self._scenario.is_fenced else self._lab.crash)(active.name)
             self._wait_served_by(survivor)
-        row = dict.fromkeys(("outage", active.name), longest_outage(probe, began))
+        row = {"outage": longest_outage(probe, began)}
         membership = logged_time(survivor, _COROSYNC_LOG, "A new membership", began)
         row["membership"] = membership - began
         row["decided"] = self._stack.start_time(survivor, "VirtualIP", began) - membership
@@ -211,7 +239,6 @@ class WebCluster:
 
         self._wait("both nodes online, all started", is_settled)
         self._lab.nodes[0].shell(f"crm_resource --wait --timeout {WAIT_SECONDS_MAX:.0f}s").check()
-        time.sleep(STEADY_SECONDS)
 
     def _active_and_other(self) -> tuple[Member, Member]:
         _, running = _status(self._lab.nodes[0])
@@ -256,6 +283,11 @@ def _status(node: Member) -> tuple[set[str], dict[str, tuple[str, ...]]]:
         if entry.get("role") == "Started" and entry.get("failed") != "true"
     }
     return online, running
+
+
+def _coordinator(node: Member) -> str:
+    root = ElementTree.fromstring(node.run(["crm_mon", "-1", "--output-as=xml"]).check().out)
+    return next(root.iter("current_dc")).attrib["name"]
 
 
 def longest_outage(probe: Probe, since: float) -> float:

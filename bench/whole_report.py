@@ -9,8 +9,8 @@ HERE = Path(__file__).resolve().parent
 INTRODUCTION = """\
 # Benchmark results
 
-This page is generated from `bench/results`, and `./dev bench all` measures it again. Each section
-ends with its own command and date. A dash means "not measured".
+This page is generated from `bench/results`, and `./dev bench all` [measures it again](README.md).
+Each section ends with its own command and date. A dash means "not measured".
 
 **Code and machine.** {setting}
 All nodes of a cluster are [lab](../docs/guide/lab.md) nodes on one machine, so they share its
@@ -33,6 +33,7 @@ def report(folder: Path = HERE) -> str:
     import false_alarms
     import foresee
     import keepalived
+    import monitoring
     import patroni
     import remote_nodes
     import results
@@ -44,6 +45,7 @@ def report(folder: Path = HERE) -> str:
     import web
 
     import cli
+    import history
     import machines
     import scheduler
 
@@ -65,12 +67,12 @@ def report(folder: Path = HERE) -> str:
                 foresee,
                 cli,
                 web,
+                history,
+                monitoring,
                 soak,
                 agreement,
             )
         ),
-        # Figures that their commands only print; this file is updated by hand.
-        (HERE / "results/other.md").read_text(encoding="utf-8"),
     )
     paths = {path.name: path for each in (HERE, folder) for path in each.glob("results/*.json")}
     origins = [origin for path in paths.values() for origin in read_origins(path)]
@@ -87,8 +89,8 @@ def with_introduction(sections: str, origins: list[Origin]) -> str:
         sections = sections.replace(usual.setting, "")
         setting = (
             f"Paceline {usual.code} (the version, and a digest of the product's source)\n"
-            f"on {usual.machine}."
+            f"on {usual.machine}, with {usual.software}."
         )
         if any(each.setting != usual.setting for each in origins):
-            setting += " **Some figures are from other code or another machine**, named in bold."
+            setting += "\n**Some figures are from other code or another machine**, named in bold."
     return f"{INTRODUCTION.format(setting=setting)}\n{sections}"

@@ -8,7 +8,7 @@ from pathlib import Path
 
 BESIDE_THE_MANUAL = (
     "README.md", "CHANGELOG.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "LICENSE",
-    "bench/RESULTS.md", "tests/README.md",
+    "bench/RESULTS.md", "bench/README.md", "tests/README.md",
 )  # fmt: skip
 """Files outside docs/ that the manual links to."""
 _CODE_OR_LINK = re.compile(

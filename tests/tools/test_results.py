@@ -1,17 +1,100 @@
-"""The report of the benchmarks is what their kept results say."""
+"""The benchmarks' report, the origin of its figures, and `./dev bench all`."""
 
 import subprocess
 import sys
 from pathlib import Path
 
 BENCH = Path(__file__).resolve().parents[2] / "bench"
+# `all` with three parts whose benchmark records its figure, and then fails if a file says so.
+ALL_WITH_SMALL_PARTS = """
+import sys, pathlib, everything as e
+e.RESULTS, e.LOGS, e.PAGE = (pathlib.Path(sys.argv[1], n) for n in ("results", "logs", "page"))
+e.PARTS = (e._part("a", 1), e._part("b", 1), e._part("c", 1, is_long=True))
+e.peer.install = lambda packages: None
+e.RUNNER = (sys.executable, "-c", '''
+import sys, pathlib, msgspec, origin
+folder, name = pathlib.Path(sys.argv[1]), sys.argv[2]
+if name != "report":
+    print(name, end="", file=(folder / "ran").open("a"), flush=True)
+    (folder / f"results/{name}.json").write_bytes(msgspec.json.encode([origin.origin_now(name)]))
+    sys.exit((folder / f"break-{name}").exists())
+''', sys.argv[1])
+print("status", e.main(sys.argv[2:]))
+"""
+
+
+def run_in_bench(code: str, *arguments: str) -> str:
+    # A process of its own: the benchmarks' modules have names that others have too.
+    words = [sys.executable, "-c", code, *arguments]
+    made = subprocess.run(words, cwd=BENCH, capture_output=True, text=True, check=False)
+    assert made.returncode == 0, made.stderr
+    return made.stdout
+
+
+def run_all(folder: Path, *arguments: str) -> tuple[str, int]:
+    """Return the names of the parts that ran, and the exit status."""
+    (folder / "results").mkdir(exist_ok=True)
+    (folder / "page").touch()
+    (folder / "ran").write_text("")
+    status = int(run_in_bench(ALL_WITH_SMALL_PARTS, str(folder), *arguments).split()[-1])
+    return (folder / "ran").read_text(), status
 
 
 def test_report_is_made_of_the_results_that_are_kept() -> None:
-    # A process of its own: the benchmarks' modules have names that others have too.
-    line = "import whole_report; print(whole_report.report(), end='')"
-    made = subprocess.run(
-        [sys.executable, "-c", line], cwd=BENCH, capture_output=True, text=True, check=False
+    made = run_in_bench("import whole_report; print(whole_report.report(), end='')")
+    assert made == (BENCH / "RESULTS.md").read_text(encoding="utf-8")
+
+
+def test_every_file_of_results_is_measured_again_by_a_part() -> None:
+    code = "import everything as e; print(*(x.name for part in e.PARTS for x in part.paths))"
+    assert {path.name for path in (BENCH / "results").iterdir()} <= {*run_in_bench(code).split()}
+
+
+def test_report_names_the_usual_code_once_and_other_code_in_its_section() -> None:
+    page = run_in_bench(
+        "from whole_report import Origin, with_introduction\n"
+        "all = [Origin(command=x, code=x[:3], machine='m') for x in ('old', 'new1', 'new2')]\n"
+        "print(with_introduction('\\n'.join(each.sentence for each in all), all))"
     )
-    assert made.returncode == 0, made.stderr
-    assert made.stdout == (BENCH / "RESULTS.md").read_text(encoding="utf-8")
+    assert page.count("Paceline new") == 1
+    assert "Some figures are from other code" in page
+    assert "**Paceline old on m**" in page.splitlines()[-3]
+
+
+def test_digest_changes_with_the_product_and_with_nothing_else(tmp_path: Path) -> None:
+    def digest_after_writing(name: str) -> str:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(name)
+        code = "import origin, pathlib, sys; print(origin.code_now(pathlib.Path(sys.argv[1])))"
+        return run_in_bench(code, str(tmp_path))
+
+    first = digest_after_writing("package-requirements.txt")
+    for name in ("docs/index.md", "src/paceline/lab/lab.py", "src/paceline/__pycache__/a.pyc"):
+        assert digest_after_writing(name) == first
+    changed = map(digest_after_writing, ("src/paceline/daemon/main.py", "tools/launcher.c"))
+    assert len({first, *changed}) == 3
+
+
+def test_all_goes_on_after_a_failure_and_then_repeats_only_that_part(tmp_path: Path) -> None:
+    (tmp_path / "break-a").touch()
+    assert run_all(tmp_path) == ("abc", 1)
+    (tmp_path / "break-a").unlink()
+    assert run_all(tmp_path) == ("a", 0)
+    assert run_all(tmp_path) == ("", 0)
+    assert run_all(tmp_path, "--again", "--skip", "long") == ("ab", 0)
+
+
+def test_all_repeats_a_part_whose_results_are_of_other_code(tmp_path: Path) -> None:
+    run_all(tmp_path)
+    path = tmp_path / "results/b.json"
+    path.write_text(path.read_text().replace('"code":"', '"code":"other'))
+    assert run_all(tmp_path) == ("b", 0)
+
+
+def test_trial_leaves_the_results_as_they_were_and_counts_as_nothing_done(tmp_path: Path) -> None:
+    run_all(tmp_path, "a")
+    kept = tmp_path / "results/a.json"
+    kept.write_text(before := f" {kept.read_text()}")
+    assert run_all(tmp_path, "--trial") == ("abc", 0)
+    assert {path: path.read_text() for path in kept.parent.iterdir()} == {kept: before}
+    assert run_all(tmp_path) == ("bc", 0)
