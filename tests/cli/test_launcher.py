@@ -65,15 +65,24 @@ ANSWERED = (
     "crm_mon --one-shot --inactive --output-as xml",
     "crm_resource -W -r missing",
     "pcs status --full",
+    "crm_attribute -n cluster-name -v other",
+    "crm_master -l forever -r A -v 5",
+    "crm_failcount -D -r A -l reboot",
+    "crm_ticket -l",
+    "crm_ticket -t T -g --force",
+    "crm_verify -LV",
+    "crmadmin -D",
+    "pacemakerd -$",
+    "pacemakerd --features",
+    "stonith_admin -L",
+    "stonith_admin -H * --output-as xml",
 )
 DECLINED = (
     "crm_node --version",
     "crm_attribute --help",
-    "crm_attribute -n cluster-name -v other",
-    "crm_failcount -D -r A -l reboot",
+    "stonith_admin -H * --cleanup",
     "cibadmin -Q --user hacluster",
     "cibadmin -M -p",
-    "crm_attribute -n stonith-enabled -v true",
     "CIB_file=/nonexistent crm_mon -1",
     "CIB_shadow=copy attrd_updater -n x -U 4",
     "CIB_user=nobody attrd_updater -n x -U 4",
@@ -93,6 +102,7 @@ class Node:
         self.folder, self.service = folder, 0
         self.environment = {"PATH": os.environ["PATH"], "PACELINE_RUNTIME_DIR": str(folder)}
         self.changes: list[dict[str, object]] = []
+        self.configuration = CIB.decode()
         self.go = threading.Event()
         self.go.set()
         status = msgspec.to_builtins(read_status(parse_cib(CIB), now_ms=1_700_000_000_000))
@@ -102,7 +112,8 @@ class Node:
         if request["do"] != "state":
             self.changes.append({k: v for k, v in request.items() if k != "request_id"})
             self.go.wait(PATIENCE_S)
-        return {"ok": True, "version": "1", "configuration": CIB.decode(), "status": self._status}
+        state = {"configuration": self.configuration, "status": self._status}
+        return {"ok": True, "version": "1", **state}
 
     def start(self, programs: Path, line: str, **more: int) -> "subprocess.Popen[bytes]":
         words = line.split(" ")
@@ -199,6 +210,7 @@ def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 @pytest.fixture
 def node(shared_node: Node) -> Iterator[Node]:
     shared_node.changes.clear()
+    shared_node.configuration = CIB.decode()
     yield shared_node
     shared_node.go.set()
 
@@ -220,6 +232,13 @@ def test_other_calls_are_left_to_python(
     expected, count = node.run(PYTHON, line), len(node.changes)
     assert node.run(launchers, line) == expected
     assert len(node.changes) == 2 * count
+
+
+def test_disabling_fencing_is_left_to_python(node: Node, alone: Path) -> None:
+    assert node.run_in_worker(alone, "crm_attribute -n stonith-enabled -v true")[0] == 0
+    node.configuration = str(node.changes.pop()["configuration"])
+    assert node.run(alone, "crm_attribute -n stonith-enabled -v false") == (FELL_BACK, b"", b"")
+    assert node.changes == []
 
 
 def test_failure_is_noted_for_the_daemon(node: Node, alone: Path, tmp_path: Path) -> None:

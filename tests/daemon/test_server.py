@@ -42,6 +42,7 @@ class Echo:
 
     def __init__(self) -> None:
         self.heard: list[Event] = []
+        self.histories: list[bool] = []
 
     def handle(self, event: Event, *, now_ms: int, wall_ms: int) -> tuple[Effect, ...]:
         self.heard.append(event)
@@ -55,6 +56,10 @@ class Echo:
 
     def status(self) -> ClusterStatus:
         return ClusterStatus(now_ms=0, is_quorate=True, local_node="n1")
+
+    def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
+        self.histories.append(with_history)
+        return self.status()
 
     def is_idle(self) -> bool:
         return True
@@ -126,6 +131,16 @@ async def ask(
     writer.write(json.dumps(request).encode() + b"\n")
     answer: dict[str, object] = json.loads(await reader.readline())
     return answer
+
+
+def test_history_is_left_out_only_for_a_user_whom_no_acl_can_restrict(tmp_path: Path) -> None:
+    async def say(
+        reader: asyncio.StreamReader, writer: asyncio.StreamWriter, notes: NoteLog
+    ) -> None:
+        for user in ("", "someone"):
+            await ask(reader, writer, {"do": "state", "with_history": False, "user": user})
+
+    assert talk(tmp_path, say).histories == [False]
 
 
 def test_requests_follow_one_another_on_a_connection(tmp_path: Path) -> None:

@@ -16,8 +16,8 @@ from paceline.replica.requests import Outcome, RequestAnswer
 # Every argument differs from the daemon's default, so a misspelled field changes the request.
 CALLS: dict[str, tuple[Callable[[Daemon], object], wire.Ask]] = {
     "state": (
-        lambda daemon: daemon.state("status", with_private=True),
-        wire.AskState(parts=(wire.Part.STATUS,), with_private=True),
+        lambda daemon: daemon.state("status", with_private=True, with_history=False),
+        wire.AskState(parts=(wire.Part.STATUS,), with_private=True, with_history=False),
     ),
     "internals": (Daemon.internals, wire.AskInternals()),
     "wait": (

@@ -1,6 +1,7 @@
 """Private attributes reach every node, and neither the status nor the scheduler sees them."""
 
 import pytest
+from msgspec.structs import replace
 from replica_ledger import Ledger
 from replica_services import NODES, Cluster, clone
 
@@ -47,9 +48,18 @@ def test_every_node_reads_them_and_no_status_shows_them():
     cluster.reboot("worker3")
     for node in NODES:
         replica = cluster.bus.replica(node)
-        shown = values_of(replica.status_with_private_attributes(), "lsn")
+        shown = values_of(replica.status_for_client(with_private=True, with_history=True), "lsn")
         assert shown == {"worker1": "42", "worker2": "42", "worker3": None}
         assert values_of(replica.status(), "lsn") == dict.fromkeys(NODES)
+
+
+def test_status_without_history_differs_only_in_history_and_activations():
+    replica = elected().bus.replica("worker1")
+    whole = replica.status_for_client(with_private=True, with_history=True)
+    assert any(node.history and node.activations for node in whole.nodes)
+    nodes = tuple(replace(node, history=(), activations=()) for node in whole.nodes)
+    brief = replica.status_for_client(with_private=True, with_history=False)
+    assert brief == replace(whole, nodes=nodes)
 
 
 def set_private(ledger, node, **values):

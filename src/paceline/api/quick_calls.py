@@ -1,8 +1,9 @@
 """Answer the frequent, short calls of the packages' launcher (`tools/launcher.c`).
 
-A worker (`quick_workers`) runs one call after another, so it takes only calls that read the
-cluster or set transient attributes. It declines all others by closing the connection, and the
-launcher then starts the Python program. Only root is served: the daemon trusts the worker as root.
+A worker (`quick_workers`) runs one call after another, so it takes only calls that need nothing
+but the daemon: queries, and changes of attributes and tickets. It declines all others by closing
+the connection, and the launcher then starts the Python program. Only root is served: the daemon
+trusts the worker as root.
 
 The request is a length and then strings that end in NUL: the protocol, the program, five numbers
 (whether streams 0, 1 and 2 are terminals, the width of 2, the count of arguments), the arguments
@@ -28,12 +29,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from paceline.adapters.clients.daemon import ANSWER_SLACK_MS, DaemonClient
-from paceline.adapters.clients.live_cib import LiveCib
 from paceline.adapters.process import tool_calls
 from paceline.api.asker import read_credentials
 from paceline.api.client_environment import command_environment
 from paceline.commands.dispatch.run import Session, run_words
-from paceline.commands.tools.contract import ToolPorts
+from paceline.commands.request.quick_timers import turns_fencing_off
 from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
 from paceline.commands.tools.options import HelpAsked, ToolError, parse_options
 from paceline.commands.tools.running import guard
@@ -47,7 +47,7 @@ from paceline.ports.daemon import TIMEOUT_MS, Daemon
 from paceline.ports.waits import SILENT
 from paceline.runtime.installed_schema import answer_pcs_in_its_version
 from paceline.runtime.progress import SpeakingTerminal, tool_daemon
-from paceline.runtime.tool_runs import AGENT_PREFIXES, refuse_file, refuse_input
+from paceline.runtime.tool_runs import AGENT_PREFIXES, served_ports
 from paceline.runtime.wiring import make_ports
 
 LENGTH, FRAME = struct.Struct("I"), struct.Struct("II")
@@ -55,10 +55,10 @@ REQUEST_BYTES_MAX = 1 << 16
 RECEIVE_S_MAX = 10.0
 SEND_S_MAX = 600.0
 """How long a reader may stand still (`pcs status | less`)."""
-READING_MS_MAX = 3000
-"""A call that has changed nothing by then starts again in Python: the worker may hang."""
-CHANGING_MS_MAX = TIMEOUT_MS + 2 * ANSWER_SLACK_MS
-"""Longer than the worker waits for the daemon, so that the tool's own error comes first."""
+AGENT_READING_MS_MAX, READING_MS_MAX = 3000, 30_000
+"""A call that has changed nothing by then starts again in Python: the worker may hang. Agents have
+timeouts. Others wait longer, because the status of a very large cluster takes seconds."""
+PATIENCE_MS_MAX = 2**31 - 1
 COLUMNS_DEFAULT = 80
 OTHER_CIB = ("CIB_file", "CIB_shadow", "CIB_user", "CIB_port")
 OWN_WORDS = HELP_WORDS | {"--version", "-$"}
@@ -66,6 +66,8 @@ OWN_WORDS = HELP_WORDS | {"--version", "-$"}
 QUERY_WORDS = {
     "cibadmin": frozenset({"-Q", "-Ql", "--query"}),
     "crm_resource": frozenset({"-W", "--locate", "-g", "--get-parameter"}),
+    "crm_verify": frozenset({"-L", "-LV", "--live-check"}),
+    "stonith_admin": frozenset({"-L", "--list-registered", "-H", "--history", "--last"}),
 }
 """Without one of these, the tool would probably do much work before it has to be declined."""
 STATUS_OPTIONS = frozenset({"--full", "--hide-inactive"})
@@ -104,10 +106,14 @@ class _Launcher:
     def ask(self, prompt: str, *, is_secret: bool) -> str:  # as `Terminal` has it
         raise InPlaceError(prompt)
 
-    def commit(self) -> None:
-        """Return once the launcher can no longer fall back. Raises _LauncherGoneError."""
+    def commit(self, timeout_ms: int) -> None:
+        """Return once the launcher can no longer fall back. Raises _LauncherGoneError.
+
+        It then waits longer than the daemon may take, so that the tool's own error comes first.
+        """
+        patience_ms = max(timeout_ms, TIMEOUT_MS) + 2 * ANSWER_SLACK_MS
         try:
-            self.send("W", CHANGING_MS_MAX)
+            self.send("W", min(patience_ms, PATIENCE_MS_MAX))
             self.send("C", 0)
             answer = self._link.recv(1)
         except OSError as error:
@@ -128,13 +134,23 @@ class _CommittingDaemon(Daemon):
 
     def __init__(self, daemon: Daemon, launcher: _Launcher, *, may_change: bool) -> None:
         self._daemon, self._launcher, self._may_change = daemon, launcher, may_change
+        self._configuration = ""
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = TIMEOUT_MS) -> JsonRecord:
-        if request["do"] == "set-attributes" and self._may_change:
-            self._launcher.commit()
-        elif request["do"] != "state":
-            raise InPlaceError(str(request["do"]))
-        return self._daemon.ask(request, timeout_ms=timeout_ms)
+        if request["do"] != "state":
+            if not self._may_change or self._needs_other_nodes(request):
+                raise InPlaceError(str(request["do"]))
+            self._launcher.commit(timeout_ms)
+        answer = self._daemon.ask(request, timeout_ms=timeout_ms)
+        self._configuration = str(answer.get("configuration", self._configuration))
+        return answer
+
+    def _needs_other_nodes(self, request: JsonRecord) -> bool:
+        """A tool that has disabled fencing may go on to change corosync.conf on all nodes."""
+        if request["do"] != "configure":
+            return False
+        before, after = self._configuration.encode(), str(request["configuration"]).encode()
+        return turns_fencing_off(before, after, time.time_ns() // 1_000_000)
 
 
 def answer_call(link: socket.socket, ours: Mapping[str, str]) -> bytes:
@@ -148,7 +164,8 @@ def answer_call(link: socket.socket, ours: Mapping[str, str]) -> bytes:
             return b""
         link.settimeout(SEND_S_MAX)
         launcher = _Launcher(link, call)
-        launcher.send("W", READING_MS_MAX)
+        is_agent = any(name.startswith("OCF_RES") for name in call.environment)
+        launcher.send("W", AGENT_READING_MS_MAX if is_agent else READING_MS_MAX)
         run = _run_status if call.program == "pcs" else _run_tool
         return FRAME.pack(ord("X"), run(call, launcher, ours))
     except (InPlaceError, _LauncherGoneError, ConnectionError, TimeoutError):
@@ -189,7 +206,8 @@ def _is_quick(call: _Call) -> bool:
         return False
     if not UTF8_LOCALE.fullmatch(locale) or not os.path.isabs(variable(tool_calls.VARIABLE) or "/"):
         return False
-    if not OWN_WORDS.isdisjoint(words) or any(word.startswith("--output-to") for word in words):
+    own_words = HELP_WORDS if call.program == "pacemakerd" else OWN_WORDS
+    if not own_words.isdisjoint(words) or any(word.startswith("--output-to") for word in words):
         return False
     if call.program == "pcs":
         return words[:1] == ("status",) and STATUS_OPTIONS.issuperset(words[1:])
@@ -225,16 +243,7 @@ def _run_tool(call: _Call, launcher: _Launcher, ours: Mapping[str, str]) -> int:
     asked = _CommittingDaemon(DaemonClient(ours), launcher, may_change=name not in QUERY_WORDS)
     daemon = tool_daemon(asked, waits, call.columns)
     warnings: list[str] = []  # Held back: a call that is declined would print them again.
-    ports = ToolPorts(  # The ports that are left out raise InPlaceError.
-        daemon=daemon,
-        cib=LiveCib(daemon, user="root", client=name, wants_durable=True),
-        environment=theirs,
-        read_file=refuse_file,
-        read_input=refuse_input,
-        write_err=warnings.append,
-        now_ms=lambda: time.time_ns() // 1_000_000,
-        waits=waits,
-    )
+    ports = served_ports(name, daemon, theirs, warnings.append)._replace(waits=waits)
     said = guard(load_tool(name), name, words, ports)
     if said.status and (path := call.environment.get(tool_calls.VARIABLE)):
         last = said.err or (warnings[-1] if warnings else "")

@@ -6,7 +6,7 @@ accepts each connection and passes it to an idle worker, which sends a byte when
 """
 
 import contextlib
-import itertools
+import gc
 import logging
 import os
 import resource
@@ -24,11 +24,14 @@ SOCKET_NAME = "calls.sock"
 BACKLOG = 128
 WORKERS_MAX = 4
 """While all are busy, calls wait; a launcher that waits too long starts the Python program."""
-LAST_IDLE_S_MAX, OTHERS_IDLE_S_MAX = 30.0, 1.0
-"""One worker outlasts the usual monitor intervals. The others give their memory back soon."""
-CALLS_MAX = 10_000
+LAST_IDLE_S_MAX, OTHERS_IDLE_S_MAX = 90.0, 1.0
+"""One worker outlasts monitor intervals of up to a minute. The others free their memory soon."""
+AGE_S_MAX = 300.0
 GROWTH_KIB_MAX = 32 * 1024
-"""A worker ends after that many calls, or when a large cluster has made it grow by that much."""
+"""A worker ends after a call at that age, or when a large cluster has made it grow by that much.
+Otherwise agents' small calls would keep the memory of a single `pcs status` in use for ever."""
+GARBAGE_THRESHOLD = 100_000
+"""Garbage is collected after each call. Within one, that would take a quarter of its time."""
 
 
 class QuickWorkers:
@@ -117,16 +120,17 @@ def _work(server: socket.socket, environment: Mapping[str, str]) -> NoReturn:
     """Answer calls until the command server closes the connection, and end the process."""
     # A restart of the service must not fail an agent's call that is under way.
     signal.signal(signal.SIGTERM, lambda _number, _frame: None)
-    limit_kib = _peak_kib() + GROWTH_KIB_MAX
+    limit_kib, limit_s = _peak_kib() + GROWTH_KIB_MAX, time.monotonic() + AGE_S_MAX
+    gc.set_threshold(GARBAGE_THRESHOLD)
     try:
-        for count in itertools.count(1):
+        while True:
             _, links, _, _ = socket.recv_fds(server, 1, 1)
             if not links:
                 break
             with socket.socket(fileno=links[0]) as link:
                 link.set_inheritable(False)
                 last_frame = answer_call(link, environment)
-                goes_on = count < CALLS_MAX and _peak_kib() <= limit_kib
+                goes_on = time.monotonic() < limit_s and _peak_kib() <= limit_kib
                 # Report first, or the caller's next call may come sooner and cost a new worker.
                 with contextlib.suppress(OSError):
                     server.send(b"." if goes_on else b"")
@@ -134,6 +138,7 @@ def _work(server: socket.socket, environment: Mapping[str, str]) -> NoReturn:
                     link.sendall(last_frame)
             if not goes_on:
                 break
+            gc.collect(0)
     except ConnectionError:
         pass  # The command server has ended.
     except Exception:

@@ -11,6 +11,7 @@ from paceline.adapters.clients.daemon import ActingDaemon
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.options import ToolError
+from paceline.commands.tools.table import WITHOUT_HISTORY
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import SILENT, Waits
@@ -177,7 +178,13 @@ def _store(path: str, daemon: Daemon, name: str, user: str) -> CibStore:
         return CibFile(path, shown_path=path, environment=os.environ)
     from paceline.adapters.clients.live_cib import LiveCib
 
-    return LiveCib(daemon, user=user or _user(), client=name, wants_durable=True)
+    return LiveCib(
+        daemon,
+        user=user or _user(),
+        client=name,
+        wants_durable=True,
+        with_history=name not in WITHOUT_HISTORY,
+    )
 
 
 def _user() -> str:

@@ -321,15 +321,19 @@ class Answerer:
         parts: Json = {"ok": True, "version": replica.version}
         if Part.CONFIGURATION in ask.parts and replica.internals().get("change-pending"):
             parts["is_pending"] = True
+        user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
         status = None
         if Part.STATUS in ask.parts:
+            # An ACL's XPath may depend on the history, so filters always get the whole status.
+            is_whole = ask.with_history or bool(user or peer.remote)
             status = (
-                replica.status_with_private_attributes() if ask.with_private else replica.status()
+                replica.status()
+                if is_whole and not ask.with_private
+                else replica.status_for_client(with_private=ask.with_private, with_history=is_whole)
             )
         shown = Readable(configuration=replica.configuration, status=status)
         # Agents ask for the status alone, often, and have no use for the reports.
         reports = self._reports() if Part.CONFIGURATION in ask.parts and not peer.remote else ()
-        user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
         if peer.remote:
             status = replace(status, local_node=peer.remote) if status is not None else None
             share, work = replica.configuration, OwnWork(peer.remote)

@@ -11,7 +11,12 @@ QUICK_PROGRAMS = frozenset(
         "crm_node",
         "crm_resource",
         "crm_standby",
+        "crm_ticket",
+        "crm_verify",
+        "crmadmin",
+        "pacemakerd",
         "pcs",
+        "stonith_admin",
     }
 )
 LAUNCHER_PROTOCOL = "paceline-launcher-1"

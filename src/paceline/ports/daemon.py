@@ -102,10 +102,16 @@ class Daemon(ABC):
         """
 
     def state(
-        self, *parts: PartName, with_private: bool = False, timeout_ms: int = TIMEOUT_MS
+        self,
+        *parts: PartName,
+        with_private: bool = False,
+        with_history: bool = True,
+        timeout_ms: int = TIMEOUT_MS,
     ) -> StateAnswer:
         """Read the configuration's version and the named parts of the state."""
         request = _request("state", parts=list(parts), with_private=with_private)
+        if not with_history:
+            request = {**request, "with_history": False}
         return StateAnswer(self.ask(request, timeout_ms=timeout_ms))
 
     def internals(self, *, timeout_ms: int = TIMEOUT_MS) -> InternalsAnswer:

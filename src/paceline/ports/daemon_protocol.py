@@ -11,6 +11,8 @@ another on a connection; each is answered before the next is read.
 `configuration` is the `<cib>` document without status, `status` is `model.status.ClusterStatus` as
 JSON (fields by their names; defaults may be left out). Only the named parts come; `version` always.
 With `configuration` comes `"is_pending": true` if it has a change that is not yet durable.
+With `"with_history": false` the nodes' operation history and activation records, which are most of
+a status, may be left out.
 
     {"do": "configure", "configuration": "<cib ...>", "based_on": "VERSION", "user": "",
      "client": "cibadmin", "force": false, "request_id": "", "repeated": false, "durable": false}
@@ -103,6 +105,7 @@ class AskState(Struct, frozen=True, kw_only=True, tag_field="do", tag="state"):
     parts: tuple[Part, ...] = (Part.CONFIGURATION, Part.STATUS)
     user: str = ""
     with_private: bool = False
+    with_history: bool = True
 
 
 class AskConfigure(Struct, frozen=True, kw_only=True, tag_field="do", tag="configure"):

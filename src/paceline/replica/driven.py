@@ -19,8 +19,8 @@ class DrivenReplica(Protocol):
         """Return what is known now."""
         ...
 
-    def status_with_private_attributes(self) -> ClusterStatus:
-        """Return the status with each node's private attributes among its others."""
+    def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
+        """Return the status, with or without private attributes and the operation history."""
         ...
 
     @property

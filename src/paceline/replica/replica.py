@@ -146,9 +146,10 @@ class Replica:
         """Return what is known now."""
         return self._read_status(None)
 
-    def status_with_private_attributes(self) -> ClusterStatus:
-        """Return the status with each node's private attributes among its others."""
-        return with_private_attributes(self.status(), self._state)
+    def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
+        """Return the status, with or without private attributes and the operation history."""
+        status = self._read_status(None if with_history else lambda _node: ())
+        return with_private_attributes(status, self._state) if with_private else status
 
     def shared_reports(self) -> SharedReports:
         """Return what the members have reported about their hosts."""

@@ -5,7 +5,7 @@ input or the terminal of the user is refused before anything is done, and then r
 """
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NoReturn
 
 from paceline.adapters.agents.metadata import InstalledAgents
@@ -15,8 +15,9 @@ from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.commands.request.contract import Terminal
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
-from paceline.commands.tools.table import TOOLS, Runs, load_tool, tells_waits
+from paceline.commands.tools.table import TOOLS, WITHOUT_HISTORY, Runs, load_tool, tells_waits
 from paceline.model.errors import InPlaceError
+from paceline.ports.daemon import Daemon
 from paceline.ports.waits import SILENT
 from paceline.runtime.progress import SpeakingTerminal, tool_daemon
 from paceline.runtime.wiring import make_engine_tools, make_node, make_peers
@@ -41,15 +42,7 @@ def run_served_tool(
     terminal = speaking = SpeakingTerminal(terminal, program="pcs", columns=columns)
     waits = speaking if tells_waits(name, words, theirs) else SILENT
     daemon = tool_daemon(DaemonClient(ours), waits, columns)
-    asked = {key: value for key, value in theirs.items() if key.startswith(AGENT_PREFIXES)}
-    ports = ToolPorts(
-        daemon=daemon,
-        cib=LiveCib(daemon, user="root", client=name, wants_durable=True),
-        environment=asked,
-        read_file=refuse_file,
-        read_input=refuse_input,
-        write_err=lambda text: terminal.err(f"{text}\n"),
-        now_ms=lambda: time.time_ns() // 1_000_000,
+    ports = served_ports(name, daemon, theirs, lambda text: terminal.err(f"{text}\n"))._replace(
         load_agents=lambda: InstalledAgents(ours),
         open_node=lambda: make_node(ours, waits),
         open_peers=lambda: make_peers(ours, waits),
@@ -68,11 +61,29 @@ def run_served_tool(
     return {"exit": said.status}
 
 
-def refuse_file(path: str) -> NoReturn:
+def served_ports(
+    name: str, daemon: Daemon, theirs: Mapping[str, str], write_err: Callable[[str], None]
+) -> ToolPorts:
+    """Return the ports of a tool that needs only the daemon. All others raise InPlaceError."""
+    with_history = name not in WITHOUT_HISTORY
+    return ToolPorts(
+        daemon=daemon,
+        cib=LiveCib(
+            daemon, user="root", client=name, wants_durable=True, with_history=with_history
+        ),
+        environment={key: value for key, value in theirs.items() if key.startswith(AGENT_PREFIXES)},
+        read_file=_refuse_file,
+        read_input=_refuse_input,
+        write_err=write_err,
+        now_ms=lambda: time.time_ns() // 1_000_000,
+    )
+
+
+def _refuse_file(path: str) -> NoReturn:
     """Raise InPlaceError: only the user's own process reads the user's files."""
     raise InPlaceError(path)
 
 
-def refuse_input() -> NoReturn:
+def _refuse_input() -> NoReturn:
     """Raise InPlaceError: the service does not have the user's standard input."""
     raise InPlaceError("the input")

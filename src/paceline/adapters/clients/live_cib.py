@@ -49,13 +49,15 @@ class LiveCib:
         user: str,
         client: str,
         wants_durable: bool = False,
+        with_history: bool = True,
         pause: Callable[[float], None] = time.sleep,
     ) -> None:
         """Act for `user` by way of the program `client` (both are kept with the change).
 
         With `wants_durable` a push also waits for the fencing of absent nodes, as tools need it.
+        Without `with_history` the status may lack the operation history and activation records.
         """
-        self._wants_durable = wants_durable
+        self._wants_durable, self._with_history = wants_durable, with_history
         self._daemon = daemon
         self._pause = pause
         self._user = user
@@ -67,7 +69,9 @@ class LiveCib:
         Raises UnreachableError where no cluster runs here, InvalidRequestError where the user may
         not read them.
         """
-        answer = _ask(lambda: self._daemon.state("configuration", "status"))
+        answer = _ask(
+            lambda: self._daemon.state("configuration", "status", with_history=self._with_history)
+        )
         if answer.is_denied:
             raise refusal("not-permitted", answer.message)
         if not answer.is_ok:

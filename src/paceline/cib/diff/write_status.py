@@ -67,7 +67,12 @@ def _status_element(status: ClusterStatus, ids: Mapping[str, str]) -> Element:
 
 
 def cib_with_status(configuration_xml: bytes, status: ClusterStatus) -> bytes:
-    """Return the whole CIB: the configuration as given, with `status` as its status section.
+    """Return the text of `tree_with_status`."""
+    return etree.tostring(tree_with_status(configuration_xml, status), pretty_print=True)
+
+
+def tree_with_status(configuration_xml: bytes, status: ClusterStatus) -> Element:
+    """Return the whole CIB: the configuration with its comments, and `status` as its status.
 
     The root gets have-quorum and dc-uuid, and who changed it last where the status says.
     Control characters, which XML cannot hold, are written as `\\x1b`.
@@ -95,7 +100,7 @@ def cib_with_status(configuration_xml: bytes, status: ClusterStatus) -> bytes:
     if root.get("crm_feature_set") is None:
         root.set("crm_feature_set", status.feature_set or FEATURE_SET)
     keep_comments(root, configuration_xml)
-    return etree.tostring(root, pretty_print=True)
+    return root
 
 
 def _flag(value: bool) -> str:
@@ -161,10 +166,10 @@ def _add_history(resources: Element, node: NodeStatus, feature_set: str) -> None
             if entry.resource in locks:
                 box.set("shutdown-lock", str(locks[entry.resource] // 1000))
             boxes[entry.resource] = box
-        box.append(_entry_element(entry, node.name, feature_set))
+        _add_entry(box, entry, node.name, feature_set)
 
 
-def _entry_element(entry: HistoryEntry, node: str, feature_set: str) -> Element:
+def _add_entry(box: Element, entry: HistoryEntry, node: str, feature_set: str) -> None:
     is_pending = entry.outcome is OperationOutcome.PENDING
     status = OUTCOME_CODES[entry.outcome]
     if entry.outcome is OperationOutcome.DONE and entry.rc != max(entry.target_rc, 0):
@@ -172,7 +177,7 @@ def _entry_element(entry: HistoryEntry, node: str, feature_set: str) -> Element:
         status = 0 if is_probe and entry.rc in (0, 8) else OUTCOME_CODES[OperationOutcome.ERROR]
     rc = PENDING_RC if is_pending else entry.rc
     key = entry.transition_key or f"0:0:{max(entry.target_rc, 0)}:{NO_UUID}"
-    element = etree.Element("lrm_rsc_op", id=entry.entry_id)
+    element = etree.SubElement(box, "lrm_rsc_op", id=entry.entry_id)
     default_key = f"{entry.resource}_{entry.task}_{entry.interval_ms}"
     element.set("operation_key", entry.operation_key or default_key)
     element.set("operation", entry.task)
@@ -201,4 +206,3 @@ def _entry_element(entry: HistoryEntry, node: str, feature_set: str) -> Element:
     ):
         if value:
             element.set(name, value)
-    return element

@@ -29,10 +29,15 @@ from paceline.replica.member.settings import read_settings
 ANSWER_MS_MAX = 10_000
 
 
+def turns_fencing_off(before: bytes, after: bytes, now_ms: int) -> bool:
+    """Say whether the change from one configuration to the other disables fencing."""
+    was_on = read_settings(before, now_ms).is_fencing_on
+    return was_on and not read_settings(after, now_ms).is_fencing_on
+
+
 def follow_fencing(ports: TimerPorts, before: bytes, after: bytes) -> None:
     """Act if the change from one configuration to the other turned fencing off."""
-    settings = read_settings(after, ports.now_ms())
-    if settings.is_fencing_on or not read_settings(before, ports.now_ms()).is_fencing_on:
+    if not turns_fencing_off(before, after, ports.now_ms()):
         return
     try:
         conf = parse_corosync_conf(ports.read_conf())
@@ -44,7 +49,7 @@ def follow_fencing(ports: TimerPorts, before: bytes, after: bytes) -> None:
         ports.warn(unfenced_warning(conf))
         return
     safe = without_timers(conf)
-    if settings.watchdog_timeout_ms > 0:
+    if read_settings(after, ports.now_ms()).watchdog_timeout_ms > 0:
         problem = "longer ones might exceed stonith-watchdog-timeout"
     else:
         problem = _replace(ports, conf, safe)

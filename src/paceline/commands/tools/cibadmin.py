@@ -14,7 +14,6 @@ from paceline.cib.shape import SETS
 from paceline.cib.tree import Element, attributes_of, merge_into, parse_cib, remove
 from paceline.cib.validate import RESOURCE_TAGS
 from paceline.cib.xml_text import EMPTY_CIB
-from paceline.commands.request.snapshots import with_live_status
 from paceline.commands.tools.contract import DANGEROUS, Said, ToolPorts
 from paceline.commands.tools.documents import empty_cib, parse_xml, xml_text
 from paceline.commands.tools.editing import NOT_CONFORMING, edit, version_of_cib
@@ -202,9 +201,14 @@ def _no_such() -> ToolError:
 
 
 def _query(given: Given, ports: ToolPorts) -> Said:
-    document = with_live_status(ports.cib.read())
-    root = parse_cib(document)
-    keep_comments(root, document)
+    read = ports.cib.read()
+    if read.status is None:
+        root = parse_cib(read.document)
+        keep_comments(root, read.document)
+    else:
+        from paceline.cib.diff.write_status import tree_with_status  # Slow to load.
+
+        root = tree_with_status(read.document, read.status)
     if given.last_of("scope", "xpath") == "xpath":  # As in Pacemaker 3.0, the later one counts.
         found = _select(root, given.get("xpath"))
         if not found:

@@ -103,7 +103,7 @@ class _Secrets:
     def find_use(self, instance: str, new: bytes | None = None) -> str:
         """Return why the present value must stay, or "": an agent may need it to find its copy."""
         resource, _, parameter = instance.partition(":")
-        nodes = () if self._is_forced else Facts(self._ports).nodes
+        nodes = () if self._is_forced else Facts(self._ports, with_history=True).nodes
         users = [
             str(node["name"])
             for node in nodes

@@ -117,12 +117,15 @@ def check_accepted(answer: DaemonAnswer) -> None:
 class Facts:
     """The live status as plain records: what small tools need, without loading any library."""
 
-    def __init__(self, ports: ToolPorts, *, with_private: bool = False) -> None:
+    def __init__(
+        self, ports: ToolPorts, *, with_private: bool = False, with_history: bool = False
+    ) -> None:
         """Ask the daemon for its status. Raises UnreachableError, ToolError.
 
-        `with_private` includes the nodes' private attributes.
+        `with_private` includes the nodes' private attributes, and `with_history` their operation
+        history and activation records.
         """
-        answer = ports.daemon.state("status", with_private=with_private)
+        answer = ports.daemon.state("status", with_private=with_private, with_history=with_history)
         check_accepted(answer)
         self.record, self.nodes = answer.status, answer.nodes
 

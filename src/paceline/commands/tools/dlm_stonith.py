@@ -47,7 +47,7 @@ def dlm_stonith(words: Sequence[str], ports: ToolPorts) -> Said:
     node_id, failed_ms = _read_question(words, ports)
     boot_id, idle_ms = "", 0
     for _ in range(WAIT_MS_MAX // POLL_MS):
-        status = convert(Facts(ports).record, ClusterStatus)
+        status = convert(Facts(ports, with_history=True).record, ClusterStatus)
         node = _get_node(status, node_id)
         boot_id = boot_id or node.boot_id
         fencings = [one for one in status.fencing if one.target == node.name and one.action != "on"]

@@ -8,7 +8,7 @@ from paceline.cib.fencing.agents import read_fence_agent
 from paceline.cib.fencing.devices import FenceDevice, HostCheck, devices_for, read_devices
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, parse_cib
-from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.tools.answers import Answer, failed, run_act
 from paceline.commands.tools.contract import (
     Facts,
@@ -160,7 +160,7 @@ def _node(named: str, given: Given, ports: ToolPorts) -> str:
 
 def _records(target: str, ports: ToolPorts) -> list[FencingRecord]:
     """Return the fencings of a node, or of all nodes (`*`), oldest first."""
-    records = view_of_snapshot(ports.cib.read(), ports.now_ms()).fencing
+    records = status_of(ports.cib.read(), ports.now_ms()).fencing
     return [each for each in records if target == "*" or is_same_name(each.target, target)]
 
 

@@ -65,6 +65,10 @@ TOOLS = {
     "crm_report": Row("", Right.READ, Runs.ALONE, usage="crm_report_options"),
 }
 """By the name of the program; `crm_report` runs a command of ours, so it begins in `cli`."""
+WITHOUT_HISTORY = frozenset(
+    {"attrd_updater", "crm_attribute", "crm_master", "crm_standby", "crm_ticket", "crmadmin"}
+)
+"""The tools that read the CIB, but never its operation history, which is slow to transfer."""
 HELP_WORDS = frozenset({"-?", "-h", "--help", "--help-all"})
 """No service is needed for help. Where `-h` is something else, the tool runs in place."""
 LIGHT_LIFETIMES = frozenset({"reboot", "--lifetime=reboot", "-lreboot"})

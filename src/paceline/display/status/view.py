@@ -38,7 +38,7 @@ from paceline.model.status import (
     TicketStatus,
 )
 from paceline.scheduler.options import Options, parse_options
-from paceline.scheduler.query.current import bans, read_current
+from paceline.scheduler.query.current import read_current
 
 UNPROMOTED_WORDS = ("Unpromoted", "Slave")
 WRITTEN = "%a %b %d %H:%M:%S %Y"
@@ -223,10 +223,10 @@ def count_instances(resources: tuple[ResourceState, ...]) -> tuple[int, int, int
 def view_of(snapshot: Snapshot, *, updated_ms: int, has_bans: bool = False) -> StatusView:
     """Return the view of a configuration and the status that goes with it.
 
-    Bans are looked for only with `has_bans`: they cost a whole decision of the scheduler.
+    Bans are looked for only with `has_bans`: every location constraint must be evaluated.
     """
     configuration, status = snapshot.configuration, snapshot.status
-    now = read_current(snapshot)
+    now = read_current(snapshot, has_bans=has_bans)
     resources = with_replicas(now.resources, configuration)
     options = values_in_force(configuration.options, Moment(status.now_ms))
     options |= {
@@ -249,7 +249,7 @@ def view_of(snapshot: Snapshot, *, updated_ms: int, has_bans: bool = False) -> S
         failures=now.failures,
         failures_by_name=_by_name(now.failures),
         fail_counts=now.fail_counts,
-        bans=bans(snapshot) if has_bans else (),
+        bans=now.bans,
         tickets=_tickets(configuration, status),
         fencing=status.fencing,
         history=tuple(

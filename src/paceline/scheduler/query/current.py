@@ -49,10 +49,11 @@ class Current(NamedTuple):
     nodes: tuple[NodeState, ...]
     failures: tuple[FailedOperation, ...]
     fail_counts: tuple[FailCount, ...]
+    bans: tuple[BannedNode, ...] = ()
 
 
-def read_current(snapshot: Snapshot) -> Current:
-    """Return what is so now."""
+def read_current(snapshot: Snapshot, *, has_bans: bool = False) -> Current:
+    """Return what is so now. The location constraints are evaluated only with `has_bans`."""
     work, _ = read_state(snapshot)
     apply_tickets(work)
     return Current(
@@ -60,6 +61,7 @@ def read_current(snapshot: Snapshot) -> Current:
         nodes=_nodes(work),
         failures=_failures(work),
         fail_counts=_fail_counts(work),
+        bans=_bans(work) if has_bans else (),
     )
 
 
@@ -244,13 +246,13 @@ def _fail_counts(work: Work) -> tuple[FailCount, ...]:
     return tuple(found)
 
 
-def bans(snapshot: Snapshot) -> tuple[BannedNode, ...]:
+def _bans(work: Work) -> tuple[BannedNode, ...]:
     """Return the location constraints that keep resources off nodes.
 
     The last of them and the last nodes come first, but the first nodes where a rule joins its
     conditions by `or`: Pacemaker's tools list them so.
     """
-    work, _ = read_state(snapshot)
+    configuration = work.snapshot.configuration
     read_locations(work)
     locations = [
         (rsc, location)
@@ -258,9 +260,9 @@ def bans(snapshot: Snapshot) -> tuple[BannedNode, ...]:
         for rsc in top.walk()
         for location in rsc.location_list
     ]
-    order = {id: index for index, id in enumerate(_location_ids(snapshot.configuration))}
+    order = {id: index for index, id in enumerate(_location_ids(configuration))}
     locations.sort(key=lambda pair: order[pair[1].id])
-    loose = _loose_rules(snapshot.configuration)
+    loose = _loose_rules(configuration)
     found = [
         BannedNode(
             constraint=location.id,
@@ -299,4 +301,4 @@ def _location_ids(configuration: Configuration) -> Iterator[str]:
             yield from (rule.id for rule in each.rules)
 
 
-__all__ = ["Current", "bans", "read_current"]
+__all__ = ["Current", "read_current"]
