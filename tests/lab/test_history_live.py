@@ -78,6 +78,8 @@ def test_node_is_really_fenced_and_can_tell_of_it_afterwards(lab: Lab) -> None:
 def test_cluster_goes_on_while_the_keeper_hangs_dies_or_has_no_room(lab: Lab) -> None:
     one = lab.nodes[0]
     told(one, "paceline history", "web added")
+    run(one, "pcs resource meta web awake=yes")  # After two quiet minutes there is no process.
+    told(one, "paceline events", "awake")
     run(one, f"kill -STOP {WORKER} && pcs resource restart web && kill -KILL {WORKER}")
     told(one, "paceline history", "is not recording history")
     told(one, "cat /var/log/paceline/paceline.log", "history-kept")

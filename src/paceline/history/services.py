@@ -7,6 +7,9 @@ from paceline.model.history import Outage
 from paceline.model.identifiers import NodeName
 from paceline.model.serving import Service, can_serve, services_by
 
+AWAY_MAX = 20_000
+"""Deleted resources never come back, so the oldest outages are forgotten."""
+
 
 class Services:
     """Follows a picture."""
@@ -39,6 +42,8 @@ class Services:
             if not self.nodes[service]:
                 del self.nodes[service]
                 began_ms = self.away_since_ms[service] = gone_ms(node)
+                if len(self.away_since_ms) > AWAY_MAX:
+                    del self.away_since_ms[next(iter(self.away_since_ms))]
                 yield Outage(resource=resource, is_promotion=is_promotion, began_ms=began_ms)
             elif service in self.away_since_ms:
                 yield Outage(

@@ -15,8 +15,6 @@ import msgspec
 
 DATABASE = "past-1.sqlite"
 """The number is the format: a release that writes another one leaves this file alone."""
-DAMAGE_MARK = "damaged"
-"""A reader that met damage leaves this file; the writer then saves what can be read."""
 BUSY_SECONDS = 10.0
 TABLES = {
     "memory": "name TEXT PRIMARY KEY, record BLOB",

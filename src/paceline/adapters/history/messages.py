@@ -23,3 +23,13 @@ class NoticeTime(Struct, frozen=True, kw_only=True, tag="NoticeTime"):
 
 class Store(Struct, frozen=True, kw_only=True, tag="Store"):
     """Store what came so far, and answer with what went wrong: an empty text for nothing."""
+
+
+class Rest(Struct, frozen=True, kw_only=True, tag="Rest"):
+    """Answer with all that is needed to go on later. The daemon then ends the process."""
+
+
+class Resume(Struct, frozen=True, kw_only=True, tag="Resume"):
+    """The first message after a rest, with the answer to `Rest`."""
+
+    state: bytes

@@ -10,7 +10,6 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from paceline.adapters.history.database import (
-    DAMAGE_MARK,
     DATABASE,
     PROBLEMS,
     connected,
@@ -18,6 +17,7 @@ from paceline.adapters.history.database import (
     find_value,
     is_damage,
 )
+from paceline.adapters.history.marks import DAMAGE_MARK, read_quiet_mark_ms
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.history import Episode, HistoryEvent, Moment, Span, Step, Timings, Version
 from paceline.model.plain_text import as_plain_record
@@ -62,8 +62,12 @@ class HistoryFileReader:
     def spans(self) -> tuple[Span, ...]:
         """Return the times that are kept."""
         query = "SELECT min(began_ms), max(ended_ms) FROM moments GROUP BY span ORDER BY span"
+        quiet_ms = read_quiet_mark_ms(self._path.parent)
         rows = self._read(lambda file: file.execute(query).fetchall()) or ()
-        return tuple(Span(began_ms=began_ms, ended_ms=ended_ms) for began_ms, ended_ms in rows)
+        spans = [Span(began_ms=began_ms, ended_ms=ended_ms) for began_ms, ended_ms in rows]
+        if spans and quiet_ms > spans[-1].ended_ms:
+            spans[-1] = replace(spans[-1], ended_ms=quiet_ms)
+        return tuple(spans)
 
     def moment(self, at_ms: int) -> Moment | None:
         """Return the last that this node knew until then."""

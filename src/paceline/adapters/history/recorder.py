@@ -1,10 +1,14 @@
 """The daemon's end of keeping the past: it gathers what was seen, and never waits for a disk.
 
     gathering --a moment later--> storing --the worker answers--> gathering
+    gathering --minutes without a change--> resting --a change, or an hour later--> storing
     any --the worker died or fell far behind, or looking failed--> paused --later--> gathering anew
 
 Sights are frozen values of the replica, so to gather them copies nothing. They are encoded later,
 one in a turn of the loop, when a fail-over's own work is mostly done.
+
+While it rests there is no worker. The recorder holds the worker's state and the minutely signs that
+nothing has changed, and only advances the quiet mark (`marks`) for each.
 """
 
 import asyncio
@@ -19,18 +23,31 @@ from typing import TypeVar
 
 import msgspec
 
-from paceline.adapters.history.messages import Limits, NoticeTime, Store
+from paceline.adapters.history.marks import advance_quiet_mark
+from paceline.adapters.history.messages import Limits, NoticeTime, Rest, Resume, Store
 from paceline.adapters.process.frames import framed
 from paceline.adapters.process.worker_process import WorkerProcess
+from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.ports.clock import Clock
-from paceline.replica.member.history_feed import ActionsSeen, FlightsSeen, RowsSeen, Sight, Witness
+from paceline.replica.member.history_feed import (
+    ActionsSeen,
+    FlightsSeen,
+    Glance,
+    RowsSeen,
+    Sight,
+    Witness,
+)
 
 WORKER_MODULE = "paceline.adapters.history.worker"
 GATHER_SECONDS = 0.5
 FIRST_GATHER_SECONDS = 2.0
 """The worker starts after the cluster has: loading it takes a third of a second of a processor."""
 PAUSE_SECONDS = 10.0
-CLOSE_SECONDS_MAX = 2.0
+CLOSE_SECONDS_MAX = 4.0
+NICENESS = 10
+"""Behind agents and the scheduler, and not so far behind that a busy machine forgets."""
+SIGNS_BEFORE_REST, SIGNS_HELD_MAX = 2, 60
+"""The worker returns once an hour, to delete what has become too old."""
 WAITING_BYTES_MAX = 128 * 1024 * 1024
 ITEM_BYTES = 500
 """About what a row, a flight, an action or a node of an outline holds in memory."""
@@ -66,6 +83,13 @@ class Recorder:
         self._is_free = asyncio.Event()
         self._is_free.set()
         self._problem = ""
+        self._folder, self._files = folder, InstalledFiles()
+        self._standing: tuple[str, str, bool] | None = None
+        self._signs_in_a_row = 0
+        self._saved: bytes | None = None
+        self._held: list[Sight] = []
+        self._marking: asyncio.Future[bool] | None = None
+        self._on_answer: Callable[[bytes], None] = self._stored
         self._work_ns = self._longest_step_ns = 0
 
     def internals(self) -> dict[str, str]:
@@ -96,8 +120,7 @@ class Recorder:
             for sight in self._timed(witness.look(self._clock.wall_ms())):
                 if self._witness is not witness:
                     return
-                self._waiting.append(sight)
-                self._waiting_bytes += _size_of(sight)
+                self._gather(sight)
                 yield
         except Exception:  # the border: a bug in looking must not end the daemon
             self._pause(traceback.format_exc())
@@ -115,9 +138,39 @@ class Recorder:
                 await self._is_free.wait()
         self._drop_all()
 
+    def _gather(self, sight: Sight) -> None:
+        if isinstance(sight, Glance):
+            before, self._standing = self._standing, (sight.view, sight.wanted, sight.is_at_rest)
+            is_sign = self._standing == before and not sight.has_news
+            self._signs_in_a_row = self._signs_in_a_row + 1 if is_sign else 0
+            if is_sign and self._saved and not self._waiting and len(self._held) < SIGNS_HELD_MAX:
+                self._hold(sight)
+                return
+        else:
+            self._signs_in_a_row, self._standing = 0, None
+        self._waiting.append(sight)
+        self._waiting_bytes += _size_of(sight)
+
+    def _hold(self, sign: Glance) -> None:
+        def mark() -> bool:
+            # After an upgrade the saved state is useless. Better learn that now than in a failover.
+            is_marked = advance_quiet_mark(self._folder, sign.time_ms)
+            return is_marked and not self._files.were_replaced()
+
+        def marked(marking: asyncio.Future[bool]) -> None:
+            if not marking.cancelled() and not marking.result() and self._held:
+                self._waiting.appendleft(self._held.pop())
+                self._store_soon()
+
+        self._held.append(sign)
+        if self._marking is None or self._marking.done():  # A disk that hangs takes one thread.
+            self._marking = self._loop.run_in_executor(None, mark)
+            self._marking.add_done_callback(marked)
+
     def _store_soon(self) -> None:
         if self._waiting and self._timer is None and self._is_free.is_set():
-            seconds = FIRST_GATHER_SECONDS if self._worker is None else GATHER_SECONDS
+            is_first = self._worker is None and self._saved is None
+            seconds = FIRST_GATHER_SECONDS if is_first else GATHER_SECONDS
             self._timer = self._loop.call_later(seconds, self._store)
 
     def _store(self) -> None:
@@ -128,21 +181,40 @@ class Recorder:
             self._worker = self._worker or WorkerProcess(
                 (WORKER_MODULE, *self._arguments),
                 self._loop,
-                on_frame=self._stored,
+                niceness=NICENESS,
+                on_frame=lambda answer: self._on_answer(answer),
                 on_end=lambda: self._pause("the history writer has exited"),
             )
         except OSError as problem:
             self._pause(f"the history writer cannot be started: {problem}")
             return
-        batch = deque((NoticeTime(notice_ms=self._notice_ms()), *self._waiting, Store()))
-        self._waiting, self._waiting_bytes = deque(), 0
+        resume = [Resume(state=self._saved)] if self._saved else []
+        notice = NoticeTime(notice_ms=self._notice_ms())
+        batch: deque[object] = deque((*resume, notice, *self._held, *self._waiting, Store()))
+        self._forget_gathered()
+        self._send(self._worker, batch, self._stored)
+
+    def _send(
+        self, worker: WorkerProcess, batch: deque[object], on_answer: Callable[[bytes], None]
+    ) -> None:
         self._is_free.clear()
+        self._on_answer = on_answer
         frames = (framed(msgspec.msgpack.encode(batch.popleft())) for _ in range(len(batch)))
-        self._worker.send(self._timed(frames))
+        worker.send(self._timed(frames))
 
     def _stored(self, problem: bytes) -> None:
-        self._is_free.set()
         self._tell(problem.decode())
+        is_quiet = self._signs_in_a_row >= SIGNS_BEFORE_REST and not (problem or self._waiting)
+        if is_quiet and self._worker is not None and self._witness is not None:
+            self._send(self._worker, deque([Rest()]), self._rest)
+            return
+        self._is_free.set()
+        self._store_soon()
+
+    def _rest(self, saved: bytes) -> None:
+        self._end_worker()
+        self._saved = saved
+        self._is_free.set()
         self._store_soon()
 
     def _pause(self, why: str) -> None:
@@ -155,12 +227,19 @@ class Recorder:
 
     def _drop_all(self) -> None:
         """A worker that is killed leaves the file as after its last page."""
-        if self._worker is not None:
-            self._worker.kill()
-        self._worker = self._witness = None
-        self._waiting, self._waiting_bytes = deque(), 0
+        self._end_worker()
+        self._witness = self._standing = None
+        self._forget_gathered()
         self._cancel_timer()
         self._is_free.set()
+
+    def _end_worker(self) -> None:
+        if self._worker is not None:
+            self._worker.kill()
+        self._worker = None
+
+    def _forget_gathered(self) -> None:
+        self._waiting, self._waiting_bytes, self._held, self._saved = deque(), 0, [], None
 
     def _cancel_timer(self) -> None:
         if self._timer is not None:

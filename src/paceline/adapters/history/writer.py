@@ -9,7 +9,6 @@ from pathlib import Path
 from msgspec.structs import asdict, astuple, replace
 
 from paceline.adapters.history.database import (
-    DAMAGE_MARK,
     DATABASE,
     PROBLEMS,
     TABLES,
@@ -20,6 +19,7 @@ from paceline.adapters.history.database import (
     is_damage,
     pack,
 )
+from paceline.adapters.history.marks import DAMAGE_MARK, read_quiet_mark_ms, remove_quiet_mark
 from paceline.adapters.history.messages import Limits
 from paceline.adapters.storage.durable_files import make_folder, sync_folder
 from paceline.history.builder import HistoryBuilder
@@ -57,6 +57,12 @@ class HistoryFileWriter:
             memory.timings = find_remembered(database, "timings", Timings) or Timings()
             memory.last_fenced = find_remembered(database, "last_fenced", dict[str, int]) or {}
             _mark_cut(database, stored.episode)
+            database.execute(
+                "UPDATE moments SET ended_ms = max(ended_ms, ?)"
+                " WHERE moment = (SELECT max(moment) FROM moments)",
+                (read_quiet_mark_ms(self._folder),),
+            )
+        remove_quiet_mark(self._folder)
         return memory
 
     def write(self, chronicler: HistoryBuilder) -> str:
@@ -76,6 +82,7 @@ class HistoryFileWriter:
         if problem:
             chronicler.miss_page()
             return problem
+        remove_quiet_mark(self._folder)
         with contextlib.suppress(OSError):
             (self._folder / NUMBERS).write_bytes(pack(chronicler.memory.numbers))
         is_over = self._stretch_bytes_left < 0 or pages.changes[-1].time_ms > self._stretch_ends_ms

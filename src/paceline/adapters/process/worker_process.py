@@ -27,6 +27,7 @@ class WorkerProcess:
         *,
         on_frame: Callable[[bytes], None],
         on_end: Callable[[], None],
+        niceness: int = 0,
     ) -> None:
         """Start a module with its arguments. Raises OSError.
 
@@ -43,6 +44,9 @@ class WorkerProcess:
         self._pid, self._output, self._input = spawn_worker(
             (sys.executable, "-m", *module), environment
         )
+        if niceness:  # Now, so that it counts while the process loads.
+            with contextlib.suppress(OSError):
+                os.setpriority(os.PRIO_PROCESS, self._pid, niceness)
         self._pidfd = os.pidfd_open(self._pid)
         self._gone: asyncio.Future[None] = loop.create_future()
         loop.add_reader(self._input, self._read)

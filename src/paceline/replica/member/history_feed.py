@@ -68,6 +68,12 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
     records: Records = ()
     cleanup: HistoryCleared | None = None
 
+    @property
+    def has_news(self) -> bool:
+        """Whether it tells more than the time and how the member stands."""
+        told = (self.outline, self.configuration, self.based_position, self.cleanup)
+        return bool(self.records) or any(each is not None for each in told)
+
 
 Sight = RowsSeen | FlightsSeen | ActionsSeen | Glance
 
