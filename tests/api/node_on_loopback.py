@@ -18,6 +18,7 @@ from paceline.adapters.auth.token_store import FileTokenBook
 from paceline.adapters.clients.peer_https import client_context
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import NodePaths
+from paceline.api.listeners import listen_tcp
 from paceline.api.node_calls import NodeCalls
 from paceline.api.pcsd.contract import RoutePorts
 from paceline.api.pcsd.routes import PcsdRoutes
@@ -146,7 +147,9 @@ class LoopbackNode:
     def start(self) -> None:
         """Listen on a free port of loopback."""
         self._thread.start()
-        self.port = self._run(self.server.start(hosts=("127.0.0.1",), port=0))
+        listeners = listen_tcp(("127.0.0.1",), 0)
+        self.port = listeners[0].getsockname()[1]
+        self._run(self.server.start(listeners))
 
     def stop(self) -> None:
         """End the server and its thread."""

@@ -13,7 +13,7 @@ from tests.daemon.test_socket_strangers import _as_stranger
 
 from paceline.adapters.node_paths import NodePaths
 from paceline.api.asker import Asker
-from paceline.api.main import _listen
+from paceline.api.listeners import listen_unix
 
 root_only = pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
 
@@ -29,7 +29,7 @@ def test_socket_is_for_root_and_the_group_only(tmp_path: Path) -> None:
     )
     before = os.umask(0)
     try:
-        with _listen(paths.command_socket):
+        with listen_unix(paths.command_socket):
             mode = stat.S_IMODE(paths.command_socket.stat().st_mode)
     finally:
         os.umask(before)

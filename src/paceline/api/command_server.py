@@ -1,31 +1,27 @@
 """The command line's side of the node service: a warm process that forks for each command.
 
-One process has everything imported, waits on the unix socket, and forks a child for each
-connection. So a command starts within milliseconds, has its own memory, working folder and rights,
-and nothing it leaves behind reaches the next one. It is single-threaded, so forking is safe.
+One process has the frequent commands loaded (`warm_up`), waits on the unix socket, and forks a
+child for each connection. So a command starts within milliseconds, has its own memory, working
+folder and rights, and leaves nothing to the next one. It is single-threaded, so forking is safe.
 
 A connection: one JSON line `{"words", "program", "cwd", "environment", "is_terminal"}` in; then
 lines `{"out"}`, `{"err"}`, `{"ask", "secret"}` out, where each `ask` is answered by `{"answer"}`;
 last `{"exit"}`, or `{"in_place"}` where a command needs something of its user's own.
 A client may first send `PING` and wait for `PONG`, to learn that the service does not hang.
 
-The same process keeps the workers for the packages' launcher (`quick_workers`).
+The same process keeps the workers for the packages' launcher (`quick_workers`), and the `parts`.
 """
 
 import contextlib
-import gc
 import logging
 import os
-import pkgutil
 import select
 import signal
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cache
-from importlib import import_module
 from typing import NoReturn
 
 import msgspec
@@ -38,18 +34,19 @@ from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.api.asker import find_asker, read_asker, read_credentials
 from paceline.api.client_environment import command_environment
 from paceline.api.command_places import CommandPlaces
+from paceline.api.parts import Part
 from paceline.api.quick_workers import QuickWorkers
+from paceline.api.warm_up import warm_up
 from paceline.cib.access.authorize import UNRESTRICTED
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.dispatch.run import Places, Session, run_words
-from paceline.commands.dispatch.table import all_commands
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.commands.tools.table import TOOLS
 from paceline.model.errors import InPlaceError, refusal
 from paceline.runtime.progress import GRACE_MS, SpeakingTerminal
 from paceline.runtime.tool_runs import run_served_tool
 from paceline.runtime.user_ports import make_user_ports
-from paceline.runtime.wiring import make_node, make_peers, make_ports
+from paceline.runtime.wiring import make_ports
 
 LOG = logging.getLogger("paceline.api")
 
@@ -67,14 +64,6 @@ NICENESS_OF_OTHERS = 10
 WAITING_OF_USER_MAX = 8
 LOOK_S, IDLE_S = 0.02, 1.0
 """How often is looked whether a place is free: while somebody waits for one, and else."""
-WARM_PACKAGES = (
-    "paceline.model",
-    "paceline.cib",
-    "paceline.scheduler",
-    "paceline.display",
-    "paceline.foresight",
-    "paceline.commands",
-)
 FILE_OPTIONS = frozenset({"f", "corosync_conf"})
 PROGRAMS = frozenset({"pcs", "paceline"})
 
@@ -147,18 +136,6 @@ class SocketTerminal:
         return line
 
 
-def serve_commands(listener: socket.socket, environment: Mapping[str, str]) -> NoReturn:
-    """Serve until the process is ended, or the service that forked it is gone. Never returns."""
-    warm_up(environment)
-    service = os.getppid()
-    gc.collect()
-    gc.freeze()
-    door = _Door(listener, environment)
-    while os.getppid() == service:
-        door.look()
-    os._exit(1)
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Newcomer:
     """A connection that is not served yet; `until_s` is when it is sent away."""
@@ -168,23 +145,50 @@ class _Newcomer:
     until_s: float
 
 
-class _Door:
-    """Where connections come in: each has a process of its own once its user has a place."""
+def serve_commands(listener: socket.socket, environment: Mapping[str, str]) -> None:
+    """Serve commands alone, without the service's other parts, until the parent process ends."""
+    parent = os.getppid()
+    CommandServer(listener, environment, ()).serve(until=lambda: os.getppid() != parent)
 
-    def __init__(self, listener: socket.socket, environment: Mapping[str, str]) -> None:
-        self._listener, self._environment = listener, environment
+
+class CommandServer:
+    """Forks for each connection once its user has a place, and for each part that is needed."""
+
+    def __init__(
+        self, listener: socket.socket, environment: Mapping[str, str], parts: Sequence[Part]
+    ) -> None:
+        """Load what the forked processes share."""
+        warm_up(environment)
+        self._listener, self._environment, self._parts = listener, environment, parts
         self._places = CommandPlaces()
         self._waiting: list[_Newcomer] = []
         folder = os.path.dirname(listener.getsockname())
         self._quick = QuickWorkers(folder, environment, self._close_sockets)
 
-    def look(self) -> None:
-        """Wait a moment for whoever comes; let in who has a place, send away who waited long."""
+    def start_parts(self) -> None:
+        """Start all parts and wait until they are ready. Raises PartFailedError."""
+        for part in self._parts:
+            part.start(self._close_all)
+        for part in self._parts:
+            part.hear()
+
+    def serve(self, *, until: Callable[[], bool]) -> None:
+        """Serve until the condition holds; it is asked before each fork. Raises PartFailedError."""
+        while True:
+            sockets = [self._listener, *self._quick.sockets()]
+            sockets += (each for part in self._parts for each in part.sockets())
+            ready, _, _ = select.select(sockets, [], [], LOOK_S if self._waiting else IDLE_S)
+            if until():
+                return
+            self._attend(ready)
+
+    def _attend(self, ready: Collection[socket.socket]) -> None:
+        """Let in who has a place, and send away who has waited too long."""
         for process in _ended():
             self._places.end(process)
-        sockets = [self._listener, *self._quick.sockets()]
-        ready, _, _ = select.select(sockets, [], [], LOOK_S if self._waiting else IDLE_S)
         self._quick.attend(ready)
+        for part in self._parts:
+            part.attend(ready, self._close_all)
         if self._listener in ready:
             with contextlib.suppress(OSError):
                 self._waiting.append(self._accept())
@@ -212,16 +216,21 @@ class _Door:
             self._places.begin(process, one.user, slot)
             return
         self._waiting.remove(one)
-        self._close_sockets()
-        self._quick.close()
+        self._close_all()
         if one.user != 0:
             os.nice(NICENESS_OF_OTHERS)
         _serve_one(one.link, self._environment, lambda asks: self._places.say(slot, is_asking=asks))
 
     def _close_sockets(self) -> None:
-        """Close, in a forked process, the listener and the connections that wait."""
+        """Close, in a forked process, all sockets but those of the quick workers."""
         for each in (self._listener, *(one.link for one in self._waiting)):
             each.close()
+        for part in self._parts:
+            part.close()
+
+    def _close_all(self) -> None:
+        self._close_sockets()
+        self._quick.close()
 
 
 def _send_away(one: _Newcomer, why: str) -> None:
@@ -234,23 +243,6 @@ def _send_away(one: _Newcomer, why: str) -> None:
         one.link.setblocking(False)
         one.link.send(answer)
         one.link.recv(LINE_BYTES_MAX)  # what is left unread would break the connection
-
-
-def warm_up(environment: Mapping[str, str]) -> None:
-    """Import everything that a command may use, so that no child has to."""
-    _import_all()
-    make_node(environment)
-    make_peers(environment)
-
-
-@cache
-def _import_all() -> None:
-    """Only once: after a fork, walking the modules again would copy 6 MiB of shared pages."""
-    all_commands()
-    for package in WARM_PACKAGES:
-        folder = import_module(package).__path__
-        for found in pkgutil.walk_packages(folder, f"{package}."):
-            import_module(found.name)
 
 
 def _ended() -> Iterator[int]:

@@ -10,9 +10,8 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from paceline.adapters.node_paths import node_paths
+from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.adapters.process.run_command import run_bounded
-from paceline.adapters.storage.cib_mirror import CIB_NAME
 from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.fence_tests import find_schedule, schedule_text
 from paceline.cib.tree import parse_cib

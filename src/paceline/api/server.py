@@ -9,12 +9,12 @@ time, and who is silent has to give way (`places`).
 """
 
 import asyncio
-import contextlib
 import gc
 import logging
 import socket
 import ssl
-from collections.abc import Callable, Coroutine
+import time
+from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from http import HTTPStatus
@@ -27,6 +27,7 @@ from aiohttp.http import RawRequestMessage
 
 from paceline.adapters.auth.certificates import fingerprint, name_of
 from paceline.api.asker import read_asker, read_credentials
+from paceline.api.listeners import listen_tcp
 from paceline.api.node_calls import REQUEST_BYTES_MAX, Answer, Caller, Calls
 from paceline.api.places import Place, Places, source_of
 from paceline.api.sites import Site, Visit
@@ -99,13 +100,11 @@ class NodeServer:
         self._listeners: list[socket.socket] = []
         self._tasks: set[asyncio.Task[None]] = set()
         self._garbage_timer: asyncio.TimerHandle | None = None
+        self._serving, self._used_s = 0, time.monotonic()
 
-    async def start(self, *, hosts: tuple[str, ...], port: int) -> int:
-        """Listen on the addresses (none: on all) and return the port; 0 takes a free one.
-
-        Raises OSError where the port is taken.
-        """
-        self._listeners = _listen(hosts, port)
+    async def start(self, listeners: Sequence[socket.socket]) -> None:
+        """Serve the port's sockets."""
+        self._listeners = list(listeners)
         self._http = web.Server(
             self._handle,
             request_factory=_make_request,
@@ -116,12 +115,13 @@ class NodeServer:
         )
         for listener in self._listeners:
             self._begin(self._accept(listener))
-        number: int = self._listeners[0].getsockname()[1]
-        return number
+
+    def unused_s(self) -> float:
+        """Return for how long no client was connected and no request was being served."""
+        return 0.0 if self._open or self._serving else time.monotonic() - self._used_s
 
     def serve_tasks(self, listener: socket.socket, tasks: Calls) -> None:
         """Serve a unix socket too, once started: without TLS, the kernel says who asks."""
-        listener.setblocking(False)
         self._on_socket[PCSD_TASKS] = tasks
         self._listeners.append(listener)
         self._begin(self._accept(listener))
@@ -160,7 +160,7 @@ class NodeServer:
         while True:
             try:
                 if self._tls.find_web_context() is not None:
-                    await self._accept_while_certified(_listen(hosts, port))
+                    await self._accept_while_certified(listen_tcp(hosts, port))
                 is_reported = False
             except OSError as error:
                 if not is_reported:
@@ -185,14 +185,20 @@ class NodeServer:
 
     async def _accept(self, listener: socket.socket) -> None:
         """Take what comes, for as long as the server runs."""
-        loop = asyncio.get_running_loop()
+        listener.setblocking(False)
         while True:
+            # With `sock_accept`, stopping could lose a connection that the next server would serve.
+            await _readable(listener)
+            self._used_s = time.monotonic()
             try:
-                link, address = await loop.sock_accept(listener)
+                link, address = listener.accept()
+            except BlockingIOError:
+                continue
             except OSError as error:
                 LOG.warning("cannot accept connections: %s", error)
                 await asyncio.sleep(ACCEPT_PAUSE_S)
                 continue
+            link.setblocking(False)
             if _is_local(link):
                 _, user, _ = read_credentials(link)
                 self._begin(self._open_connection(link, f"user {user}"))
@@ -265,6 +271,7 @@ class NodeServer:
         if transport is None or place is None:  # it went away, or had to
             return _respond(_refused(HTTPStatus.SERVICE_UNAVAILABLE, "the connection is closed"))
         self._stop_timer(transport)
+        self._serving += 1
         try:
             response = await self._ask_sites(request, place)
             if response is not None:
@@ -274,6 +281,7 @@ class NodeServer:
             LOG.log(level, "%s: %s", request.remote or place.source, answer.note)
             return _respond(answer)
         finally:
+            self._serving, self._used_s = self._serving - 1, time.monotonic()
             if transport in self._open and not transport.is_closing():
                 self._places.pause(place)
                 self._expect_request(transport)
@@ -439,17 +447,13 @@ class _Connection(asyncio.Protocol):
         self._inner.resume_writing()
 
 
-def _listen(hosts: tuple[str, ...], port: int) -> list[socket.socket]:
-    """Return the sockets that listen. Raises OSError where the port is taken."""
-    found = [socket.create_server((host, port), backlog=CONNECTIONS_MAX) for host in hosts or ("",)]
-    if not hosts and socket.has_ipv6:
-        with contextlib.suppress(OSError):  # a system without IPv6
-            found.append(
-                socket.create_server(("", port), family=socket.AF_INET6, backlog=CONNECTIONS_MAX)
-            )
-    for listener in found:
-        listener.setblocking(False)
-    return found
+async def _readable(listener: socket.socket) -> None:
+    loop, is_readable = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(listener, is_readable.set)
+    try:
+        await is_readable.wait()
+    finally:
+        loop.remove_reader(listener)
 
 
 def _is_local(link: socket.socket | None) -> bool:

@@ -15,8 +15,7 @@ import msgspec
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.service_probe import probe
-from paceline.adapters.node_paths import node_paths
-from paceline.adapters.storage.cib_mirror import CIB_NAME
+from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration

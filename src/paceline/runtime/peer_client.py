@@ -17,8 +17,8 @@ from paceline.adapters.clients.peer_https import (
     decode_answer,
     greet,
     open_link,
-    resolve_all,
 )
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import read_if_there
 from paceline.cib.access.authorize import no_token_for

@@ -6,7 +6,7 @@ The node service and the command line (where it runs in place) both call `make_p
 import os
 import time
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.adapters.clients.daemon import ActingDaemon, DaemonClient
@@ -21,6 +21,7 @@ from paceline.ports.waits import SILENT, Waits
 from paceline.runtime.progress import AwaitedDaemon
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
+    from paceline.adapters.node_paths import NodePaths
     from paceline.ports.agents import AgentRunner
     from paceline.ports.alerts import Alerts
     from paceline.ports.checkpoints import Checkpoints
@@ -29,7 +30,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.engine_tools import EngineTools
     from paceline.ports.history import Episodes, HistoryStore
     from paceline.ports.managers import Managers
-    from paceline.ports.node import Node
+    from paceline.ports.node import Certificates, Node
     from paceline.ports.processors import Processors
     from paceline.ports.report_files import ReportFiles
     from paceline.ports.setup import MachineSetup, Ssh
@@ -80,7 +81,6 @@ def make_ports(places: Places) -> Ports:
 def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
     """Return this node: services, files, accounts, keys."""
     from paceline.adapters.auth.acl_lookup import ClusterRights
-    from paceline.adapters.auth.certificates import NodeCertificates
     from paceline.adapters.auth.pam_login import PamLogin
     from paceline.adapters.auth.token_store import FileTokenBook
     from paceline.adapters.host.facts import LocalHostLook
@@ -103,7 +103,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         files=files,
         login=PamLogin(),
         tokens=FileTokenBook(paths),
-        certificates=NodeCertificates(paths, name=look.name()),
+        certificates=cast("Certificates", _CertificatesOnDemand(paths, look.name())),
         look=look,
         random_bytes=os.urandom,
         quorum_device=NssTools(paths, environment, waits),
@@ -116,6 +116,18 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         system=LocalSystem(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
+
+
+class _CertificatesOnDemand:
+    """Stands for `NodeCertificates`. Few commands use it, and its library needs 10 MiB."""
+
+    def __init__(self, paths: "NodePaths", name: str) -> None:
+        self._paths, self._name = paths, name
+
+    def __getattr__(self, method: str) -> object:
+        from paceline.adapters.auth.certificates import NodeCertificates
+
+        return getattr(NodeCertificates(self._paths, name=self._name), method)
 
 
 def make_setup(environment: Mapping[str, str]) -> "MachineSetup":

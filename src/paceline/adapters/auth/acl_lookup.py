@@ -4,8 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from paceline.adapters.auth.accounts import groups_of
-from paceline.adapters.node_paths import NodePaths
-from paceline.adapters.storage.cib_mirror import CIB_NAME
+from paceline.adapters.node_paths import CIB_NAME, NodePaths
 from paceline.adapters.storage.durable_files import read_if_there
 from paceline.cib.access import authorize as door
 from paceline.cib.access.authorize import Caller, Reading

@@ -11,8 +11,6 @@ from collections import deque
 from collections.abc import Callable
 from pathlib import Path
 
-import pam
-
 from paceline.ports.node import LoginAnswer, LoginVerdict
 
 GROUP = "haclient"
@@ -37,6 +35,8 @@ AskPam = Callable[[str, str, str], tuple[int, str]]
 
 def ask_pam(user: str, password: str, service: str) -> tuple[int, str]:
     """Ask the machine's PAM; the account's state is asked for too."""
+    import pam  # Only logins need it, and it loads the system's PAM modules.
+
     session = pam.pam()
     session.authenticate(user, password, service=service, resetcreds=False)
     reason = session.reason

@@ -7,22 +7,20 @@ import contextlib
 import errno
 import http
 import http.client
-import queue
 import socket
 import ssl
-import threading
 import time
 from typing import TypeVar
 
 import msgspec
 
 from paceline.adapters.auth.certificates import fingerprint
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.model.plain_text import as_plain_json
 from paceline.ports.node_calls import CallRefused, Hello, NodeAnswer
 from paceline.ports.peers import CONNECT_MS_MAX, Greeting, PeerProblem, Place, Trouble
 
 ANSWER_BYTES_MAX = 8 * 1024 * 1024
-RESOLVE_MS_MAX = 4_000
 SILENT_SECONDS = 5
 SILENT_PROBES = 4
 """A node that is fenced while it works on a call says no goodbye: after so long without a word its
@@ -222,25 +220,3 @@ def decode_answer(place: Place, status: int, content: bytes, answer: type[Answer
 def resolve(name: str) -> str:
     """Return the first address of a name, or "" where it has none (or none in time)."""
     return next(iter(resolve_all(name)), "")
-
-
-def resolve_all(name: str) -> tuple[str, ...]:
-    """Return the addresses of a name in the resolver's order, each once; empty if it has none.
-
-    A resolver that hangs is left behind after the time limit.
-    """
-    answers: queue.SimpleQueue[tuple[str, ...]] = queue.SimpleQueue()
-    thread = threading.Thread(target=lambda: answers.put(_look_up(name)), daemon=True)
-    thread.start()
-    try:
-        return answers.get(timeout=RESOLVE_MS_MAX / 1000)
-    except queue.Empty:
-        return ()
-
-
-def _look_up(name: str) -> tuple[str, ...]:
-    try:
-        rows = socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError):
-        return ()
-    return tuple(dict.fromkeys(str(row[4][0]) for row in rows))

@@ -7,9 +7,12 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from paceline.adapters.process.spawn import Ended
 from paceline.model.node_name import find_name
+
+if TYPE_CHECKING:  # Commands use this module too, and need no asyncio.
+    from paceline.adapters.process.spawn import Ended
 
 PROGRAM = "stonith"
 PROGRAM_IN_WORDS = f"the program '{PROGRAM}' from the package cluster-glue"
@@ -71,7 +74,7 @@ class PluginCall:
         given = {name: value for name, value in self._parameters.items() if "=" not in name}
         return {**_DEFAULTS.get(self._plugin, {}), **given, **_MESSAGES_TO_US}
 
-    def as_agent(self, ended: Ended) -> Ended:
+    def as_agent(self, ended: "Ended") -> "Ended":
         """Return the end as a fence agent would have had it.
 
         No plug-in tells the state of one machine, and some switch theirs whichever host is named.

@@ -13,9 +13,8 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from paceline import __version__
-from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.clients.daemon import DaemonClient
-from paceline.adapters.clients.peer_https import LinkError, greet, resolve_all
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host.pacemaker_environment import (
     ignored_drop_ins,
     ignored_variables,
@@ -180,6 +179,8 @@ class LocalHostLook:
         return tuple((name.value, digest) for name in names if (digest := self._digest(name)))
 
     def _web_certificate(self) -> WebCertificate:
+        from paceline.adapters.auth.web_certificate import bundle  # `cryptography` loads slowly
+
         try:
             stored = self._files.read(FileName.WEB_CERTIFICATE)
             return WebCertificate() if stored is None else bundle(stored)[1]
@@ -289,6 +290,8 @@ class LocalHostLook:
 
 def _probe(target: tuple[str, str, int]) -> PeerSeen:
     """Say what is seen of one node."""
+    from paceline.adapters.clients.peer_https import LinkError, greet  # TLS loads slowly.
+
     name, address, port = target
     try:
         greeting = greet(Place(name=name, address=address, port=port))

@@ -3,7 +3,7 @@
 import contextlib
 import socket
 
-from paceline.adapters.clients.peer_https import resolve_all
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.model.corosync_conf import (
     ConfNode,
     is_package_example,

@@ -12,8 +12,7 @@ from pathlib import Path
 from lxml import etree
 from msgspec.structs import replace
 
-from paceline.adapters.node_paths import node_paths
-from paceline.adapters.storage.cib_mirror import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLDER
+from paceline.adapters.node_paths import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLDER, node_paths
 from paceline.adapters.storage.durable_files import write_private
 from paceline.adapters.storage.local_files import read_bytes
 from paceline.cib.access.masking import find_secrets, secrets_of_document

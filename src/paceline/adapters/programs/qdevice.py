@@ -9,8 +9,7 @@ import tempfile
 import threading
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-
-from cryptography import x509
+from typing import TYPE_CHECKING
 
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.process.run_command import run_bounded
@@ -18,6 +17,9 @@ from paceline.adapters.storage.durable_files import read_if_there
 from paceline.model.errors import UnreachableError
 from paceline.ports.node_calls import FILE_BYTES_MAX
 from paceline.ports.waits import SILENT, Waits
+
+if TYPE_CHECKING:
+    from cryptography import x509
 
 ARBITER_KEYS = "corosync-qnetd-certutil"
 DEVICE_KEYS = "corosync-qdevice-net-certutil"
@@ -126,7 +128,7 @@ class NssTools:
             return False
         return own.subject.rfc4514_string() == f"CN={cluster}"
 
-    def _find_kept(self, nickname: str) -> x509.Certificate | None:
+    def _find_kept(self, nickname: str) -> "x509.Certificate | None":
         try:
             text = self._run(DATABASE_TOOL, "-d", str(self._device), "-L", "-a", "-n", nickname)
         except UnreachableError:
@@ -164,7 +166,9 @@ class NssTools:
         return content
 
 
-def _find_certificate(pem: bytes) -> x509.Certificate | None:
+def _find_certificate(pem: bytes) -> "x509.Certificate | None":
+    from cryptography import x509  # It loads slowly.
+
     try:
         return x509.load_pem_x509_certificate(pem)
     except ValueError:

@@ -10,17 +10,15 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
+from paceline.adapters.node_paths import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLDER
 from paceline.adapters.storage.durable_files import make_folder, put_aside, replace_file
 from paceline.adapters.thread_pool import start_threads
 from paceline.replica.effects import WriteCib
 from paceline.replica.identity import CibCopy
 
-CIB_NAME = "cib.xml"
 DIGEST_NAME = "cib.xml.sha256"
 VERSION_MARK = "# version "
 """Begins the line after the digest; `sha256sum --check` passes it over."""
-OLDER_FOLDER = "cib.older"
-SUPERSEDED_FOLDER = "cib.superseded"
 SUPERSEDED_MAX = 20
 """How many configurations that lost at a merge are kept."""
 OLDER_MAX = 100

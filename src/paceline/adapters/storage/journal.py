@@ -18,9 +18,8 @@ from pathlib import Path
 
 import msgspec
 
+from paceline.adapters.node_paths import CIB_NAME, OLDER_FOLDER
 from paceline.adapters.storage.cib_mirror import (
-    CIB_NAME,
-    OLDER_FOLDER,
     CibOnDisk,
     check_cib_files,
     has_cib,

@@ -1,4 +1,4 @@
-"""Who is signed in at the page. Kept in memory: all sessions end with the node service."""
+"""Who is signed in at the page. Kept in memory: the HTTPS server runs while a session lasts."""
 
 import hashlib
 import secrets

@@ -105,6 +105,10 @@ class PageSite:
         threads = sum(of_all for _, of_all in AT_ONCE_MAX.values())
         self._threads = ThreadPoolExecutor(threads, thread_name_prefix="page")
 
+    def is_in_use(self) -> bool:
+        """Say whether a session or a command would be lost if the process ended now."""
+        return bool(self._sessions.users()) or any(self._served.values())
+
     async def answer(self, visit: Visit) -> web.Response | None:
         """Return a file, or the answer to a request of the page."""
         request = visit.request

@@ -1,0 +1,30 @@
+"""Whether the configuration has anything for `watching` to do, without loading that part."""
+
+from pathlib import Path
+
+from paceline.cib.edit.cluster_options import FENCE_TESTS
+from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK
+from paceline.cib.options.service_meta import CHECK
+
+SIGNS = tuple(word.encode() for word in (MAIL, WEBHOOK, CHECK, FENCE_TESTS))
+
+
+class WatchedWork:
+    """Searches the stored configuration, and again only when the file has changed."""
+
+    def __init__(self, cib_file: Path) -> None:
+        """Read nothing yet."""
+        self._cib_file = cib_file
+        self._seen: tuple[int, int] | None = None
+        self._exists = False
+
+    def exists(self) -> bool:
+        """Say whether it may have a built-in alert, a check or a schedule of fencing tests."""
+        try:
+            status = self._cib_file.stat()
+            if (stamp := (status.st_ino, status.st_mtime_ns)) != self._seen:
+                document = self._cib_file.read_bytes()
+                self._seen, self._exists = stamp, any(sign in document for sign in SIGNS)
+        except OSError:
+            self._seen, self._exists = None, False
+        return self._exists
