@@ -21,7 +21,7 @@ from typing import NamedTuple
 import msgspec
 from origin import Origin, origin_now
 from scale import dummies
-from usage import API, DAEMON, HISTORY, SCHEDULER, NodeUsage, Process
+from usage import API, DAEMON, HISTORY, HTTPS, SCHEDULER, WATCH, NodeUsage, Process
 from web import Browser, open_browser
 
 from paceline.adapters.executor import agent_log
@@ -120,10 +120,9 @@ class Measure(NamedTuple):
     limit: float = 0.0
 
 
-COMMAND_SERVER = "command server"
 MEMORY = {
     part: Measure(f"memory of the {part}, MiB", noise=1.0)
-    for part in (DAEMON, SCHEDULER, HISTORY, API, COMMAND_SERVER)
+    for part in (DAEMON, SCHEDULER, HISTORY, API, HTTPS, WATCH)
 }
 PROCESSES = Measure("processes, with running commands", noise=2)
 THREADS = Measure("threads", noise=3)
@@ -263,7 +262,7 @@ def _wait_for_reboot(lab: Lab) -> None:
 def _lasting(usage: NodeUsage) -> dict[str, Process]:
     """Return the oldest process of each part. Those that run commands come and go."""
     newest_first = sorted(usage.processes(), key=lambda each: -each.start_ticks)
-    return {COMMAND_SERVER if each.is_fork else each.part: each for each in newest_first}
+    return {each.part: each for each in newest_first}
 
 
 def _sample(usage: NodeUsage) -> Sample:
@@ -332,7 +331,7 @@ def section() -> str:
         " fenced. The other two are sampled after each round. A row has the medians of the\nnode"
         " that did worse. *Flat* compares the last quarter with the second. The history and the"
         f" logs are meant\nto grow up to their limits; the history's is set to {HISTORY_MIB} MiB,"
-        " and one write may exceed that.\nMemory is anonymous and resident; the API service and its"
-        " command server share most of theirs.\n\n"
+        " and one write may exceed that.\nMemory is anonymous and resident; the API service's three"
+        " processes share part of theirs.\n\n"
         f"{_report(soaked)}\nMeasured with {soaked.origin.sentence}.\n"
     )

@@ -6,10 +6,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from paceline.adapters.process.diagnosis import find_process
+from paceline.api.main import HTTPS_PROCESS, WATCH_PROCESS
 from paceline.lab.chassis import processes_in
 from paceline.lab.lab import Member
 
 DAEMON, SCHEDULER, HISTORY, API = "daemon", "scheduler", "history", "API service"
+HTTPS, WATCH = "HTTPS server", "alerts and checks"
+API_PARTS = {HTTPS_PROCESS: HTTPS, WATCH_PROCESS: WATCH}
+"""By the name of the process."""
 PARTS = {
     "paceline-daemon": DAEMON,
     "paceline.adapters.scheduler.worker": SCHEDULER,
@@ -76,7 +80,8 @@ class NodeUsage:
 def _part_of(pid: int) -> str:
     program, *arguments = Path(f"/proc/{pid}/cmdline").read_text(errors="replace").split("\0")
     target = next((each for each in arguments if not each.startswith("-")), "")
-    return PARTS.get(Path(target).name, "") if "python" in Path(program).name else ""
+    part = PARTS.get(Path(target).name, "") if "python" in Path(program).name else ""
+    return part and API_PARTS.get(Path(f"/proc/{pid}/comm").read_text().strip(), part)
 
 
 def _read_process(part: str, pid: int) -> Process:

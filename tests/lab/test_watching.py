@@ -287,7 +287,7 @@ def test_every_change_arrives_by_itself(shop: Lab, page: Browser) -> None:
 @pytest.mark.long
 def test_node_service_stays_small_while_it_is_watched(shop: Lab, page: Browser) -> None:
     def memory_kib() -> int:
-        service = "$(pgrep -oP $(pgrep -of '[p]aceline.api'))"  # The HTTPS server starts first.
+        service = "$(pgrep -ox paceline-https)"
         return int(run(shop, f"grep VmRSS /proc/{service}/status").split()[1])
 
     run(shop, "systemctl restart paceline-api")

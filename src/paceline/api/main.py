@@ -26,6 +26,7 @@ from paceline.ports.peers import PORT
 LOG = logging.getLogger("paceline.api")
 
 LOG_FORMAT = "%(levelname)s %(message)s"
+HTTPS_PROCESS, WATCH_PROCESS = "paceline-https", "paceline-watch"
 ENDING_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 
 
@@ -67,7 +68,7 @@ def main() -> int:
         LOG.info("listening on port %d", PORT)
         server.serve(until=files.were_replaced)
     except PartFailedError as error:
-        LOG.error("%s", error)
+        LOG.error("the process %s has exited", error)
         return 1
     finally:
         for part in parts:
@@ -83,14 +84,12 @@ def _make_parts(environment: Mapping[str, str], port: Sequence[socket.socket]) -
     tasks, work = _listen_for_tasks(paths.pcsd_socket), WatchedWork(paths.state / CIB_NAME)
     return [
         Part(
-            "the HTTPS server",
+            HTTPS_PROCESS,
             partial(_run_https, environment, port, tasks),
             listeners=[*port, *filter(None, [tasks])],
             is_wanted=paths.web_certificate.exists,  # The server opens the web port for it.
         ),
-        Part(
-            "the alerts and checks", partial(_run_watch, environment, work), is_wanted=work.exists
-        ),
+        Part(WATCH_PROCESS, partial(_run_watch, environment, work), is_wanted=work.exists),
     ]
 
 

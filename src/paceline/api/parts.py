@@ -13,6 +13,7 @@ import logging
 import os
 import socket
 from collections.abc import Callable, Collection, Sequence
+from pathlib import Path
 from typing import NoReturn
 
 LOG = logging.getLogger("paceline.api")
@@ -22,7 +23,7 @@ STOP_S_MAX = 5.0
 
 
 class PartFailedError(Exception):
-    """A part's process has ended without being done."""
+    """A part's process has ended without being done. The argument is its name."""
 
 
 class Lifeline:
@@ -52,7 +53,10 @@ class Part:
         listeners: Sequence[socket.socket] = (),
         is_wanted: Callable[[], bool],
     ) -> None:
-        """`run` is called in the new process. It returns True when done, and False if it failed."""
+        """`run` is called in a process of this name. It returns True when done, False if it failed.
+
+        The kernel keeps 15 characters of the name.
+        """
         self._name, self._run, self._is_wanted = name, run, is_wanted
         self._listeners = listeners
         self._link: socket.socket | None = None
@@ -91,7 +95,7 @@ class Part:
         self._link.close()
         self._link = None
         if not self._is_done:
-            raise PartFailedError(f"the process of {self._name} has exited")
+            raise PartFailedError(self._name)
 
     def stop(self) -> None:
         """Tell the process to end, and wait a few seconds for that."""
@@ -109,11 +113,13 @@ class Part:
 
     def _live(self, link: socket.socket) -> NoReturn:
         try:
+            with contextlib.suppress(OSError):
+                Path("/proc/self/comm").write_text(self._name, encoding="ascii")
             if self._run(Lifeline(link)):
                 link.send(DONE)
         except ConnectionError:
             pass  # The main process has ended.
         except Exception:
-            LOG.exception("%s failed with an internal error", self._name)
+            LOG.exception("the process %s failed with an internal error", self._name)
         finally:
             os._exit(0)  # Without the main process's clean-up, and without waiting for threads.
