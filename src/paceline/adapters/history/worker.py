@@ -58,7 +58,7 @@ def _begin(folder: Path, limits: Limits) -> State:
 def _restore(saved: bytes) -> State:
     """The saved state never leaves the daemon's memory, so it is safe to unpickle."""
     if not saved.startswith(RELEASE):
-        sys.exit("Paceline was upgraded while the history process rested: it begins anew")
+        sys.exit("Paceline was upgraded while the history process rested: it starts again")
     state: State = pickle.loads(zlib.decompress(saved.removeprefix(RELEASE)))
     return state
 
