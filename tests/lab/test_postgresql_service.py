@@ -66,3 +66,15 @@ def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
     assert shown["primary"] == shown["last_election"]["node"] == database.find_primary(2)
     assert f"Compared {shown['members'][0]['node']} at " in shown["last_election"]["reason"]
     assert "pg_rewind" in shown["members"][0]["last_rejoin"]
+
+
+def test_standbys_follow_a_new_primary_without_waiting_for_their_next_try(
+    added: tuple[Database, str],
+) -> None:
+    database = added[0]
+    old = database.wait_until_whole()
+    never = "alter system set wal_retrieve_retry_interval = '1h'; select pg_reload_conf()"
+    for name in database.lab.spec.node_names:
+        database.administer(name, never)
+    inject(database, Fault(kind=Kind.SWITCHOVER, hits_primary=True, standby=0, lagging=0), old)
+    assert database.wait_until_whole() != old

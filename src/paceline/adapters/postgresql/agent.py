@@ -1,4 +1,7 @@
-"""The actions of `ocf:paceline:paf`. PAF does each one that finds a server in good order.
+"""The actions of `ocf:paceline:paf`. PAF starts and monitors the server, and keeps the scores.
+
+Stop, demote and promote call `pg_ctl` directly: clients wait for them, and each run of PAF begins
+with a dozen programs that check its settings.
 
 PAF alone leaves three things to the administrator, which are done here:
 
@@ -6,6 +9,10 @@ PAF alone leaves three things to the administrator, which are done here:
   reboot, and would either start it as a second primary or fail to stop it.
 - A node without data, or with data that has diverged, is rebuilt from the primary (`rejoin`).
 - Enough nodes take part in an election (`promotion`).
+
+A standby would take 15 s to give up its connection to a dead primary, so two notifications make it
+reconnect. They run in the background, because the cluster starts the address only after them.
+Safety does not depend on them: without them a failover only takes longer.
 """
 
 import contextlib
@@ -43,6 +50,8 @@ from paceline.model.postgresql import (
 
 REPLAY_WAIT_S = 10
 """How long a start waits to see whether the standby has diverged. The monitor finds it later."""
+CHECKPOINT_WAIT_S = 60
+"""How long a demotion waits for its checkpoint. The shutdown then writes the rest."""
 
 
 class Agent:
@@ -80,10 +89,7 @@ class Agent:
         return self._start_standby()
 
     def stop(self) -> int:
-        """Stop the server. One that PAF cannot stop, such as one in recovery, is stopped too."""
-        with contextlib.suppress(OSError):  # PAF may have been uninstalled.
-            if self._instance.is_running():
-                self._cluster.run_paf("stop")
+        """Stop the server, and kill it if that fails."""
         with contextlib.suppress(AgentError, OSError):
             if self._instance.is_running():
                 self._instance.control("stop", "--mode=fast")
@@ -118,9 +124,36 @@ class Agent:
 
     def demote(self) -> int:
         """Restart the primary as a standby. A crashed one is left for the stop that follows."""
-        if self._instance.is_running():
-            return self._cluster.run_paf("demote")
-        self._instance.kill()
+        instance = self._instance
+        if not instance.is_running():
+            instance.kill()
+            return SUCCESS
+        own = instance.find_own_state()
+        if own is not None and not own.is_primary:
+            return SUCCESS
+        with contextlib.suppress(AgentError):
+            # Clients can work during this checkpoint, but not during that of the shutdown.
+            instance.query(f"set statement_timeout = '{CHECKPOINT_WAIT_S}s'; checkpoint")
+        instance.control("stop", "--mode=fast")
+        instance.become_standby()
+        instance.start_standby()
+        return SUCCESS
+
+    def prepare_vote(self) -> int:
+        """Drop the connection to a primary that is gone, before an election.
+
+        A standby that has received half a WAL record cannot vote while it waits for the rest.
+        """
+        self._instance.reconnect()
+        return SUCCESS
+
+    def follow(self) -> int:
+        """Connect to the new primary as soon as it has the address.
+
+        Synchronous commits wait for this.
+        """
+        if self._instance.wait_for_address():
+            self._instance.reconnect()
         return SUCCESS
 
     def _restore_election(self) -> None:
@@ -218,6 +251,8 @@ def main(action: str) -> int:
             "monitor": agent.monitor,
             "promote": agent.promote,
             "demote": agent.demote,
+            "pre-promote": agent.prepare_vote,
+            "post-promote": agent.follow,
             "validate-all": agent.validate,
         }
         return actions[action]() if action in actions else ERR_UNIMPLEMENTED

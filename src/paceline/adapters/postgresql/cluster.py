@@ -44,15 +44,6 @@ class Cluster:
         """Run an action of PAF and return its exit status."""
         return subprocess.run([self._paf, action], env=self._environment, check=False).returncode
 
-    def skip_paf_election(self) -> None:
-        """Tell PAF that the next promotion needs no election, as it does for a recovered primary.
-
-        Its own would ask only the standbys that happen to run, and compares positions that are too
-        low after a restart. So it could neither add safety nor be relied on to agree.
-        """
-        name = f"recover_master-{self._environment['OCF_RESOURCE_INSTANCE']}"
-        self._set_private(name, "1")
-
     def notified(self, kind: str) -> set[str]:
         """Return the nodes in a list of the transition, such as `start` or `demote`."""
         return set(self._environment.get(f"OCF_RESKEY_CRM_meta_notify_{kind}_uname", "").split())
@@ -92,15 +83,14 @@ class Cluster:
 
     def publish(self, attribute: str, value: str) -> None:
         """Set a private attribute for `service show`. A failure is only logged."""
+        name = self._name(attribute)
         try:
-            self._set_private(self._name(attribute), value)
-        except (AgentError, UnreachableError) as error:
+            answer = self._daemon.set_attributes({name: value}, private=True)
+        except UnreachableError as error:
             log(str(error))
-
-    def _set_private(self, name: str, value: str) -> None:
-        answer = self._daemon.set_attributes({name: value}, private=True)
+            return
         if not answer.is_ok:
-            raise AgentError(f"cannot set the attribute {name}: {answer.message}")
+            log(f"cannot set the attribute {name}: {answer.message}")
 
     def _name(self, attribute: str) -> str:
         return f"{self._settings.resource}-{attribute}"

@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import time
 from collections.abc import Iterable
@@ -35,6 +36,10 @@ ROLE = "paceline_replication"
 SOCKETS = Path("/var/run/postgresql")
 """Where PAF looks for the server."""
 QUERY_TIMEOUT_S = 20
+_ADDRESS_WAITS_S = tuple(0.03 * 1.1**number for number in range(50))
+"""For each try to reach the virtual IP, 35 s in all. TCP alone tries again only after a second."""
+_RECONNECT_WAITS_S = (0.02, 0.05, 0.1, 0.2, 0.5, 1.0)
+"""Before each check that a new WAL receiver runs. The old one may take a moment to exit."""
 _DAY_S = "86400"
 """For waits that only the operation's timeout should end."""
 _TCP = (
@@ -148,7 +153,12 @@ class Instance:
             encoding="utf-8",
             errors="replace",
             cwd="/",
-            env={"PATH": os.defpath, "LANG": "C.UTF-8", "PGPASSFILE": str(self._passfile)},
+            env={
+                # The server needs it for commands such as `archive_command`.
+                "PATH": os.environ.get("PATH", os.defpath),
+                "LANG": "C.UTF-8",
+                "PGPASSFILE": str(self._passfile),
+            },
             user=self._ids.uid,
             group=self._ids.gid,
             extra_groups=self._ids.groups,
@@ -181,12 +191,18 @@ class Instance:
 
     def _find_replayed_segment(self) -> str:
         """Return the segment in the startup process's title: no query is possible yet."""
+        for title in self._titles("startup").values():
+            if found := re.search(r" [0-9A-F]{8}([0-9A-F]{16})", title):
+                return found[1]
+        return ""
+
+    def _titles(self, kind: str) -> dict[int, str]:
+        """Return the titles of the server's processes of one kind, by pid."""
+        titles = {}
         for pid in self.processes():
             with contextlib.suppress(OSError):
-                title = Path(f"/proc/{pid}/cmdline").read_text(errors="replace")
-                if found := re.search(r": startup .* [0-9A-F]{8}([0-9A-F]{16})", title):
-                    return found[1]
-        return ""
+                titles[pid] = Path(f"/proc/{pid}/cmdline").read_text(errors="replace")
+        return {pid: title for pid, title in titles.items() if re.search(rf": {kind}\b", title)}
 
     def control_data(self) -> dict[str, str]:
         """Return what `pg_controldata` prints."""
@@ -222,10 +238,31 @@ class Instance:
     def kill(self) -> None:
         """Kill what is left of the server, and wait until it is gone."""
         while pids := self.processes():
-            for pid in pids:
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
+            _send(signal.SIGKILL, pids)
             time.sleep(0.2)
+
+    def wait_for_address(self) -> bool:
+        """Wait until a server listens at the virtual IP; say whether one did in time."""
+        server = (self._settings.address, int(self._settings.port))
+        for wait_s in _ADDRESS_WAITS_S:
+            next_try = time.monotonic() + wait_s
+            with contextlib.suppress(OSError), socket.create_connection(server, wait_s):
+                return True
+            time.sleep(max(0, next_try - time.monotonic()))
+        return False
+
+    def reconnect(self) -> None:
+        """Make a standby drop its connection to the primary, and open a new one at once."""
+        _send(signal.SIGTERM, self._titles("walreceiver"))
+        for wait_s in _RECONNECT_WAITS_S:
+            time.sleep(wait_s)
+            if not self._titles("walreceiver"):
+                # This ends the startup process's wait for `wal_retrieve_retry_interval`.
+                _send(signal.SIGHUP, self._titles("startup"))
+
+    def begin_checkpoint(self) -> None:
+        """Ask the local server for a checkpoint, and do not wait for it."""
+        self._spawn("psql", "--command=checkpoint", *self._psql_words(self._settings.node))
 
     def conninfo(self, host: str) -> str:
         """Return how to connect to the server at an address."""
@@ -412,6 +449,12 @@ class Instance:
     def _write(self, path: Path, text: str) -> None:
         with self.as_owner():
             replace_file(path, text.encode(errors="surrogateescape"), mode=0o600)
+
+
+def _send(number: signal.Signals, pids: Iterable[int]) -> None:
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
 
 
 def _hba_address(host: str) -> str:

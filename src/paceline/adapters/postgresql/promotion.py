@@ -1,9 +1,10 @@
-"""Promotion: hold an election, fetch the missing WAL, reserve a timeline, and let PAF promote.
+"""Promotion: hold an election, fetch the missing WAL, reserve a timeline, and promote.
 
-`paceline.model.postgresql` explains why these steps lose no acknowledged commit.
+`paceline.model.postgresql` explains why these steps lose no acknowledged commit. PAF's election is
+not used: it asks only the standbys that happen to run, and compares positions that are too low
+after a restart.
 """
 
-import contextlib
 import time
 
 from paceline.adapters.postgresql.cluster import Cluster, log
@@ -21,6 +22,8 @@ from paceline.model.postgresql import (
 
 PATIENCE_S = 20
 """How long to wait without any progress. The cluster then restarts the standby and tries again."""
+PAUSE_S_MIN, PAUSE_S_MAX = 0.02, 1.0
+"""Between two rounds of votes, doubled each time. Most voters are ready a moment later."""
 PRIMARY_SCORE = 1001
 """What PAF gives the primary."""
 PASSED_OVER_SCORE = -1500
@@ -51,19 +54,15 @@ def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
     instance.store_election(election)
     cluster.use_up(MAY_LOSE)
     instance.skip_timelines(range(best.position.timeline + 1, timeline))
-    cluster.skip_paf_election()
-    status = cluster.run_paf("promote")
-    if status != SUCCESS:
-        return status
+    instance.control("promote")
     promoted = instance.find_own_state()
-    if promoted is None or promoted.position.timeline != timeline:
+    if promoted is None or not promoted.is_primary or promoted.position.timeline != timeline:
         raise AgentError(f"PostgreSQL did not switch to timeline {timeline}")
     # A former primary still has this score, and would take the role back when it returns.
     cluster.set_score(settings.node, PRIMARY_SCORE)
     cluster.publish(STANDBYS, format_standbys(()))
-    with contextlib.suppress(AgentError):
-        # pg_rewind sees the new timeline only after a checkpoint, which goes on after the timeout.
-        instance.query("set statement_timeout = '1s'; checkpoint")
+    # pg_rewind sees the new timeline only after a checkpoint.
+    instance.begin_checkpoint()
     return SUCCESS
 
 
@@ -92,7 +91,7 @@ def _hold_election(
         running = cluster.notified("active") - cluster.notified("stop") | cluster.notified("start")
         required = running & {last.node}
     known = last or instance.find_election()
-    nodes, seen, deadline = list(settings.nodes), None, 0.0
+    nodes, seen, deadline, pause_s = list(settings.nodes), None, 0.0, PAUSE_S_MIN
     while True:
         # Asking a node that has no power would only add a timeout to the downtime.
         servers, errors = instance.ask(settings.nodes.keys() - cluster.offline_nodes())
@@ -113,7 +112,8 @@ def _hold_election(
             for node, error in errors.items():
                 log(f"{node}: {error}")
             raise AgentError(verdict.reason)
-        time.sleep(1)
+        time.sleep(pause_s)
+        pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
 
 def _catch_up(settings: Settings, instance: Instance, best: Server) -> bool:
@@ -128,7 +128,7 @@ def _catch_up(settings: Settings, instance: Instance, best: Server) -> bool:
                 return True
             if own is not None and own.position != seen:
                 seen, deadline = own.position, time.monotonic() + PATIENCE_S
-            time.sleep(0.3)
+            time.sleep(0.1)
     finally:
         instance.configure()
         instance.control("reload")
