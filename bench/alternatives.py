@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -15,7 +16,7 @@ from results import spread
 from scenarios import Row
 from stacks import Paceline
 
-from paceline.lab import Lab
+from paceline.lab import Lab, LabError
 from paceline.lab.cluster import fence_device_command
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.ring_timers import read_timers
@@ -47,6 +48,8 @@ class Comparison:
     introduction: str
     contenders: tuple[Contender, ...]
     columns: tuple[tuple[str, str, int], ...]
+    is_alternating: bool = True
+    """Whether the contenders take turns. If not, each makes all its runs before the next begins."""
 
     def main(self, words: list[str]) -> int:
         """Obey the command line; return the exit status."""
@@ -63,18 +66,33 @@ class Comparison:
         peer.install("--alternatives")
         chosen = [each for each in self.contenders if each.name in (given.only or names)]
         origin = asdict(origin_now("bench", self.name, *words))
-        rows: dict[str, list[Row]] = {each.name: [] for each in chosen}
-        for number in range(given.pairs):
-            for each in reversed(chosen) if number % 2 else chosen:
-                rows[each.name].append(row := each.measure(number))
-                shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
-                print(f"{each.name} {number + 1}/{given.pairs}: {shown}", flush=True)
-            # After each round, so that a late failure does not lose an hour of figures.
-            found = {name: Series(rows=rows[name], **origin) for name in rows}
+        turns = [
+            (each, number)
+            for number in range(given.pairs)
+            for each in (reversed(chosen) if number % 2 else chosen)
+        ]
+        if not self.is_alternating:
+            turns.sort(key=lambda turn: chosen.index(turn[0]))
+        found: dict[str, Series] = {}
+        failed: set[str] = set()
+        for each, number in turns:
+            if each.name in failed:
+                continue
+            try:
+                row = each.measure(number)
+            except LabError as error:
+                print(f"{each.name} is given up: {error}", file=sys.stderr, flush=True)
+                failed.add(each.name)
+                continue
+            shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
+            print(f"{each.name} {number + 1}/{given.pairs}: {shown}", flush=True)
+            earlier = found[each.name].rows if each.name in found else ()
+            found[each.name] = Series(rows=[*earlier, row], **origin)
+            # After each run, so that a late failure loses nothing.
             if not given.no_record:
                 self._record(found)
         print("\n".join(self._table(found)))
-        return 0
+        return 1 if failed else 0
 
     def section(self) -> str:
         """Return the section of RESULTS.md; empty where nothing was measured."""

@@ -2,25 +2,26 @@
 
     ./dev bench patroni [CONTENDER ...] [--pairs N] [--no-record]
 
-Each run has a new lab of three nodes, and takes a few minutes.
+Each contender has one lab of three nodes for all its runs, and only one lab is up at a time.
 """
 
 import json
 import random
 import shlex
-import shutil
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
 from dataclasses import dataclass
 from functools import partial
 from itertools import pairwise
 from pathlib import Path
 
+import peer
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
 from scenarios import Row
 
-from paceline.lab import Lab, Member
+from paceline.lab import Lab, LabError, Member
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import (
     ADDRESS,
@@ -31,10 +32,8 @@ from paceline.lab.postgresql.database import (
     connection_string,
     wait_for,
 )
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
-
-from package_launcher import copy_with_launchers
+from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.ring_timers import read_timers
 
 INTRODUCTION = """\
 ## PostgreSQL, compared with Patroni
@@ -46,21 +45,29 @@ the **median** and the range. There are three nodes, and the faults hit the prim
   so a load balancer's delay is not included. For Paceline only commits through the virtual IP end
   the downtime, and it fences with `fence_ipmilan` first. Its tools have the packages' launcher.
 - Patroni's *tightest* settings are the minimums in its manual: `ttl` 20, `loop_wait` 1 and
-  `retry_timeout` 3. Replication is asynchronous unless a row says otherwise.
-- *Partition*: the primary cannot reach the other nodes, but the client reaches all.
+  `retry_timeout` 3. It waits that long so that it needs no fence device.
+- Replication is asynchronous unless a row says otherwise. In synchronous mode both wait for one
+  standby. Patroni's is not strict: a primary without a standby acknowledges commits alone.
+- *Timeout*: Patroni's `ttl`, or Corosync's token plus consensus. Faults are spread over the time of
+  Patroni's loop. The lab's BMC switches a node off at once; add the time that yours takes.
+- *Partition*: the primary cannot reach the other nodes, but the client reaches all. Commits that
+  are lost later also count as acknowledged.
 - *Lost*: acknowledged commits that the new primary does not have, of 20 a second.
 - *Two primaries*: how long the old primary acknowledged commits after the new one had begun to.
+- *Repeated*: how often a run did not finish, and was made again in a new lab.
 """
+NODES = 3
 CLIENT = Path(__file__).with_name("commit_client.py")
-LAUNCHERS = Path(sys.prefix, "bench-launchers")
-"""In the Python environment, which lab nodes see wherever the checkout is."""
 COMMITS = "/root/commits"
-LOOP_SECONDS = 10
-"""Patroni's default `loop_wait`. A fault comes at a random moment of it."""
-AFTERMATH_SECONDS = 5
-"""How long the client goes on after the new primary's first commit."""
+GOLDEN_RATIO = 1.618034
+"""Steps of this size spread any number of runs evenly over a loop."""
+AFTERMATH_SECONDS = 2
+"""How long the client goes on after the new primary's first commit and the old one's last."""
+TRIES_MAX = 3
 CONNECTIONS_MAX = 40
 """Commits that wait for a standby must not use up the server's connections."""
+DEFAULTS = {"ttl": 30, "loop_wait": 10}
+"""Patroni's own. They are not written into its configuration."""
 TIGHTEST = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3}
 _HOME = "/var/lib/postgresql"
 _PYTHON = f"env PYTHONPATH={UNPACKED}/usr/lib/python3/dist-packages /usr/bin/python3"
@@ -77,14 +84,18 @@ class Patroni:
     def __init__(self, timers: Mapping[str, int], *, is_synchronous: bool = False) -> None:
         """Keep the settings that differ from the defaults."""
         self._timers, self.is_synchronous = timers, is_synchronous
+        self.loop_s = {**DEFAULTS, **timers}["loop_wait"]
+
+    def read_timeout_s(self, _lab: Lab) -> float:
+        """Return how long a silent primary keeps its role, at most."""
+        return {**DEFAULTS, **self._timers}["ttl"]
 
     def set_up(self, database: Database) -> None:
         """Start the cluster, and add the client's role and table."""
         lab = database.lab
         for node in lab.nodes:
             node.write_text("/etc/patroni.yml", json.dumps(self._configuration(lab, node)))
-            node.shell("systemctl disable --now paceline-api").check()
-            self.rejoin(lab, node)
+            self._start(lab, node)
         database.create_schema(wait_for("a primary", lambda: _find_primary(database)))
 
     def _configuration(self, lab: Lab, node: Member) -> dict[str, object]:
@@ -120,7 +131,13 @@ class Patroni:
         }
 
     def rejoin(self, lab: Lab, node: Member) -> None:
-        """Start etcd and Patroni on a node that has booted."""
+        """Bring a node back after a fault. After a partition it returns by itself."""
+        if lab.state.power(node.name) == "off":
+            lab.boot(node.name)
+            self._start(lab, node)
+
+    def _start(self, lab: Lab, node: Member) -> None:
+        node.shell("systemctl disable --now paceline-api").check()
         members = ",".join(f"{each.name}=http://{each.address}:2380" for each in lab.nodes)
         peers, clients = f"http://{node.address}:2380", f"http://{node.address}:2379"
         node.shell(
@@ -139,12 +156,13 @@ class Patroni:
             f"{_PYTHON} {UNPACKED}/usr/bin/patronictl -c /etc/patroni.yml switchover --force"
         ).check()
 
-    def is_idle(self, node: Member) -> bool:
-        """Say whether the node's Patroni knows all members as running."""
-        done = node.run(["curl", "-sf", "-m", "5", f"http://{node.address}:8008/cluster"]).check()
-        return all(
-            one["state"] in ("running", "streaming") for one in json.loads(done.out)["members"]
-        )
+    def is_ready(self, primary: Member) -> bool:
+        """Say whether Patroni knows all members as running, and has chosen a synchronous one."""
+        url = f"http://{primary.address}:8008/cluster"
+        members = json.loads(primary.run(["curl", "-sf", "-m", "5", url]).check().out)["members"]
+        running = [one for one in members if one["state"] in ("running", "streaming")]
+        has_synchronous = any(one["role"] == "sync_standby" for one in running)
+        return len(running) == NODES and has_synchronous == self.is_synchronous
 
 
 class Paceline:
@@ -152,25 +170,25 @@ class Paceline:
 
     has_fencing = True
     address = ADDRESS
+    loop_s = 1
+    """A failover waits for no loop. This covers the rounds of Corosync's token."""
 
     def __init__(self, *, is_tuned: bool, is_synchronous: bool = False) -> None:
         """Change nothing yet."""
         self._is_tuned, self.is_synchronous = is_tuned, is_synchronous
 
+    def read_timeout_s(self, lab: Lab) -> float:
+        """Return how long Corosync takes to declare a node lost, at most."""
+        conf = parse_corosync_conf(lab.nodes[0].read_text(peer.COROSYNC_CONF))
+        return read_timers(conf).noticed_ms / 1000
+
     def set_up(self, database: Database) -> None:
         """Make the cluster and the service."""
         set_up_paceline(database.lab, is_tuned=self._is_tuned)
-        shutil.rmtree(LAUNCHERS, ignore_errors=True)
-        copy_with_launchers(LAUNCHERS)
-        for node in database.lab.nodes:
-            self.rejoin(database.lab, node)
         database.add("--rejoin=auto", *(["--synchronous"] if self.is_synchronous else []))
 
     def rejoin(self, lab: Lab, node: Member) -> None:
-        """Give a node that has booted the tools of the packages. The cluster starts by itself."""
-        wait_for(f"{node.name} to boot", lambda: node.run(["true"]).is_ok)
-        for program in (LAUNCHERS / "bin").iterdir():
-            node.run(["mount", "--bind", str(program), f"/usr/sbin/{program.name}"]).check()
+        """Do nothing: fencing has rebooted the node, and the cluster starts at boot."""
 
     def switch_over(self, database: Database, primary: str) -> None:
         """Hand the role to the first standby."""
@@ -178,9 +196,11 @@ class Paceline:
         words = ["paceline", "service", "switchover", SERVICE, target]
         database.lab.node(primary).run(words, timeout_s=WAIT_S).check()
 
-    def is_idle(self, node: Member) -> bool:
-        """Say whether the cluster has nothing left to do."""
-        return node.shell("pcs status wait 20").is_ok
+    def is_ready(self, primary: Member) -> bool:
+        """Say whether a monitor has seen the standbys, and the cluster has nothing left to do."""
+        shown = primary.shell(f"paceline service show {SERVICE} --output-format=json").check()
+        states = [one["state"] for one in json.loads(shown.out)["members"]]
+        return states.count("streaming") == NODES - 1 and primary.shell("pcs status wait 20").is_ok
 
 
 Product = Patroni | Paceline
@@ -195,21 +215,65 @@ class Commit:
     row: str
 
 
-def measure(product: Product, _number: int) -> Row:
-    """Make a cluster, and measure each event once."""
-    with Lab(lab_name(), nodes=3, disk_mib=DISK_MIB, controllers=product.has_fencing) as lab:
-        database = Database(lab)
-        product.set_up(database)
-        primary = _wait_until_whole(database, product)
-        database.administer(primary, f"alter role client connection limit {CONNECTIONS_MAX}")
+class Runs:
+    """Makes the runs, and keeps a product's lab from one run to the next."""
+
+    def __init__(self) -> None:
+        """Begin without a lab."""
+        self._lab: Lab | None = None
+        self._product: Product | None = None
+        self._first_phase = random.random()
+
+    def measure(self, product: Product, number: int) -> Row:
+        """Measure each event once. Raises LabError if that fails in several labs."""
+        phase = (self._first_phase + number * GOLDEN_RATIO) % 1
+        for repeated in range(TRIES_MAX):
+            try:
+                row = _measure(Database(self._provide_lab(product)), product, phase)
+            except LabError as error:
+                print(f"The run did not finish: {error}", file=sys.stderr, flush=True)
+                self.close()
+            else:
+                return {**row, "repeated": repeated}
+        raise LabError(f"a run failed {TRIES_MAX} times")
+
+    def _provide_lab(self, product: Product) -> Lab:
+        if self._lab is not None and self._product is product:
+            return self._lab
+        self.close()
+        lab = Lab(lab_name(), nodes=NODES, disk_mib=DISK_MIB, controllers=product.has_fencing)
+        self._lab, self._product = lab, product
+        lab.up()
+        product.set_up(database := Database(lab))
+        limit = f"alter role client connection limit {CONNECTIONS_MAX}"
+        database.administer(wait_for("a primary", lambda: _find_primary(database)), limit)
         lab.client.write_text(f"/root/{CLIENT.name}", CLIENT.read_text(encoding="utf-8"))
-        row = _observe(database, product, "switchover", partial(product.switch_over, database))
-        victim = lab.node(_wait_until_whole(database, product))
-        row |= _observe(database, product, "power_cut", lab.crash)
-        if not product.has_fencing:
-            lab.boot(victim.name)
-        product.rejoin(lab, victim)
-        return row | _observe(database, product, "partition", partial(isolate, lab))
+        return lab
+
+    def close(self) -> None:
+        """Take the lab down, if there is one."""
+        if self._lab is not None:
+            self._lab.down()
+        self._lab = None
+
+
+def _measure(database: Database, product: Product, phase: float) -> Row:
+    """Measure each event, `phase` of the product's loop after the cluster is whole."""
+    lab, row = database.lab, {"timeout": product.read_timeout_s(database.lab)}
+    events: dict[str, Callable[[str], object]] = {
+        "switchover": partial(product.switch_over, database),
+        "power_cut": lab.crash,
+        "partition": partial(isolate, lab),
+    }
+    for name, event in events.items():
+        old = _wait_until_whole(database, product)
+        # Paceline's copies of rewound data would fill the disk.
+        lab.node(old).shell(f"rm -rf {_HOME}/*/{SERVICE}.diverged-*").check()
+        row |= _observe(database, product, old, name, event, phase * product.loop_s)
+        if name != "switchover":
+            lab.heal()
+            product.rejoin(lab, lab.node(old))
+    return row
 
 
 def _find_primary(database: Database) -> str | None:
@@ -224,7 +288,7 @@ def _wait_until_whole(database: Database, product: Product) -> str:
 
     def look() -> str | None:
         primary = _find_primary(database)
-        if primary is None or not product.is_idle(database.lab.node(primary)):
+        if primary is None or not product.is_ready(database.lab.node(primary)):
             return None
         if product.is_synchronous and database.administer(primary, _SYNCHRONOUS) == "0":
             return None
@@ -234,10 +298,15 @@ def _wait_until_whole(database: Database, product: Product) -> str:
 
 
 def _observe(
-    database: Database, product: Product, name: str, event: Callable[[str], object]
+    database: Database,
+    product: Product,
+    old: str,
+    name: str,
+    event: Callable[[str], object],
+    delay_s: float,
 ) -> dict[str, float]:
-    """Do something to the primary while the client writes, and return the event's figures."""
-    lab, old = database.lab, _wait_until_whole(database, product)
+    """Do something to the primary `old` while the client writes; return the event's figures."""
+    lab = database.lab
     nodes = {node.address: node.name for node in lab.nodes}
     hosts = [*nodes, *filter(None, [product.address])]
     client = [*member_python(), f"/root/{CLIENT.name}", *map(connection_string, hosts)]
@@ -255,21 +324,23 @@ def _observe(
         is_served = new and any(one.at >= new.at for one in _served(recent, product.address))
         return new.host if new and is_served else None
 
+    def is_old_silent() -> bool:
+        return all(one.at < time.time() - AFTERMATH_SECONDS for one in read() if one.host == old)
+
     lab.client.write_text(COMMITS, "")
     with lab.client.start(["bash", "-c", f"exec {shlex.join(client)} >>{COMMITS}"]):
-        # Long enough for a monitor or a loop of either product to see the standbys.
-        time.sleep(LOOP_SECONDS * (1.5 + random.random()))
+        wait_for("the first commits", lambda: _served(read("20"), product.address))
+        time.sleep(delay_s)
         began = time.time()
         event(old)
         new = wait_for("commits on a new primary", find_successor)
         time.sleep(AFTERMATH_SECONDS)
+        wait_for(f"the last commit on {old}", is_old_silent)
     commits = read()
     stored = set(database.administer(new, "select id from commits").split())
     served = _served(commits, product.address)
-    if not served or served[0].at > began:
-        raise RuntimeError(f"the client made no commit before the {name}")
     first_new = min(one.at for one in commits if one.host == new)
-    last_old = max(one.at for one in commits if one.host == old)
+    last_old = max((one.at for one in commits if one.host == old), default=began)
     return {
         name: max(after.at - before.at for before, after in pairwise(served) if after.at > began),
         f"{name}_lost": sum(one.row not in stored for one in served),
@@ -282,11 +353,12 @@ def _served(commits: Sequence[Commit], address: str) -> list[Commit]:
     return [one for one in commits if not address or one.host == address]
 
 
+RUNS = Runs()
 COMPARISON = Comparison(
     name="patroni",
     introduction=INTRODUCTION,
     contenders=tuple(
-        Contender(name=name, title=title, measure=partial(measure, product))
+        Contender(name=name, title=title, measure=partial(RUNS.measure, product))
         for name, title, product in (
             ("paceline", "Paceline, defaults", Paceline(is_tuned=False)),
             ("patroni", "Patroni, defaults", Patroni({})),
@@ -304,7 +376,9 @@ COMPARISON = Comparison(
             ),
         )
     ),
+    is_alternating=False,
     columns=(
+        ("timeout", "timeout", 1),
         ("switchover", "switchover", 1),
         ("switchover_lost", "lost", 0),
         ("power_cut", "power cut", 1),
@@ -312,7 +386,13 @@ COMPARISON = Comparison(
         ("partition", "partition", 1),
         ("partition_lost", "lost", 0),
         ("partition_two_primaries", "two primaries", 1),
+        ("repeated", "repeated", 0),
     ),
 )
-main = COMPARISON.main
 section = COMPARISON.section
+
+
+def main(words: list[str]) -> int:
+    """Obey the command line; return the exit status."""
+    with closing(RUNS):
+        return COMPARISON.main(words)
