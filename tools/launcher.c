@@ -2,7 +2,9 @@
  *
  * Starting Python takes longer than a whole call of Pacemaker's tools. This program knows nothing
  * about any tool; src/paceline/api/quick_calls.py decides everything and describes the protocol.
- * tools/package_launcher.py compiles it once for each program, defining NAME, SCRIPT and PROTOCOL.
+ * tools/package_launcher.py compiles it once for each program, defining NAME, SCRIPT, and
+ * what src/paceline/model/quick_programs.py says: FIRST_WORD, PROTOCOL and TRIED.
+ * src/paceline/cli/launcher.py does the same in Python; change both together.
  */
 #include <errno.h>
 #include <poll.h>
@@ -47,6 +49,8 @@ static int send_call(int argc, char **argv)
     char facts[64];
     const char *folder = getenv("PACELINE_RUNTIME_DIR");
 
+    if (*FIRST_WORD && (argc < 2 || strcmp(argv[1], FIRST_WORD) != 0))
+        return 0;
     for (int number = 0; number <= 2; number++)
         if (fstat(number, &stream) != 0)
             return 0; /* The socket would take the place of a closed stream. */
@@ -165,6 +169,7 @@ int main(int argc, char **argv)
     int status = send_call(argc, argv) ? follow() : NOT_SERVED;
     if (status != NOT_SERVED)
         return status;
+    setenv(TRIED, "1", 1);
     execv(SCRIPT, argv); /* This closes the socket, so the worker can no longer commit. */
     int reason = errno;
     fprintf(stderr, NAME ": cannot run " SCRIPT ": %s\n", strerror(reason));

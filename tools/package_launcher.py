@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
+from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 SOURCE = Path(__file__).with_name("launcher.c")
 SCRIPTS = "libexec"
@@ -57,7 +57,14 @@ def _compile(name: str, script: Path, folder: Path) -> bytes:
     if compiler is None:
         raise LauncherError("there is no C compiler")
     output = folder / "launcher"
-    defined = (f'-DNAME="{name}"', f'-DSCRIPT="{script}"', f'-DPROTOCOL="{LAUNCHER_PROTOCOL}"')
+    texts = {
+        "NAME": name,
+        "SCRIPT": script,
+        "FIRST_WORD": QUICK_PROGRAMS[name],
+        "PROTOCOL": LAUNCHER_PROTOCOL,
+        "TRIED": TRIED_VARIABLE,
+    }
+    defined = (f'-D{macro}="{text}"' for macro, text in texts.items())
     # The source comes on standard input, so that the checkout's path cannot get into the result.
     words = (compiler, *FLAGS, *defined, "-o", str(output), "-x", "c", "-")
     done = subprocess.run(words, input=SOURCE.read_bytes(), capture_output=True, check=False)

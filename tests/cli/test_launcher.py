@@ -1,4 +1,4 @@
-"""The packages' launcher: a call has the same result with and without it, and never runs twice."""
+"""The launchers: a call has the same result with and without one, and never runs twice."""
 
 import json
 import os
@@ -27,7 +27,7 @@ from paceline.api.quick_calls import FRAME, LENGTH
 from paceline.api.quick_workers import WORKERS_MAX
 from paceline.cib.parse.document import read_status
 from paceline.cib.tree import parse_cib
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
+from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="the service runs tools for root only"),
@@ -36,6 +36,12 @@ pytestmark = [
 
 PYTHON = Path(sys.executable).parent
 FELL_BACK = 99
+PYTHON_LAUNCHER = f"""#!{sys.executable}
+import os, sys
+from paceline.cli.launcher import hand_over
+hand_over(os.path.basename(sys.argv[0]), sys.argv[1:])
+sys.exit({FELL_BACK})
+"""
 SERVICE = """
 import os, socket, sys
 from paceline.api.command_server import serve_commands
@@ -65,6 +71,7 @@ ANSWERED = (
     "crm_mon --one-shot --inactive --output-as xml",
     "crm_resource -W -r missing",
     "pcs status --full",
+    "paceline status",
     "crm_attribute -n cluster-name -v other",
     "crm_master -l forever -r A -v 5",
     "crm_failcount -D -r A -l reboot",
@@ -118,6 +125,8 @@ class Node:
     def start(self, programs: Path, line: str, **more: int) -> "subprocess.Popen[bytes]":
         words = line.split(" ")
         own = dict([words.pop(0).split("=")]) if "=" in words[0] else {}
+        if programs == PYTHON:  # It shows what a call does without any launcher.
+            own[TRIED_VARIABLE] = "1"
         streams = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE) | more
         words[0] = str(programs / words[0])
         # Tests that run in the background have SIGINT ignored.
@@ -126,6 +135,10 @@ class Node:
 
     def run(self, programs: Path, line: str) -> Result:
         return finish(self.start(programs, line))
+
+    def shell(self, line: str) -> Result:
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        return finish(subprocess.Popen(["bash", "-c", line], env=self.environment, **streams))
 
     def run_in_worker(self, alone: Path, line: str) -> Result:
         """Try again while a busy machine makes the launcher give up."""
@@ -192,9 +205,15 @@ def launchers(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return copy_with_launchers(tmp_path_factory.mktemp("launchers"))
 
 
-@pytest.fixture(scope="module")
-def alone(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Launchers whose Python programs do nothing but exit with FELL_BACK."""
+@pytest.fixture(scope="module", params=["compiled", "python"])
+def alone(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Path:
+    """Launchers that exit with FELL_BACK where the tool would run without a worker."""
+    if request.param == "python":
+        programs = tmp_path_factory.mktemp("alone")
+        for name in QUICK_PROGRAMS:
+            (programs / name).write_text(PYTHON_LAUNCHER)
+            (programs / name).chmod(0o755)
+        return programs
     programs = copy_with_launchers(tmp_path_factory.mktemp("alone"))
     for script in (programs.parent / SCRIPTS).iterdir():
         script.write_text(f"#!/bin/sh\nexit {FELL_BACK}\n")
@@ -260,6 +279,60 @@ def test_bare_value_is_escaped_on_a_terminal(node: Node, launchers: Path) -> Non
     assert os.read(ours, 100) == b"\\x1b\r\n"
     os.close(ours)
     os.close(theirs)
+
+
+@pytest.mark.parametrize("closed", ["<&-", ">&-", "2>&-", "<&- >&- 2>&-"])
+@pytest.mark.parametrize("line", ["crm_node -n", "cibadmin -Q", "pcs resource status"])
+def test_call_succeeds_with_closed_streams(
+    node: Node, launchers: Path, line: str, closed: str
+) -> None:
+    _, out, _ = node.run(PYTHON, line)
+    for programs in (PYTHON, launchers):
+        done = node.shell(f"{programs}/{line} {closed}")
+        assert done == (0, b"" if ">&-" in closed.split() else out, b"")
+
+
+@pytest.mark.parametrize("line", ["cibadmin -Q", "cibadmin -B", "pcs resource status"])
+def test_call_succeeds_in_a_removed_folder(
+    node: Node, launchers: Path, line: str, tmp_path: Path
+) -> None:
+    done = node.shell(f"cd {tmp_path} && rmdir {tmp_path} && {launchers}/{line}")
+    assert done == node.run(PYTHON, line)
+
+
+def test_reader_that_has_gone_gives_the_same_status(node: Node, launchers: Path) -> None:
+    reading, writing = os.pipe()
+    os.close(reading)
+    for line in ("crm_node -n", "cibadmin -Q", "pcs status"):
+        for programs in (PYTHON, launchers):
+            assert finish(node.start(programs, line, stdout=writing)) == (1, b"", b"")
+    os.close(writing)
+
+
+def test_input_is_left_for_the_caller(node: Node, launchers: Path) -> None:
+    line = f"echo rest | {{ {launchers}/crm_node -q >/dev/null; cat; }}"
+    assert node.shell(line) == (0, b"rest\n", b"")
+
+
+def test_other_commands_of_pcs_do_not_ask_for_a_worker(tmp_path: Path, alone: Path) -> None:
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(str(tmp_path / "calls.sock"))
+        listener.listen()
+        listener.setblocking(False)
+        assert Node(tmp_path).run(alone, "pcs resource")[0] == FELL_BACK
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+
+
+def test_python_program_does_not_ask_again(tmp_path: Path, launchers: Path) -> None:
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(str(tmp_path / "calls.sock"))
+        listener.listen()
+        listener.setblocking(False)
+        assert Node(tmp_path).run(launchers, "pacemakerd -$")[0] == 0
+        listener.accept()[0].close()
+        with pytest.raises(BlockingIOError):
+            listener.accept()
 
 
 def test_only_root_may_connect(node: Node) -> None:
@@ -333,7 +406,7 @@ def test_change_finishes_when_the_service_is_stopped(tmp_path: Path, alone: Path
 
 
 def test_installation_links_the_launchers(launchers: Path) -> None:
-    assert {each.name for each in launchers.iterdir() if is_our_program(each)} == QUICK_PROGRAMS
+    assert {each.name for each in launchers.iterdir() if is_our_program(each)} == {*QUICK_PROGRAMS}
     assert not is_our_program(Path("/bin/sh"))
 
 

@@ -26,5 +26,6 @@ def test_help_is_printed_where_no_cluster_runs(
 
 def test_every_tool_of_the_table_is_installed_as_a_program() -> None:
     project = tomllib.loads(PROJECT.read_text(encoding="utf-8"))["project"]
-    programs = {name for name, at in project["scripts"].items() if at == "paceline.cli.tools:main"}
+    entries = ("paceline.cli.tools:main", "paceline.cli.launcher:main")
+    programs = {name for name, at in project["scripts"].items() if at in entries}
     assert programs == set(TOOLS)

@@ -1,4 +1,4 @@
-"""Answer the frequent, short calls of the packages' launcher (`tools/launcher.c`).
+"""Answer the frequent, short calls of a launcher (`tools/launcher.c` or `cli.launcher`).
 
 A worker (`quick_workers`) runs one call after another, so it takes only calls that need nothing
 but the daemon: queries, and changes of attributes and tickets. It declines all others by closing
@@ -37,7 +37,7 @@ from paceline.commands.request.quick_timers import turns_fencing_off
 from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
 from paceline.commands.tools.options import HelpAsked, ToolError, parse_options
 from paceline.commands.tools.running import guard
-from paceline.commands.tools.table import HELP_WORDS, load_tool, tells_waits
+from paceline.commands.tools.table import HELP_WORDS, TOOLS, load_tool, tells_waits
 from paceline.model.agent_output import tool_call_line
 from paceline.model.errors import InPlaceError
 from paceline.model.json import JsonRecord
@@ -55,9 +55,9 @@ REQUEST_BYTES_MAX = 1 << 16
 RECEIVE_S_MAX = 10.0
 SEND_S_MAX = 600.0
 """How long a reader may stand still (`pcs status | less`)."""
-AGENT_READING_MS_MAX, READING_MS_MAX = 3000, 30_000
+AGENT_READING_MS_MAX, READING_MS_MAX = 3000, TIMEOUT_MS + 2 * ANSWER_SLACK_MS
 """A call that has changed nothing by then starts again in Python: the worker may hang. Agents have
-timeouts. Others wait longer, because the status of a very large cluster takes seconds."""
+timeouts. Others wait for a slow daemon, or for the status of a very large cluster."""
 PATIENCE_MS_MAX = 2**31 - 1
 COLUMNS_DEFAULT = 80
 OTHER_CIB = ("CIB_file", "CIB_shadow", "CIB_user", "CIB_port")
@@ -166,7 +166,7 @@ def answer_call(link: socket.socket, ours: Mapping[str, str]) -> bytes:
         launcher = _Launcher(link, call)
         is_agent = any(name.startswith("OCF_RES") for name in call.environment)
         launcher.send("W", AGENT_READING_MS_MAX if is_agent else READING_MS_MAX)
-        run = _run_status if call.program == "pcs" else _run_tool
+        run = _run_tool if call.program in TOOLS else _run_status
         return FRAME.pack(ord("X"), run(call, launcher, ours))
     except (InPlaceError, _LauncherGoneError, ConnectionError, TimeoutError):
         return b""
@@ -209,7 +209,7 @@ def _is_quick(call: _Call) -> bool:
     own_words = HELP_WORDS if call.program == "pacemakerd" else OWN_WORDS
     if not own_words.isdisjoint(words) or any(word.startswith("--output-to") for word in words):
         return False
-    if call.program == "pcs":
+    if call.program not in TOOLS:
         return words[:1] == ("status",) and STATUS_OPTIONS.issuperset(words[1:])
     if call.program == "crm_mon":
         try:
@@ -220,9 +220,9 @@ def _is_quick(call: _Call) -> bool:
 
 
 def _run_status(call: _Call, launcher: _Launcher, ours: Mapping[str, str]) -> int:
-    speaking = SpeakingTerminal(launcher, program="pcs", columns=call.columns)
+    speaking = SpeakingTerminal(launcher, program=call.program, columns=call.columns)
     session = Session(
-        program="pcs",
+        program=call.program,
         waits=speaking,
         user="root",
         cwd="/",

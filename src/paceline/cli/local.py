@@ -9,6 +9,7 @@ from dataclasses import replace
 from paceline.adapters.host.own_build import full_version
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.cli.service_link import error_columns
+from paceline.cli.short_life import working_folder
 from paceline.cli.terminal import LocalTerminal
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports
@@ -28,7 +29,7 @@ def run_locally(program: str, words: Sequence[str]) -> int:
     session = Session(
         program=program,
         user=_user_name(),
-        cwd=os.getcwd(),
+        cwd=working_folder(),
         environment=dict(os.environ),
         is_terminal=sys.stdin.isatty(),
         waits=terminal,

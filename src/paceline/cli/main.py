@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable, Sequence
 
 from paceline.adapters.clients.command_socket import socket_path
+from paceline.cli.launcher import hand_over
 from paceline.cli.service_link import ask_service
 from paceline.cli.short_life import collect_garbage_rarely, escape_unprintable, leave
 
@@ -40,10 +41,11 @@ NOT_SERVED = (
 
 def main() -> int:
     """Run the command line; return the exit status of a long-lived program, or end the process."""
-    escape_unprintable()
     program = os.path.basename(sys.argv[0])
     program = program if program in PROGRAM_NAMES else "pcs"
     words = sys.argv[1:]
+    hand_over(program, words)
+    escape_unprintable()
     if words[:1] == ["help"] and words[1:2] and words[1] in (*ENTRY_POINTS, "simulate"):
         words = [*words[1:], "--help"]
     if words and words[0] in ENTRY_POINTS:

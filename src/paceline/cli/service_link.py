@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from paceline.adapters.clients.command_socket import connect, is_responding, run_command
 from paceline.adapters.clients.raw_socket import RawSocket
-from paceline.cli.short_life import write_output
+from paceline.cli.short_life import working_folder, write_output
 
 COLUMNS_DEFAULT = 80
 SENT_ENVIRONMENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "OCF_ROOT", "PATH", "TZ"})
@@ -78,7 +78,7 @@ def _request(
     return {
         "words": list(words),
         "program": program,
-        "cwd": os.getcwd(),
+        "cwd": working_folder(),
         "environment": environment,
         "is_terminal": sys.stdin.isatty(),
         "columns": error_columns(),

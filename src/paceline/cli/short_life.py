@@ -24,6 +24,26 @@ def collect_garbage_rarely() -> None:
     gc.set_threshold(GARBAGE_THRESHOLD)
 
 
+def open_closed_streams() -> None:
+    """Put /dev/null in the place of a standard stream that the caller has closed (`2>&-`).
+
+    Python has None for such a stream, and the next socket would get its number.
+    """
+    for name in ("stdin", "stdout", "stderr"):
+        if getattr(sys, name) is None:
+            number = os.open(os.devnull, os.O_RDWR)
+            os.set_inheritable(number, True)
+            setattr(sys, name, os.fdopen(number, "r" if name == "stdin" else "w", encoding="utf-8"))
+
+
+def working_folder() -> str:
+    """Return the current folder. If it was removed, return a path in which nothing is found."""
+    try:
+        return os.getcwd()
+    except FileNotFoundError:
+        return "/dev/null"
+
+
 def escape_unprintable() -> None:
     """Let letters that the locale lacks be printed as escapes, as on standard error."""
     if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding != "utf-8":

@@ -7,7 +7,13 @@ from typing import NoReturn
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.process import tool_calls
-from paceline.cli.short_life import collect_garbage_rarely, escape_unprintable, leave, write_output
+from paceline.cli.short_life import (
+    collect_garbage_rarely,
+    escape_unprintable,
+    leave,
+    open_closed_streams,
+    write_output,
+)
 from paceline.cli.tool_ports import cib_path, named_user, tool_ports
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.exit_statuses import EXIT_NOT_PERMITTED, EXIT_UNIMPLEMENTED
@@ -20,6 +26,7 @@ PORT_VARIABLE = "CIB_port"
 
 def main() -> NoReturn:
     """Run the tool that this program is called as, and end the process."""
+    open_closed_streams()
     escape_unprintable()
     name, words = os.path.basename(sys.argv[0]), sys.argv[1:]
     path = os.environ.get(tool_calls.VARIABLE)
@@ -27,6 +34,9 @@ def main() -> NoReturn:
         status = _run_in_operation(name, words, path) if path else run_tool(name, words)
     except KeyboardInterrupt:
         status = 130
+    except BrokenPipeError:  # The reader has gone, as in `cibadmin -Q | head`.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+        status = 1
     leave(status)
 
 
@@ -42,7 +52,7 @@ class _KeptErrors(io.TextIOWrapper):
 
 def _run_in_operation(name: str, words: list[str], path: str) -> int:
     """Run a tool for an agent, and note a failure where the daemon finds it."""
-    if not isinstance(sys.stderr, io.TextIOWrapper):  # The agent has closed it.
+    if not isinstance(sys.stderr, io.TextIOWrapper):
         return run_tool(name, words)
     encoding = sys.stderr.encoding
     errors = _KeptErrors(sys.stderr.detach(), encoding, "backslashreplace", line_buffering=True)
@@ -100,18 +110,13 @@ def run_once(name: str, words: list[str]) -> int:
         if status is not None:
             return status
     collect_garbage_rarely()
-    ports = _ports(name, words)
-    try:
-        return _show(guard(_load(name), name, words, ports))
-    except BrokenPipeError:
-        os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-        return 1
+    return _show(guard(_load(name), name, words, _ports(name, words)))
 
 
 def _ports(name: str, words: list[str]) -> ToolPorts:
     """Return the outside of a tool; an agent's loads nothing for telling what it waits for."""
     user = named_user(name, words)
-    if sys.stderr is None or not tells_waits(name, words, os.environ):
+    if not tells_waits(name, words, os.environ):
         return tool_ports(DaemonClient(), name, user=user)
     from paceline.cli.service_link import error_columns
     from paceline.cli.terminal import LocalTerminal

@@ -1,23 +1,25 @@
-"""The programs that the packages start through the compiled launcher (`api.quick_calls`)."""
+"""The programs that begin with a launcher, and what it shares with `api.quick_calls`."""
 
-QUICK_PROGRAMS = frozenset(
-    {
-        "attrd_updater",
-        "cibadmin",
-        "crm_attribute",
-        "crm_failcount",
-        "crm_master",
-        "crm_mon",
-        "crm_node",
-        "crm_resource",
-        "crm_standby",
-        "crm_ticket",
-        "crm_verify",
-        "crmadmin",
-        "pacemakerd",
-        "pcs",
-        "stonith_admin",
-    }
-)
+QUICK_PROGRAMS = {
+    "attrd_updater": "",
+    "cibadmin": "",
+    "crm_attribute": "",
+    "crm_failcount": "",
+    "crm_master": "",
+    "crm_mon": "",
+    "crm_node": "",
+    "crm_resource": "",
+    "crm_standby": "",
+    "crm_ticket": "",
+    "crm_verify": "",
+    "crmadmin": "",
+    "paceline": "status",
+    "pacemakerd": "",
+    "pcs": "status",
+    "stonith_admin": "",
+}
+"""Each with the first argument that a call must have, if any. Other calls start no worker."""
 LAUNCHER_PROTOCOL = "paceline-launcher-1"
 """Every launcher contains this text, and begins its request with it."""
+TRIED_VARIABLE = "PACELINE_LAUNCHER_TRIED"
+"""The compiled launcher sets this for the Python program, so that it tries no worker again."""
