@@ -1,4 +1,8 @@
-"""Put the compiled launcher (`launcher.c`) in front of the programs that are called most often."""
+"""Put the compiled launcher (`launcher.c`) in front of the programs that are called most often.
+
+As a program, this prints a folder with launchers for the labs of `./dev demo` and `./dev bench`, or
+nothing if there is no compiler.
+"""
 
 import os
 import re
@@ -7,6 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+from paceline.model import quick_programs
 from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 SOURCE = Path(__file__).with_name("launcher.c")
@@ -52,6 +57,24 @@ def copy_with_launchers(prefix: Path) -> Path:
     return prefix / "bin"
 
 
+def _print_for_labs() -> None:
+    """Keep the launchers in the environment, which lab nodes see, until their sources change."""
+    prefix = Path(sys.prefix, "launchers")
+    scripts = [Path(sys.executable).with_name(name) for name in QUICK_PROGRAMS]
+    sources = (SOURCE, Path(__file__), Path(quick_programs.__file__), *scripts)
+    changed_ns = max(each.stat().st_mtime_ns for each in sources)
+    stamp = prefix / "stamp"
+    if not stamp.exists() or stamp.stat().st_mtime_ns < changed_ns:
+        shutil.rmtree(prefix, ignore_errors=True)
+        try:
+            copy_with_launchers(prefix)
+        except LauncherError as error:
+            print(f"Warning: the lab's tools will start more slowly: {error}", file=sys.stderr)
+            return
+        stamp.touch()
+    print(prefix / "bin")
+
+
 def _compile(name: str, script: Path, folder: Path) -> bytes:
     compiler = shutil.which(os.environ.get("CC", "cc"))
     if compiler is None:
@@ -76,3 +99,7 @@ def _compile(name: str, script: Path, folder: Path) -> bytes:
     if not minors or max(minors) > GLIBC_MINOR_MAX:
         raise LauncherError(f"the launcher would not run with glibc 2.{GLIBC_MINOR_MAX}")
     return content
+
+
+if __name__ == "__main__":
+    _print_for_labs()

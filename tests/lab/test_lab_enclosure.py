@@ -1,6 +1,9 @@
 """What a member sees of the machine."""
 
+import sys
 from pathlib import Path
+
+import pytest
 
 from paceline.lab import programs
 from paceline.lab.enclosure import Enclosure
@@ -18,6 +21,7 @@ def arguments(*needed: str) -> list[str]:
         needed=tuple(Path(path) for path in needed),
         info_file=3,
         block_file=4,
+        launchers=programs.compiled_launchers(),
     ).arguments(("init",))
 
 
@@ -55,6 +59,19 @@ def test_checkout_below_a_private_folder_is_laid_into_it() -> None:
         words, "--bind", "/lab/disks/worker1/root", "/root"
     )
     assert place(words, "--ro-bind", "/usr/lib/python3", "/usr/lib/python3") == -1
+
+
+def test_launchers_replace_the_programs_for_users_and_for_agents(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    launcher = tmp_path / "bin" / "crm_node"
+    launcher.parent.mkdir()
+    launcher.write_text("compiled")
+    monkeypatch.setenv(programs.LAUNCHERS_VARIABLE, str(launcher.parent))
+    programs.write_programs(tmp_path / "programs")
+    assert (tmp_path / "programs" / "crm_node").read_text() == "compiled"
+    installed = Path(sys.executable).with_name("crm_node")
+    assert place(arguments(), "--ro-bind", str(launcher), str(installed)) >= 0
 
 
 def test_programs_of_the_product_and_of_the_lab_are_written(tmp_path: Path) -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from paceline.lab.layout import LabPaths
+from paceline.lab.programs import LAUNCHERS_VARIABLE
 
 READY_TIMEOUT_S = 120
 # As useradd gives them.
@@ -205,7 +206,8 @@ def wait_ready(launch: Launch, paths: LabPaths) -> None:
 def _environment() -> dict[str, str]:
     source = str(Path(__file__).resolve().parents[2])
     path = f"{os.environ.get('PATH', '/usr/bin:/bin')}:/usr/sbin:/sbin"
-    return {"PATH": path, "PYTHONPATH": source, "LANG": "C.UTF-8"}
+    launchers = {name: value for name, value in os.environ.items() if name == LAUNCHERS_VARIABLE}
+    return {"PATH": path, "PYTHONPATH": source, "LANG": "C.UTF-8", **launchers}
 
 
 def _explain(paths: LabPaths) -> str:

@@ -1,5 +1,7 @@
 """The small programs laid over /usr/sbin in the nodes: the product's own and the lab's."""
 
+import os
+import shutil
 import sys
 import tomllib
 from importlib import metadata
@@ -8,6 +10,8 @@ from pathlib import Path
 _PACKAGE = "paceline"
 _SOURCE = Path(__file__).resolve().parents[2]
 USERS_AGENTS = "/srv/agents"
+LAUNCHERS_VARIABLE = "PACELINE_LAB_LAUNCHERS"
+"""Names a folder of compiled launchers, which the nodes then use as the packages do."""
 _AGENTS = {
     "Witness": "witness_agent.sh",
     "Stateful": "stateful_agent.sh",
@@ -54,6 +58,14 @@ def write_programs(folder: Path) -> None:
     for name, target in product_programs().items():
         module, _, function = target.partition(":")
         _write(folder / name, flags="-I", module=module, function=function)
+    for launcher in compiled_launchers():
+        shutil.copy(launcher, folder)
+
+
+def compiled_launchers() -> tuple[Path, ...]:
+    """Return the launchers that replace Python programs of the same name in the nodes."""
+    folder = os.environ.get(LAUNCHERS_VARIABLE)
+    return tuple(sorted(Path(folder).iterdir())) if folder else ()
 
 
 def write_lab_programs(folder: Path) -> None:
