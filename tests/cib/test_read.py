@@ -12,7 +12,6 @@ from paceline.cib.parse.document import (
 )
 from paceline.cib.parse.status import Histories
 from paceline.cib.tree import parse_cib
-from paceline.cib.xml_text import LARGE_PIECE_BYTES
 from paceline.model.configuration import ColocationConstraint, LocationConstraint, Primitive
 from paceline.model.errors import InvalidRequestError
 
@@ -163,31 +162,68 @@ def test_options_of_what_is_no_cib_are_refused(document: bytes) -> None:
         read_options(document)
 
 
-def test_histories_are_read_the_same_when_taken_out_of_the_tree() -> None:
-    document = CIB.replace(b"</lrm>", b" " * LARGE_PIECE_BYTES + b"</lrm>")
+def _in_history(text: bytes) -> bytes:
+    return CIB.replace(b"</lrm_resource>", text + b"</lrm_resource>")
+
+
+def _nested(depth: int) -> bytes:
+    return b"<x>" * depth + b"</x>" * depth
+
+
+@pytest.mark.parametrize(
+    "document",
+    [
+        CIB,
+        CIB.replace(b'value="5"', b'value="a&amp;b &amp;#38; &lt;&#10;"'),
+        _in_history(
+            b'<lrm_rsc_op exit-reason="a&amp;b" rc-code="x" transition-magic="0;1:2:7:u"/>'
+        ),
+        _in_history(b'<!-- <lrm_rsc_op/> --><?x y?><other><lrm_rsc_op id="deep"/></other>text'),
+        CIB.replace(b"<lrm_resources>", b'<lrm_resources><other><lrm_rsc_op id="x"/></other>'),
+        CIB.replace(b'<lrm_resource id="a"', b'<lrm_resource shutdown-lock="17" id="a"'),
+        CIB.replace(b'value="2"', 'value="\xe4"'.encode()).decode().encode("utf-16"),
+    ],
+    ids=["plain", "escapes", "odd row", "unknown content", "no resource", "lock", "utf-16"],
+)
+def test_histories_are_read_the_same_when_left_out_of_the_tree(document: bytes) -> None:
     histories = Histories()
-    root = parse_cib(document, on_node_state=histories.take)
+    root = parse_cib(document, take_history=histories.take)
     snapshot = snapshot_of_root(root, 0, histories)
     assert root.find(".//lrm_resource") is None
     assert snapshot.status.nodes[0].history
     assert snapshot == snapshot_of_root(parse_cib(document), 0)
 
 
-@pytest.mark.parametrize(
-    "document",
-    [
-        b"",
-        CIB[:-10],
-        b"<!DOCTYPE cib []>" + CIB,
-        b"<!DOCTYPE cib []><cib/>",
-        b"<other><status><node_state/></status></other>",
-        b"<cib>&undefined;".ljust(LARGE_PIECE_BYTES) + CIB,
-    ],
-    ids=["empty", "cut", "type", "type without status", "other root", "entity"],
-)
-def test_refusal_is_the_same_when_read_in_pieces(document: bytes) -> None:
+def test_elements_keep_their_line_numbers_when_histories_are_left_out() -> None:
+    pruned, whole = parse_cib(CIB, take_history=Histories().take), parse_cib(CIB)
+    lines = [each.sourceline for each in whole[0].iter()]
+    assert [each.sourceline for each in pruned[0].iter()] == lines
+
+
+def test_history_is_read_once_when_the_text_is_unusual_but_allowed() -> None:
+    assert snapshot_of_file(_in_history(_nested(100)), 0) == snapshot_of_file(CIB, 0)
+
+
+REFUSED = {
+    "empty": b"",
+    "cut": CIB[:-10],
+    "type": b"<!DOCTYPE cib []>" + CIB,
+    "type without status": b"<!DOCTYPE cib []><cib/>",
+    "other root": b"<other><status><node_state/></status></other>",
+    "undefined entity": _in_history(b"&undefined;"),
+    "defined entity": b'<!DOCTYPE cib [<!ENTITY e "x">]>' + _in_history(b'<x y="&e;">&e;</x>'),
+    "unknown prefix": _in_history(b"<x:y/>"),
+    "repeated xml:id": _in_history(b'<x xml:id="a"/><x xml:id="a"/>'),
+    "deep history": _in_history(_nested(300)),
+    "deep configuration": CIB.replace(b"<crm_config/>", _nested(300)),
+    "long text": _in_history(b"x" * 11_000_000),
+}
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_refusal_is_the_same_when_histories_are_left_out(name: str) -> None:
     with pytest.raises(InvalidRequestError) as whole:
-        parse_cib(document)
-    with pytest.raises(InvalidRequestError) as in_pieces:
-        snapshot_of_file(document, 0)
-    assert in_pieces.value.reports == whole.value.reports
+        parse_cib(REFUSED[name])
+    with pytest.raises(InvalidRequestError) as pruned:
+        snapshot_of_file(REFUSED[name], 0)
+    assert pruned.value.reports == whole.value.reports

@@ -3,12 +3,12 @@
 For editing only. What a CIB means is read by `cib.parse.document`.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import TypeAlias
 
 from lxml import etree
 
-from paceline.cib.xml_text import XmlTextError, parse_in_pieces, parse_text
+from paceline.cib.xml_text import Take, XmlTextError, parse_pruned, parse_text
 from paceline.model.errors import refusal
 
 Element: TypeAlias = etree._Element  # lxml gives its class no public name
@@ -18,21 +18,21 @@ REFERENCE_TAGS = frozenset({"resource_ref", "obj_ref", "role", "acl_target"})
 ID_SUFFIX_MAX = 100_000
 """How many numbered ids are tried for one name."""
 INDENT = "  "
+HISTORY_PATH = ("cib", "status", "node_state", "lrm", "lrm_resources")
 
 
-def parse_cib(
-    document: bytes, *, on_node_state: Callable[[Element], None] | None = None
-) -> Element:
+def parse_cib(document: bytes, *, take_history: Take | None = None) -> Element:
     """Return the root of a CIB, without comments and blanks.
 
-    `on_node_state` gets each `<node_state>` before the rest of the text is read.
-    Raises InvalidRequestError where it is not well-formed or no `<cib>`.
+    With `take_history`, that gets the content of each `<lrm_resources>`, and the tree is only for
+    reading (see `parse_pruned`). Raises InvalidRequestError where it is not well-formed or no
+    `<cib>`.
     """
     try:
-        if on_node_state is None:
+        if take_history is None:
             root = parse_text(document)
         else:
-            root = parse_in_pieces(document, "node_state", on_node_state)
+            root = parse_pruned(document, HISTORY_PATH, take_history)
     except XmlTextError as problem:
         raise refusal("cib-not-xml", f"unable to get cib: it is not XML: {problem}") from problem
     if root.tag != "cib":

@@ -5,7 +5,7 @@ document type (the home of entities) is refused, nothing is fetched, and libxml2
 depth (256) and on the size of one text hold.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TypeAlias
 
 from lxml import etree
@@ -21,8 +21,12 @@ EMPTY_CIB = (
 
 PIECE_BYTES = 4096
 """How much is read at a time where only the first of something is wanted."""
-LARGE_PIECE_BYTES = 65536
-"""How much is read at a time where the whole text is wanted."""
+USUAL_DEPTH_MAX = 64
+USUAL_CHARACTERS_MAX = 1_000_000
+"""Both are well below libxml2's limits, some of which hold only while it builds a tree."""
+
+Take: TypeAlias = Callable[[Element, int, str, dict[str, str]], None]
+"""Gets an element that is left out: the pruned ancestor, the depth below it, tag and attributes."""
 
 
 class XmlTextError(ValueError):
@@ -42,29 +46,86 @@ def parse_text(document: bytes, *, keeps_blanks: bool = False) -> Element:
     return root
 
 
-def parse_in_pieces(document: bytes, tag: str, visit: Callable[[Element], None]) -> Element:
-    """Return the root as `parse_text` does, and visit each element of this name at its end.
+def parse_pruned(document: bytes, path: Sequence[str], take: Take) -> Element:
+    """Return the root as `parse_text` does, but hand the content of some elements to `take`.
 
-    A tree takes eight times the memory of its text, unless `visit` removes what it has read.
+    `path` has the tags from the root down to these elements. Their content is not made a tree,
+    which would take twice the time and eight times the memory of its text. The result is for
+    reading attributes: it may lack the texts between elements.
+
+    A text that is broken or unusual is left to `parse_text`, so that one parser decides what is
+    refused, and how. Then the tree is complete, and what `take` got is of another tree.
     Raises XmlTextError.
     """
-    parser = _careful_parser(ends_of=tag)
+    # Without "internal", a target gets `&#38;` for `&`. No other entity can be defined, because
+    # the target stops the parser where a document type begins.
+    parser = etree.XMLParser(
+        target=_Pruner(path, take),  # type: ignore[arg-type]  # the stubs want every callback
+        resolve_entities="internal",  # type: ignore[arg-type]  # the stubs are older than lxml 5
+        load_dtd=False,
+        no_network=True,
+        huge_tree=False,
+    )
     try:
-        for begin in range(0, len(document), LARGE_PIECE_BYTES):
-            parser.feed(document[begin : begin + LARGE_PIECE_BYTES])
-            if parser.feed_error_log:
-                # After an undefined entity, lxml would take the next piece for a new document.
-                return parse_text(document)
-            for _, element in parser.read_events():
-                if isinstance(element, etree._Element):
-                    _check_no_type(element)
-                    visit(element)
-        root = parser.close()
-    except etree.XMLSyntaxError:
-        # A parser that has the whole text gives the better message.
+        root = etree.fromstring(document, parser)
+    except (etree.XMLSyntaxError, ValueError, LookupError):
         return parse_text(document)
-    _check_no_type(root)
-    return root
+    # Only a parser that builds the tree itself checks `xml:id`.
+    return parse_text(document) if parser.error_log or b"xml:id" in document else root
+
+
+class _Pruner:
+    """The parser's target for `parse_pruned`. It raises XmlTextError at what is unusual."""
+
+    def __init__(self, path: Sequence[str], take: Take) -> None:
+        self._path = list(path)
+        self._take = take
+        self._builder = etree.TreeBuilder()
+        self._open: list[str] = []
+        """The tags of the tree's elements that have begun and not ended."""
+        self._root: Element | None = None
+        self._pruned: Element | None = None
+        self._depth = 0
+        """How far the parser is below the pruned element."""
+        self._characters = 0
+
+    def start(self, tag: str, attributes: dict[str, str]) -> Element | None:
+        """Return the new element, if any: lxml gives it its line number."""
+        if self._pruned is not None:
+            self._depth += 1
+            if self._depth > USUAL_DEPTH_MAX:
+                raise XmlTextError("unusually deep")
+            self._take(self._pruned, self._depth, tag, attributes)
+            return None
+        self._open.append(tag)
+        if len(self._open) > USUAL_DEPTH_MAX:
+            raise XmlTextError("unusually deep")
+        element: Element = self._builder.start(tag, attributes)  # type: ignore[func-returns-value, arg-type, assignment]  # the stubs are wrong
+        if self._root is None:
+            self._root = element
+        if self._open == self._path:
+            self._pruned = element
+        return element
+
+    def end(self, tag: str) -> None:
+        if self._depth:
+            self._depth -= 1
+        else:
+            self._pruned = None
+            self._open.pop()
+            self._builder.end(tag)
+
+    def data(self, text: str) -> None:
+        if not text.isspace():
+            self._characters += len(text)
+            if self._characters > USUAL_CHARACTERS_MAX:
+                raise XmlTextError("unusually much text")
+
+    def doctype(self, *_names: str | None) -> None:
+        raise XmlTextError("a document type")
+
+    def close(self) -> Element | None:
+        return self._root
 
 
 def _check_no_type(element: Element) -> None:

@@ -21,7 +21,7 @@ def snapshot_of_input(document: bytes, now_ms: int, *, is_now_given: bool = Fals
     Raises InvalidRequestError with all that is wrong: what is not valid has no decision.
     """
     histories = Histories()
-    root = parse_cib(document, on_node_state=histories.take)
+    root = parse_cib(document, take_history=histories.take)
     errors = _errors(root)
     if errors:
         raise InvalidRequestError(*(_with_place(each) for each in errors))

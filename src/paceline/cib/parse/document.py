@@ -241,7 +241,7 @@ def snapshot(configuration_xml: bytes, status: ClusterStatus) -> Snapshot:
 def snapshot_of_file(xml: bytes, now_ms: int) -> Snapshot:
     """Return the snapshot of a whole CIB as text. Raises InvalidRequestError."""
     histories = Histories()
-    return snapshot_of_root(parse_cib(xml, on_node_state=histories.take), now_ms, histories)
+    return snapshot_of_root(parse_cib(xml, take_history=histories.take), now_ms, histories)
 
 
 def snapshot_of_root(root: Element, now_ms: int, histories: Histories | None = None) -> Snapshot:

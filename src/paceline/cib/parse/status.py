@@ -1,7 +1,10 @@
 """Reading `<status>`: what each node reported, its transient attributes, and tickets."""
 
+from collections import defaultdict
 from sys import intern
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
+
+from msgspec import Struct
 
 from paceline.cib.parse.attributes import Element, number_or
 from paceline.model.booleans import is_true, parse_flag
@@ -30,6 +33,20 @@ STATUS_CODES = {
 """`op-status` numbers, with what they mean here. Source: pacemaker-doc, `lrm_rsc_op`."""
 
 
+Attributes: TypeAlias = Element | dict[str, str]
+"""An element of a tree, or the attributes of one that the parser has left out."""
+
+
+class _Resource(Struct, frozen=True, gc=False):
+    """What an `<lrm_resource>` says for all its rows."""
+
+    name: ResourceId
+    agent_class: str
+    provider: str
+    agent_type: str
+    container: str
+
+
 class NodeHistory(NamedTuple):
     """What the `<lrm>` of a node says: its rows, and since when resources are locked to it."""
 
@@ -40,23 +57,43 @@ class NodeHistory(NamedTuple):
 class Histories:
     """The operation histories of one CIB, which are nearly all of a large one.
 
-    Taking each out of the tree while the text is parsed saves most of the memory.
+    The parser can hand them to `take` instead of making them a tree.
     """
 
     def __init__(self) -> None:
-        """Begin with all histories still in the tree."""
-        self._taken: dict[Element, NodeHistory] = {}
+        """Begin with nothing read."""
+        self._entries: defaultdict[Element, list[HistoryEntry]] = defaultdict(list)
+        self._locks: defaultdict[Element, list[tuple[ResourceId, int]]] = defaultdict(list)
+        self._resource: _Resource | None = None
+        """The `<lrm_resource>` that is being read."""
 
-    def take(self, node_state: Element) -> None:
-        """Read the history of a node, and remove it from the tree."""
-        if [each.tag for each in node_state.iterancestors()] == ["status", "cib"]:
-            self._taken[node_state] = _read_history(node_state)
-            for lrm in node_state.iterchildren("lrm"):
-                lrm.clear()
+    def take(self, section: Element, depth: int, tag: str, attributes: Attributes) -> None:
+        """Read the next element below an `<lrm_resources>`; its children have the depth 1."""
+        if depth == 1:
+            self._resource = _read_resource(attributes) if tag == "lrm_resource" else None
+            lock = attributes.get("shutdown-lock")
+            if lock and self._resource is not None and (since_s := number_or(lock, 0)) > 0:
+                self._locks[section].append((self._resource.name, since_s * 1000))
+        elif depth == 2 and tag == "lrm_rsc_op" and self._resource is not None:
+            self._entries[section].append(_read_entry(attributes, self._resource))
 
     def of(self, node_state: Element) -> NodeHistory:
-        """Return the history of a node, whether it was taken or not."""
-        return self._taken.get(node_state) or _read_history(node_state)
+        """Return the history of a node, whether it was taken or is still in the tree."""
+        entries: list[HistoryEntry] = []
+        locks: list[tuple[ResourceId, int]] = []
+        for section in node_state.iterfind("lrm/lrm_resources"):
+            if len(section):
+                self._take_from_tree(section)
+            entries += self._entries[section]
+            locks += self._locks[section]
+        return NodeHistory(tuple(entries), tuple(locks))
+
+    def _take_from_tree(self, section: Element) -> None:
+        self._entries[section], self._locks[section] = [], []
+        for resource in section:
+            self.take(section, 1, resource.tag, resource)
+            for row in resource:
+                self.take(section, 2, row.tag, row)
 
 
 def read_node_states(
@@ -121,17 +158,6 @@ def _read_node(
     )
 
 
-def _read_history(node_state: Element) -> NodeHistory:
-    entries: list[HistoryEntry] = []
-    locks: list[tuple[ResourceId, int]] = []
-    for resource in node_state.iterfind("lrm/lrm_resources/lrm_resource"):
-        entries.extend(_read_entries(resource))
-        since_s = number_or(resource.get("shutdown-lock"), 0)
-        if since_s > 0:
-            locks.append((ResourceId(resource.get("id", "")), since_s * 1000))
-    return NodeHistory(tuple(entries), tuple(locks))
-
-
 def _transient(element: Element) -> tuple[tuple[str, str], ...]:
     pairs: dict[str, str] = {}
     for pair in element.iterfind("transient_attributes/instance_attributes/nvpair"):
@@ -148,37 +174,33 @@ def _number(text: str | None, default: int = 0) -> int:
         return default
 
 
-def _read_entries(resource: Element) -> list[HistoryEntry]:
-    """Return the rows of a resource. Words that every node's history repeats are kept once."""
-    name = ResourceId(intern(resource.get("id", "")))
-    fixed = {
-        "resource": name,
-        "agent_class": intern(resource.get("class", "")),
-        "provider": intern(resource.get("provider", "")),
-        "agent_type": intern(resource.get("type", "")),
-        "container": resource.get("container", ""),
-    }
-    return [_read_entry(each, fixed) for each in resource.iterchildren("lrm_rsc_op")]
+def _read_resource(attributes: Attributes) -> _Resource:
+    """Words that every node's history repeats are interned here and below, to be kept once."""
+    get = attributes.get
+    return _Resource(
+        ResourceId(intern(get("id", ""))),
+        intern(get("class", "")),
+        intern(get("provider", "")),
+        intern(get("type", "")),
+        get("container", ""),
+    )
 
 
-def _read_entry(element: Element, fixed: dict[str, str]) -> HistoryEntry:
-    get = element.get
-    key, magic = get("transition-key", ""), get("transition-magic", "")
-    if not key and ";" in magic:
-        key = magic.partition(";")[2]
-    rc, status = _number(get("rc-code"), 0), _number(get("op-status"), 0)
+def _read_entry(attributes: Attributes, resource: _Resource) -> HistoryEntry:
+    get = attributes.get
+    key = get("transition-key") or get("transition-magic", "").partition(";")[2]
     return HistoryEntry(
         entry_id=intern(get("id", "")),
-        resource=ResourceId(fixed["resource"]),
-        agent_class=fixed["agent_class"],
-        provider=fixed["provider"],
-        agent_type=fixed["agent_type"],
-        container=fixed["container"],
+        resource=resource.name,
+        agent_class=resource.agent_class,
+        provider=resource.provider,
+        agent_type=resource.agent_type,
+        container=resource.container,
         task=intern(get("operation", "")),
         interval_ms=_number(get("interval")),
         call_id=_number(get("call-id")),
-        outcome=STATUS_CODES.get(status, OperationOutcome.ERROR),
-        rc=rc,
+        outcome=STATUS_CODES.get(_number(get("op-status"))) or OperationOutcome.ERROR,
+        rc=_number(get("rc-code")),
         target_rc=_target_rc(key),
         exit_reason=get("exit-reason", ""),
         last_run_ms=1000 * _number(get("last-run")),
