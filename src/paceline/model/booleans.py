@@ -21,4 +21,6 @@ def is_false(text: str | None) -> bool:
 
 def parse_flag(text: str | None, default: bool) -> bool:
     """Return the boolean that the text means, or `default` if it is missing or no boolean."""
+    if text is None:
+        return default
     return not is_false(text) if default else is_true(text)

@@ -1,6 +1,7 @@
 """Durations as people write them (`30s`, `1min`, `500ms`, `2h`, `PT1M`), in milliseconds."""
 
 import re
+from functools import lru_cache
 
 _UNITS_MS = {
     "": 1000, "s": 1000, "sec": 1000, "ms": 1, "msec": 1, "m": 60_000, "min": 60_000,
@@ -20,6 +21,7 @@ MS_MAX = 2**63 - 1
 """The longest duration; longer ones are cut to it."""
 
 
+@lru_cache(maxsize=256)  # A configuration repeats a few durations thousands of times.
 def parse_duration_ms(text: str) -> int:
     """Return the duration that `text` says, in milliseconds; a bare number means seconds.
 

@@ -12,6 +12,8 @@ All phases share `work`, the data of one run, and `actions`, which makes and ord
 `options` has the cluster properties. `reasons` and `constraint_index` serve the explanations.
 """
 
+import gc
+
 from paceline.model.plan import Plan
 from paceline.model.snapshot import Snapshot
 
@@ -22,7 +24,18 @@ def schedule(snapshot: Snapshot) -> Plan:
     from paceline.scheduler.run import run
     from paceline.scheduler.transition.plan import make_plan
 
-    return make_plan(run(snapshot))
+    # Nearly all that a run allocates lives to its end, so looking for garbage would find none.
+    was_collecting = gc.isenabled()
+    gc.disable()
+    try:
+        work = run(snapshot)
+        plan = make_plan(work)
+        work.discard()
+        del work
+    finally:
+        if was_collecting:
+            gc.enable()
+    return plan
 
 
 __all__ = ["schedule"]

@@ -4,6 +4,8 @@ An action is made optional; later phases require it where something needs it (`s
 is possible at all is judged when it is made: the node must be able to do it, starts need quorum.
 """
 
+from operator import itemgetter
+
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
 DONE_TASK = {
@@ -17,6 +19,8 @@ DONE_TASK = {
 INVERSE = {"start": "stop", "stop": "start", "promote": "demote", "demote": "promote"}
 NO_PARTNER = "no partner on its node"
 """Why an interleaved instance cannot rise, and the impossible step that stands for the partner."""
+
+_OTHER_END = itemgetter(0)
 
 
 def get_action(
@@ -45,16 +49,17 @@ def _judge(work: Work, action: Action, rsc: Resource, node: Node | None) -> None
     if node is None:
         action.block("no-node")
         return
-    if node.is_remote and not node.is_guest:
+    is_guest = node.is_guest
+    if node.is_remote and not is_guest:
         connection = node.remote_resource
         if not node.is_online and (connection is None or connection.next_role is Role.STOPPED):
             action.block("node-offline")
-    elif not node.is_online and not (node.is_guest and _guest_will_run(node)):
+    elif not node.is_online and not (is_guest and _guest_will_run(node)):
         action.block("node-offline")
     if node.is_pending:
         action.block("node-pending")
     # A guest comes back with its container; until then nothing in it can be stopped.
-    is_kept = node.is_guest and task not in ("stop", "demote")
+    is_kept = is_guest and task not in ("stop", "demote")
     if node.is_unclean and not is_kept and action.is_runnable:
         action.block("node-unclean")
     if task in ("start", "promote") and rsc.requires != "nothing":
@@ -124,7 +129,7 @@ def tie(first: Action, then: Action, kind: int) -> None:
     if first is then:
         return
     # Thousands may wait for one fencing: the shorter list tells whether the two are tied already.
-    is_new = len(then.after) < len(first.before) and all(one is not first for one, _ in then.after)
+    is_new = len(then.after) < len(first.before) and first not in map(_OTHER_END, then.after)
     for index, (other, known) in enumerate(() if is_new else first.before):
         if other is then:
             if known & kind != kind and not _is_conditional(known | kind):

@@ -57,14 +57,12 @@ from paceline.scheduler.work import Kind, Resource, Role, Work
 
 def decide(work: Work, reader: HistoryReader) -> None:
     """Carry out the phases that decide: wishes, placement, actions, ties, spreading."""
-    for top in work.resources:
-        for rsc in top.walk():
-            _want_role(rsc)
+    for rsc in work.walk():
+        _want_role(rsc)
     apply_tickets(work)
     apply_shutdown_locks(work)
-    for top in work.resources:
-        for rsc in top.walk():
-            rsc.base_role = rsc.next_role
+    for rsc in work.walk():
+        rsc.base_role = rsc.next_role
     read_locations(work)
     keep_fillers_inside(work)
     # After the locations: in an asymmetric cluster only they make a node known.
@@ -135,9 +133,8 @@ def _hold_without_device(work: Work) -> None:
         "no-fence-device",
         "Resource start-up disabled since no STONITH resources have been defined",
     )
-    for top in work.resources:
-        for rsc in top.walk():
-            rsc.is_managed = False
+    for rsc in work.walk():
+        rsc.is_managed = False
 
 
 def run(snapshot: Snapshot, *, with_reasons: bool = False) -> Work:

@@ -368,13 +368,16 @@ class Resource(ResourceAsItIs):
 
     __slots__ = (
         "action_index", "actions", "assigned", "base_role", "blocked", "changed_on",
-        "clone_counts", "is_allocating", "is_frozen", "is_merging", "is_provisional", "next_role",
-        "placing_order", "reload_on", "scores", "sort_index",
+        "clone", "clone_counts", "is_allocating", "is_frozen", "is_merging", "is_provisional",
+        "next_role", "placing_order", "reload_on", "scores", "sort_index",
     )  # fmt: skip
 
-    def __init__(self, id: ResourceId, kind: Kind) -> None:
+    def __init__(self, id: ResourceId, kind: Kind, parent: "Resource | None" = None) -> None:
         """Make a resource of which nothing is decided."""
         super().__init__(id, kind)
+        self.parent = parent
+        self.clone: Resource | None = self if kind is Kind.CLONE else parent and parent.clone
+        """The clone that it is, or is an instance of, directly or inside a group."""
         self.blocked = False
         self.is_frozen = False
         self.scores: dict[str, int] = {}
@@ -407,14 +410,6 @@ class Resource(ResourceAsItIs):
         return rsc
 
     @property
-    def clone(self) -> "Resource | None":
-        """The clone that it is an instance of, directly or inside a group."""
-        rsc: Resource | None = self
-        while rsc is not None and rsc.kind is not Kind.CLONE:
-            rsc = rsc.parent
-        return rsc
-
-    @property
     def current_node(self) -> "Node | None":
         """Where it is now. Of several the first; a clean one, if it need not wait for fencing."""
         nodes = self.running_on
@@ -439,13 +434,17 @@ class Resource(ResourceAsItIs):
         """Return all primitives in it, itself included."""
         if self.kind is Kind.PRIMITIVE:
             return [self]
-        return [each for child in self.children for each in child.primitives()]
+        found: list[Resource] = []
+        for child in self.children:
+            found += child.primitives()
+        return found
 
     def walk(self) -> "list[Resource]":
         """Return it and everything below it."""
-        if not self.children:
-            return [self]
-        return [self, *(each for child in self.children for each in child.walk())]
+        found = [self]
+        for child in self.children:
+            found += child.walk()
+        return found
 
     def is_active(self) -> bool:
         """Say whether any part of it runs anywhere."""
@@ -518,12 +517,12 @@ class Action:
     """One thing that could be done. It enters the plan if it is required and possible."""
 
     __slots__ = (
-        "after", "always_in_graph", "before", "cancels", "children", "downed",
+        "after", "always_in_graph", "before", "cancels", "children",
         "facts", "fence_delay_ms", "in_graph", "interval_ms", "is_dangle", "is_extra",
         "is_migratable", "is_migrating", "is_optional", "is_pseudo", "is_queued",
-        "is_repeated", "is_runnable", "is_summary", "kind", "meta", "migrate_source",
+        "is_repeated", "is_runnable", "is_summary", "kind", "migrate_source",
         "migrate_target", "min_first", "needs_all", "node", "notify", "notify_meta", "number",
-        "operation", "parents", "priority", "reason", "resource", "target_rc", "task",
+        "parents", "priority", "reason", "resource", "target_rc", "task",
     )  # fmt: skip
 
     def __init__(
@@ -560,14 +559,11 @@ class Action:
         self.cancels = ""
         self.migrate_source: Node | None = None
         self.migrate_target: Node | None = None
-        self.operation: Operation | None = None
-        self.meta: dict[str, str] = {}
         self.reason = ""
         self.facts: tuple[tuple[str, str], ...] = ()
         self.fence_delay_ms = 0
         self.priority = 0
         self.in_graph = False
-        self.downed: list[str] = []
 
     def __repr__(self) -> str:
         """Name it, for debugging."""
@@ -684,10 +680,41 @@ class Work:
         if self.reasons is not None:
             self.reasons.forget_since(rsc.id, kept[1])
 
+    def walk(self) -> Iterator[Resource]:
+        """Give every resource, each collective before what is in it."""
+        for rsc in self.resources:
+            if rsc.children:
+                yield from rsc.walk()
+            else:
+                yield rsc
+
     def primitives(self) -> Iterator[Resource]:
         """Give every primitive, in the order of the configuration."""
+        primitive = Kind.PRIMITIVE
         for rsc in self.resources:
-            yield from rsc.primitives()
+            if rsc.kind is primitive:
+                yield rsc
+            else:
+                yield from rsc.primitives()
+
+    def discard(self) -> None:
+        """Cut the references that go in circles, so that the memory is freed at once.
+
+        The garbage collector would take several times as long. The work is of no use afterwards.
+        """
+        for action in self.actions:
+            action.resource = None
+            action.before.clear()
+            action.after.clear()
+            action.children.clear()
+        for colocation in self.colocations:
+            del colocation.dependent, colocation.primary
+        for node in self.nodes:
+            node.remote_resource = node.bundle = None
+            node.running.clear()
+        for rsc in self.walk():
+            rsc.parent = rsc.clone = rsc.container = rsc.bundle = None
+            rsc.failures.clear()
 
 
 class Place(Protocol):

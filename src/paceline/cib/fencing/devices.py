@@ -205,6 +205,15 @@ def levels_for(
     devices = read_devices(configuration)
     if executor is not None:
         devices = usable_by(configuration, devices, executor)
+    return _levels_of(devices, configuration, target, attributes)
+
+
+def _levels_of(
+    devices: tuple[FenceDevice, ...],
+    configuration: Configuration,
+    target: NodeName,
+    attributes: tuple[tuple[str, str], ...],
+) -> tuple[tuple[FenceDevice, ...], ...]:
     by_id = {device.id: device for device in devices}
     chosen = [level for level in configuration.fencing_levels if _is_for(level, target, attributes)]
     if chosen:
@@ -248,10 +257,11 @@ def order_fencers(
     a device may be out of reach from one node only.
     """
     failures = count_failures(records, target)
+    devices = read_devices(configuration)
     able = [
         member
         for member in members
-        if levels_for(configuration, target, attributes, executor=member)
+        if _levels_of(usable_by(configuration, devices, member), configuration, target, attributes)
     ]
     return tuple(sorted(able, key=lambda member: failures[member]))
 

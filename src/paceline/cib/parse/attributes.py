@@ -102,6 +102,8 @@ class References:
 
 def read_sets(parent: Element, tag: str, references: References) -> tuple[AttributeSet, ...]:
     """Return the attribute sets named `tag` directly below `parent`, in order of precedence."""
+    if len(parent) == 0:
+        return ()
     return tuple(_read_set(each, references) for each in ranked_sets(parent, tag, references))
 
 
@@ -120,7 +122,7 @@ def ranked_sets(parent: Element, tag: str, references: References) -> list[Eleme
 
 
 def _read_set(element: Element, references: References) -> AttributeSet:
-    rule = element.find("rule")
+    rule = next(element.iterchildren("rule"), None)
     return AttributeSet(
         id=element.get("id", ""),
         pairs=tuple(_pairs(element, references)),

@@ -19,6 +19,7 @@ from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
 
 _ENGINES = ("docker", "podman", "rkt")
+_SET_TAGS = ("instance_attributes", "meta_attributes", "utilization")
 
 
 def read_resources(parent: Element, references: References) -> tuple[ConfiguredResource, ...]:
@@ -59,6 +60,7 @@ def _read_primitive(
             for child in references.resolve(block).iterchildren("op")
         ]
         plain.extend(each for each in inherited if _operation_key(each) not in known)
+    sets = _read_ranked_sets(sources, references)
     return Primitive(
         id=ResourceId(element.get("id", "")),
         agent=Agent(
@@ -67,9 +69,9 @@ def _read_primitive(
             agent_type=agent_of.get("type", ""),
         ),
         template=element.get("template", ""),
-        parameters=_merged(sources, "instance_attributes", references),
-        meta=_merged(sources, "meta_attributes", references),
-        utilization=_merged(sources, "utilization", references),
+        parameters=sets.get("instance_attributes", ()),
+        meta=sets.get("meta_attributes", ()),
+        utilization=sets.get("utilization", ()),
         operations=tuple(plain),
     )
 
@@ -78,6 +80,14 @@ def _operation_key(operation: Operation) -> tuple[str, str]:
     """Return what makes an operation replace a template's: its name and role, not its interval."""
     role = dict(operation.attributes).get("role", "Started")
     return operation.name, {"Slave": "Unpromoted", "Master": "Promoted"}.get(role, role)
+
+
+def _read_ranked_sets(
+    sources: list[Element], references: References
+) -> dict[str, tuple[AttributeSet, ...]]:
+    """Return by tag the sets of a primitive and its template, of the tags that they have."""
+    present = {child.tag for source in sources for child in source}
+    return {tag: _merged(sources, tag, references) for tag in _SET_TAGS if tag in present}
 
 
 def _merged(sources: list[Element], tag: str, references: References) -> tuple[AttributeSet, ...]:
@@ -96,7 +106,7 @@ def _read_operation(element: Element, references: References) -> Operation:
         interval=interval,
         attributes=tuple(
             (str(key), str(value))
-            for key, value in element.attrib.items()
+            for key, value in element.items()
             if key not in ("id", "name", "interval")
         ),
         meta=read_sets(element, "meta_attributes", references),

@@ -10,7 +10,7 @@ from paceline.scheduler.placement.colocation import (
     with_this,
 )
 from paceline.scheduler.placement.node_order import find_best_node
-from paceline.scheduler.placement.utilization import consume, release
+from paceline.scheduler.placement.utilization import consume, filter_by_capacity, release
 from paceline.scheduler.state.remote import expect_connected
 from paceline.scheduler.work import Colocation, Node, Place, Resource, Role, Work
 
@@ -50,6 +50,8 @@ def log_scores(work: Work, rsc: Resource) -> None:
 
 
 def _hear_partners(work: Work, rsc: Resource, place: Place) -> None:
+    if rsc.parent is None and not rsc.this_with and not rsc.with_this:
+        return
     mine, others = this_with(rsc), with_this(rsc)
     for is_mandatory in (True, False):
         for each in mine:
@@ -96,8 +98,6 @@ def _decide(work: Work, rsc: Resource, prefer: Node | None, *, is_tentative: boo
 
 def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:
     """Return the best node by the scores as they stand, None where no node is possible."""
-    from paceline.scheduler.placement.utilization import filter_by_capacity
-
     roomiest = filter_by_capacity(work, rsc)
     prefer = prefer or roomiest
     if rsc.is_remote_connection and rsc.partial_target is not None:

@@ -86,9 +86,8 @@ def _inner_clone(work: Work, bundle: Resource, configured: Bundle, count: int) -
         child=configured.child,
         meta=(AttributeSet(id=f"{name}-meta", pairs=tuple(pairs)), *configured.meta),
     )
-    clone = Resource(name, Kind.CLONE)
+    clone = Resource(name, Kind.CLONE, bundle)
     clone.configured = inner
-    clone.parent = bundle
     clone.bundle = bundle
     read_meta(work, clone, inner.meta, None)
     read_clone_options(work, clone, inner)

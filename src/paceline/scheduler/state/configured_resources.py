@@ -32,15 +32,11 @@ def make_resources(work: Work) -> None:
     for rsc in list(work.primitives()):
         _add_guest_connection(work, rsc)
         adopt_remote_node(work, rsc)
-    for rsc in work.resources:
-        for each in rsc.walk():
-            _link_container(work, each)
+    for each in work.walk():
+        _link_container(work, each)
     _colocate_with_containers(work)
-    number = 0
-    for rsc in work.resources:
-        for each in rsc.walk():
-            each.sort_index = number
-            number += 1
+    for number, each in enumerate(work.walk()):
+        each.sort_index = number
     for rsc in work.primitives():
         if rsc.is_fence_device:
             work.has_fence_device = True
@@ -110,11 +106,8 @@ def _colocate_with_containers(work: Work) -> None:
     """A connection, or what fills a container that is no guest node, goes where that goes."""
     from paceline.scheduler.state.remote import goes_with_container
 
-    for top in work.resources:
-        for rsc in top.walk():
-            if rsc.container is None or not goes_with_container(rsc):
-                continue
-            with_it = Colocation(
-                f"container:{rsc.id}", INFINITY, rsc, rsc.container, influence=True
-            )
-            add_colocation(work, with_it)
+    for rsc in work.walk():
+        if rsc.container is None or not goes_with_container(rsc):
+            continue
+        with_it = Colocation(f"container:{rsc.id}", INFINITY, rsc, rsc.container, influence=True)
+        add_colocation(work, with_it)

@@ -42,21 +42,20 @@ def start_scores(work: Work) -> None:
     listed = {node.name for node in work.snapshot.configuration.nodes}
     nodes = [node for node in work.nodes if node.bundle is None and not node.is_removed]
     containers = [node for node in work.nodes if node.bundle is not None and node.name in listed]
-    for top in work.resources:
-        for rsc in top.walk():
-            if is_inside_bundle(rsc):
-                continue
-            if not work.options.is_symmetric and not _is_guest_connection(rsc):
-                continue
-            for node in work.narrowed.get(rsc, nodes):
-                if node.name not in rsc.scores:
-                    rsc.scores[node.name] = node.base_score
-                    if node.base_score:
-                        work.explain_score(rsc, node.name, node.base_score, "node-score", node.name)
-            for node in containers:
-                if node.name not in rsc.scores and _was_read_before(rsc, node):
-                    rsc.scores[node.name] = MINUS_INFINITY
-                    work.explain_score(rsc, node.name, MINUS_INFINITY, "bundle-guest", node.name)
+    for rsc in work.walk():
+        if is_inside_bundle(rsc):
+            continue
+        if not work.options.is_symmetric and not _is_guest_connection(rsc):
+            continue
+        for node in work.narrowed.get(rsc, nodes):
+            if node.name not in rsc.scores:
+                rsc.scores[node.name] = node.base_score
+                if node.base_score:
+                    work.explain_score(rsc, node.name, node.base_score, "node-score", node.name)
+        for node in containers:
+            if node.name not in rsc.scores and _was_read_before(rsc, node):
+                rsc.scores[node.name] = MINUS_INFINITY
+                work.explain_score(rsc, node.name, MINUS_INFINITY, "bundle-guest", node.name)
 
 
 def _is_guest_connection(rsc: Resource) -> bool:
@@ -338,13 +337,12 @@ def is_symmetrical(constraint: OrderConstraint, kind: str) -> bool:
 
 def apply_exclusive_discovery(work: Work) -> None:
     """Keep resources with exclusive discovery off all nodes that no such constraint names."""
-    for top in work.resources:
-        for rsc in top.walk():
-            if not rsc.exclusive_discovery:
-                continue
-            for name in list(rsc.scores):
-                if rsc.discovery.get(name) != "exclusive":
-                    work.score(rsc, name, MINUS_INFINITY, "exclusive-discovery", rsc.id)
+    for rsc in work.walk():
+        if not rsc.exclusive_discovery:
+            continue
+        for name in list(rsc.scores):
+            if rsc.discovery.get(name) != "exclusive":
+                work.score(rsc, name, MINUS_INFINITY, "exclusive-discovery", rsc.id)
 
 
 def apply_stickiness(work: Work) -> None:

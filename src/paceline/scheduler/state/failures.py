@@ -46,15 +46,15 @@ class FailCounts:
         """Names with an instance's number, by the name without it."""
         self._forgiven: set[tuple[str, str]] = set()
         for node in work.nodes:
-            for name, value in sorted(node.attributes.items()):
-                self._add(node, name, value)
+            for name in sorted(node.attributes):
+                if name.startswith(("fail-count-", "last-failure-")):
+                    self._add(node, name, node.attributes[name])
         self._failing = {name for name, _ in self._counts}
+        self._mentioned = {name for _, name in (*self._counts, *self._last)} | set(self._numbered)
         self.nodes = [node for node in work.nodes if node.name in self._failing]
         """Those on which anything failed."""
 
     def _add(self, node: Node, name: str, value: str) -> None:
-        if not name.startswith(("fail-count-", "last-failure-")):
-            return
         found = _ATTRIBUTE.fullmatch(name)
         if not found:
             return
@@ -79,6 +79,10 @@ class FailCounts:
     def is_any(self) -> bool:
         """Say whether anything failed anywhere."""
         return bool(self._counts)
+
+    def mentions(self, rsc: Resource) -> bool:
+        """Say whether any node may have a count, or the time of a failure, of the resource."""
+        return rsc.agent_id in self._mentioned or rsc.id in self._mentioned
 
     def names(self, node: Node) -> Iterator[str]:
         """Give the resources that have a fail count on the node."""
@@ -112,6 +116,8 @@ class FailCounts:
 
     def _names(self, rsc: Resource) -> list[str]:
         """Return the names under which it may have failed: for a clone's, those of any instance."""
+        if not self.mentions(rsc):
+            return []
         names = {str(rsc.agent_id), str(rsc.id)}
         if rsc.clone is not None and not rsc.clone.is_unique:
             names |= self._numbered.get(str(rsc.agent_id), set())
@@ -257,7 +263,7 @@ def ban_by_failures(work: Work, counts: FailCounts) -> None:
     if not counts.is_any():
         return
     for rsc in work.primitives():
-        if rsc.migration_threshold == 0:
+        if rsc.migration_threshold == 0 or not (rsc.fillers or counts.mentions(rsc)):
             continue
         for node in counts.nodes:
             if not counts.raw(rsc, node) and not rsc.fillers:

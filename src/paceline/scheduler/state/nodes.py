@@ -27,14 +27,12 @@ from paceline.scheduler.work import Node, Work
 REQUESTED = "fencing was requested"
 """Why a node with the attribute `terminate` is fenced."""
 HEALTH_PREFIX = "#health"
+_NUMBER = re.compile(r"\d{1,100}")
 
 
-def natural_key(name: str) -> tuple[tuple[int, int], ...]:
+def natural_key(name: str) -> str:
     """Return a key that sorts node2 before node10, and 2nodes before node: as characters stand."""
-    return tuple(
-        (ord("0"), clamped_int(part)) if part.isdecimal() else (ord(part), 0)
-        for part in re.findall(r"\d{1,100}|\D", name.lower())
-    )
+    return _NUMBER.sub(lambda number: str(clamped_int(number[0])).zfill(20), name.lower())
 
 
 def make_nodes(work: Work) -> None:

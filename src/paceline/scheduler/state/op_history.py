@@ -84,8 +84,9 @@ class HistoryReader:
         rsc.history[node.name] = entries
         if len(entries) == 1 and _only_says_absent(rsc, entries[0]):
             rsc.known_on[node.name] = node
-            # However old it is, it counts. But an old result lets the fail count go.
-            self._is_expired(rsc, node, entries[0], is_ok=True, is_probe=True)
+            if rsc.failure_timeout_ms and self._counts.mentions(rsc):
+                # However old it is, it counts. But an old result lets the fail count go.
+                self._is_expired(rsc, node, entries[0], is_ok=True, is_probe=True)
             return
         found = Found()
         for entry in entries:
@@ -201,8 +202,10 @@ class HistoryReader:
             if effective_count(work, self._counts, rsc, node):
                 return False
             self.clear_wanted.append((rsc, node, "it expired"))
-        elif (rsc.is_remote_connection and reconnect_interval_ms(rsc)) and (
-            not is_ok or self._counts.last_failure_s(rsc, node)
+        elif (
+            rsc.is_remote_connection
+            and (not is_ok or self._counts.last_failure_s(rsc, node))
+            and reconnect_interval_ms(rsc)
         ):
             self.clear_wanted.append((rsc, node, "reconnect interval is set"))
         return not (is_probe and entry.rc in (OK, NOT_RUNNING, RUNNING_PROMOTED))

@@ -149,7 +149,7 @@ def _migrating_groups(clone: Resource, node: Node) -> list[Resource]:
     The members that are still here belong to the same instance as those that have arrived. So do
     both ends of a failed migration.
     """
-    groups = [child for child in clone.children if child.kind is Kind.GROUP]
+    groups = clone.children  # The instances of a primitive have no members.
     if not groups or node.status is None or not any(m.allow_migrate for m in groups[0].children):
         return []
     changes = [each for each in node.status.history if each.task != "monitor"]
@@ -182,14 +182,15 @@ def _replica_on(clone: Resource, node: Node) -> Resource | None:
     return next(each.instance for each in node.bundle.replicas if each.node is node)
 
 
-def ran_other_agent(rsc: Resource, node: str) -> bool:
-    """Say whether a node's history of the resource is that of an agent which it no longer has."""
-    entries, agent = rsc.history.get(node), rsc.agent
-    if not entries or agent is None:
-        return False
-    row = entries[0]
-    return (
-        row.agent_type != agent.agent_type
+def nodes_of_other_agent(rsc: Resource) -> list[str]:
+    """Return the nodes whose history of the resource is that of an agent which it no longer has."""
+    agent = rsc.agent
+    if agent is None:
+        return []
+    return [
+        node
+        for node, entries in rsc.history.items()
+        if (row := entries[0]).agent_type != agent.agent_type
         or row.provider != agent.provider
         or row.agent_class != agent.agent_class
-    )
+    ]

@@ -142,14 +142,13 @@ def goes_with_container(rsc: Resource) -> bool:
 
 def keep_fillers_inside(work: Work) -> None:
     """What says that its `container` is a guest node's runs inside that guest and nowhere else."""
-    for top in work.resources:
-        for rsc in top.walk():
-            guest = None if rsc.is_remote_connection else guest_of(rsc.container)
-            if guest is None:
-                continue
-            for name in rsc.scores:
-                if name != guest.name:
-                    work.score(rsc, name, MINUS_INFINITY, "container", guest.name)
+    for rsc in work.walk():
+        guest = None if rsc.is_remote_connection else guest_of(rsc.container)
+        if guest is None:
+            continue
+        for name in rsc.scores:
+            if name != guest.name:
+                work.score(rsc, name, MINUS_INFINITY, "container", guest.name)
 
 
 def guest_of(container: Resource | None) -> Node | None:

@@ -56,20 +56,20 @@ def make_primitive(
     work: Work, configured: Primitive, parent: Resource | None, number: int = -1
 ) -> Resource:
     """Return a primitive; `parent` is what it inherits meta attributes from."""
-    rsc = Resource(instance_id(configured.id, number), Kind.PRIMITIVE)
+    rsc = Resource(instance_id(configured.id, number), Kind.PRIMITIVE, parent)
     rsc.configured = configured
     rsc.agent = configured.agent
     rsc.agent_id = configured.id
-    rsc.parent = parent
     rsc.instance_number = number
     rsc.parameter_sets = configured.parameters
     rsc.operations = configured.operations
     rsc.is_fence_device = configured.agent.agent_class == FENCE_CLASS
     rsc.is_remote_connection = is_remote_agent(configured.agent)
     read_meta(work, rsc, configured.meta, parent)
-    context = RuleContext(moment=work.moment, agent=rsc.agent)
-    for name, value in pick_values(configured.utilization, context).items():
-        rsc.utilization[name] = leading_number(value)
+    if configured.utilization:
+        context = RuleContext(moment=work.moment, agent=rsc.agent)
+        for name, value in pick_values(configured.utilization, context).items():
+            rsc.utilization[name] = leading_number(value)
     if rsc.is_remote_connection:
         # A guest's goes with its container, which is opened anew wherever that is.
         is_guest = "container" in rsc.meta
@@ -106,10 +106,9 @@ def _make_group(
 ) -> Resource | None:
     if not configured.members:
         return None
-    rsc = Resource(instance_id(configured.id, number), Kind.GROUP)
+    rsc = Resource(instance_id(configured.id, number), Kind.GROUP, parent)
     rsc.configured = configured
     rsc.agent_id = configured.id
-    rsc.parent = parent
     rsc.instance_number = number
     read_meta(work, rsc, configured.meta, parent)
     rsc.is_ordered = parse_flag(rsc.meta.get("ordered"), True)
@@ -272,8 +271,6 @@ def _use_meta(work: Work, rsc: Resource, parent: Resource | None) -> None:
     # Below zero it would drive the resource from node to node for ever: it counts as none.
     rsc.stickiness = max(0, score_or(get("resource-stickiness"), 0))
     rsc.migration_threshold = max(0, score_or(get("migration-threshold"), INFINITY))
-    if rsc.migration_threshold == 0:
-        rsc.migration_threshold = 0
     rsc.failure_timeout_ms = duration_ms_or(get("failure-timeout"), 0)
     rsc.allow_migrate = parse_flag(get("allow-migrate"), False)
     managed = get("is-managed")
@@ -316,10 +313,9 @@ def default_requires(work: Work) -> str:
 def settle_requires(work: Work) -> None:
     """Replace the default of `requires`, as soon as all devices are known."""
     default = default_requires(work)
-    for top in work.resources:
-        for rsc in top.walk():
-            if rsc.requires == "default":
-                rsc.requires = default
+    for rsc in work.walk():
+        if rsc.requires == "default":
+            rsc.requires = default
 
 
 def wanted_role(rsc: Resource) -> Role:

@@ -26,7 +26,11 @@ SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
 
 def read_with_records(work: Work, node: Node, read_history: Callable[[Node], None] | None) -> None:
     """Read a node's history, if that counts, and add what only its records say is active."""
-    if node.is_unseen and _records(node) and _is_fenced_by_itself(work, node):
+    if not _records(node):
+        if read_history is not None:
+            read_history(node)
+        return
+    if node.is_unseen and _is_fenced_by_itself(work, node):
         # By the journal it left cleanly, so start-up fencing would succeed and stop nothing.
         node.is_unclean = False
     is_kept = is_awaited(work, node) and not node.in_maintenance

@@ -20,7 +20,7 @@ def make_cleanup_actions(work: Work, reader: HistoryReader) -> None:
         if action.task == "clear_failcount" and action.node is not None
     }
     counts = reader.counts
-    for rsc in work.primitives():
+    for rsc in filter(counts.mentions, work.primitives()):
         for node in counts.nodes:
             if not node.is_online or not counts.raw(rsc, node):
                 continue

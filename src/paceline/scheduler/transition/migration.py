@@ -10,13 +10,15 @@ from msgspec import Struct
 from paceline.model.errors import InvariantError
 from paceline.scheduler.actions import DONE_TASK, get_action, tie
 from paceline.scheduler.placement.utilization import LOAD_STOPPED
-from paceline.scheduler.state.op_history_names import ran_other_agent
+from paceline.scheduler.state.op_history_names import nodes_of_other_agent
 from paceline.scheduler.transition.propagate_flags import is_required, leaves, spread
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
 
 def mark_migratable(work: Work, rsc: Resource) -> None:
     """Create the migration's actions beside stop and start, for `settle_migrations` to choose."""
+    if not rsc.allow_migrate:
+        return
     source, target = rsc.partial_source, rsc.assigned
     is_partial = rsc.partial_target is not None and rsc.partial_target is target
     if not is_partial:
@@ -37,7 +39,7 @@ def mark_migratable(work: Work, rsc: Resource) -> None:
 
 def _has_active_surplus(rsc: Resource) -> bool:
     """Say whether its clone has too many instances: a start waits for their stops, a move not."""
-    clone = rsc.clone if rsc.allow_migrate else None
+    clone = rsc.clone
     return clone is not None and any(
         each.is_removed and each.is_active() for each in clone.primitives()
     )
@@ -58,7 +60,7 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and rsc.in_flight.get(source.name) in (None, "migrate_to")
         and not rsc.wants_stop
         and not rsc.dangling_on
-        and not ran_other_agent(rsc, source.name)
+        and source.name not in nodes_of_other_agent(rsc)
         # After a failed migration, two anonymous instances can stand for the one copy there.
         and not _shares_copy(rsc, source)
         and not source.is_unclean

@@ -22,10 +22,9 @@ NOBODY = " "
 
 def make_notifications(work: Work) -> None:
     """Create the notifications of every clone that wants them."""
-    for top in work.resources:
-        for rsc in top.walk():
-            if rsc.kind is Kind.CLONE and rsc.is_notified:
-                _notify_clone(work, rsc)
+    for rsc in work.walk():
+        if rsc.kind is Kind.CLONE and rsc.is_notified:
+            _notify_clone(work, rsc)
 
 
 def _notify_clone(work: Work, clone: Resource) -> None:

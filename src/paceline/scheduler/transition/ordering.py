@@ -170,21 +170,20 @@ def order_instances(work: Work) -> None:
 
     This looks at those only that do something: who stays as it is stands in nobody's way.
     """
-    for top in work.resources:
-        for rsc in top.walk():
-            if rsc.kind is not Kind.CLONE or not rsc.is_ordered:
-                continue
-            instances = sorted(rsc.children, key=lambda child: child.instance_number)
-            for task in ("start", "promote"):
-                parts = [part for child in instances for part in _parts(child, task)]
-                rising = [part for part in parts if is_required(part[1])]
-                for (_, done), (then, _) in itertools.pairwise(rising):
-                    tie(done, then, Tie.ORDER)
-            for task in ("stop", "demote"):
-                falling = [part for child in instances for part in _parts(child, task)]
-                required = [part for part in falling if is_required(part[0])]
-                for (begin, _), (_, later_done) in itertools.pairwise(required):
-                    tie(later_done, begin, Tie.ORDER)
+    for rsc in work.walk():
+        if rsc.kind is not Kind.CLONE or not rsc.is_ordered:
+            continue
+        instances = sorted(rsc.children, key=lambda child: child.instance_number)
+        for task in ("start", "promote"):
+            parts = [part for child in instances for part in _parts(child, task)]
+            rising = [part for part in parts if is_required(part[1])]
+            for (_, done), (then, _) in itertools.pairwise(rising):
+                tie(done, then, Tie.ORDER)
+        for task in ("stop", "demote"):
+            falling = [part for child in instances for part in _parts(child, task)]
+            required = [part for part in falling if is_required(part[0])]
+            for (begin, _), (_, later_done) in itertools.pairwise(required):
+                tie(later_done, begin, Tie.ORDER)
 
 
 # Order constraints

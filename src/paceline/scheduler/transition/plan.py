@@ -52,6 +52,8 @@ ON_FAIL_NAMES = {
 }
 _CONDITIONAL = Tie.SAME_NODE | Tie.SAME_NODE_IF_REQUIRED | Tie.SERIALIZE | Tie.IF_FIRST_UNMIGRATABLE
 
+_TASK_ORDER = {"demote": 0, "migrate_to": 1, "stop": 2, "migrate_from": 3, "start": 4, "promote": 5}
+
 
 def make_plan(work: Work) -> Plan:
     """Return the plan."""
@@ -199,7 +201,7 @@ def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
         "id": ActionId(action.number),
         "task": action.task,
         "node": NodeName(node.name if node is not None else ""),
-        "after": tuple(ActionId(number) for number in after),
+        "after": tuple(map(ActionId, after)),
         "reason_code": _code(action.reason),
         "facts": action.facts or ((("why", action.reason),) if action.reason else ()),
         "priority": action.priority,
@@ -217,7 +219,7 @@ def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
             kind=kind,
             timeout_ms=work.options.fencing_timeout_ms,
             fencing_delay_ms=action.fence_delay_ms,
-            downed=() if task == "on" else tuple(map(NodeName, action.downed)) or (name,),
+            downed=() if task == "on" else (name,),
             fencers=_fencers(work, node) if node is not None and task != "on" else (),
             **common,  # type: ignore[arg-type]
         )
@@ -259,8 +261,6 @@ def _operation(
 ) -> PlannedAction:
     task, interval_ms = action.task, action.interval_ms
     operation = find_operation(rsc, task, interval_ms)
-    if operation is None and interval_ms == 0 and task == "monitor":
-        operation = None
     meta = operation_meta(work, rsc, operation, task, interval_ms)
     timeout_ms = timeout_ms_of(meta)
     if task == "monitor" and interval_ms == 0 and operation is None:
@@ -411,7 +411,8 @@ def final_placements(work: Work, chosen: list[Action]) -> tuple[Placement, ...]:
         roles = {node.name: rsc.role_on.get(node.name, Role.STARTED) for node in rsc.running_on}
         for name in [each for each in roles if each in fenced]:
             del roles[name]
-        _apply_actions(rsc, roles, by_resource.get(rsc.id, []))
+        if rsc.id in by_resource:
+            _apply_actions(rsc, roles, by_resource[rsc.id])
         for name in sorted(roles):
             found.append(
                 Placement(resource=rsc.id, node=NodeName(name), role=ROLE_NAMES[roles[name]])
@@ -420,10 +421,9 @@ def final_placements(work: Work, chosen: list[Action]) -> tuple[Placement, ...]:
 
 
 def _apply_actions(rsc: Resource, roles: dict[NodeName, Role], actions: list[Action]) -> None:
-    order = {"demote": 0, "migrate_to": 1, "stop": 2, "start": 4, "migrate_from": 3, "promote": 5}
     # An operation in flight that is no longer wanted is not among the resource's actions.
     for action in sorted(
-        actions, key=lambda each: order.get(each.task, 9) if each in rsc.actions else -1
+        actions, key=lambda each: _TASK_ORDER.get(each.task, 9) if each in rsc.actions else -1
     ):
         if action.node is None:
             continue

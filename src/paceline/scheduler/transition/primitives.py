@@ -5,7 +5,7 @@ become required (`spread`), and that is the restart.
 """
 
 from paceline.scheduler.actions import INVERSE, cluster_action, get_action, tie
-from paceline.scheduler.state.op_history_names import ran_other_agent
+from paceline.scheduler.state.op_history_names import nodes_of_other_agent
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -49,7 +49,7 @@ def _continues_migration(rsc: Resource) -> bool:
         and rsc.partial_target in rsc.running_on
         and len(rsc.running_on) == 2
         # A new agent cannot take over what the old one has begun to move.
-        and not any(ran_other_agent(rsc, node.name) for node in rsc.running_on)
+        and not any(node.name in nodes_of_other_agent(rsc) for node in rsc.running_on)
     )
 
 

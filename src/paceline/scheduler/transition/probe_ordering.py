@@ -29,15 +29,14 @@ def order_probes_of_firsts(work: Work) -> None:
             for probe in (each for each in _probes(first) if is_plain or _has_record(each)):
                 for action in then_actions(then, then_task):
                     tie(probe, action, Tie.ORDER | Tie.PROBE)
-    for top in work.resources:
-        for rsc in top.walk():
-            if rsc.kind is Kind.GROUP and rsc.is_ordered and rsc.parent is None:
-                _probes_before_stops_of_group(rsc)
-            elif rsc.kind is Kind.CLONE and rsc.is_ordered:
-                _probes_before_stops_of_instances(rsc)
-            if rsc.kind is Kind.CLONE and rsc.is_promotable:
-                _probes_before_promotions(rsc)
-                _probes_before_demotions(rsc)
+    for rsc in work.walk():
+        if rsc.kind is Kind.GROUP and rsc.is_ordered and rsc.parent is None:
+            _probes_before_stops_of_group(rsc)
+        elif rsc.kind is Kind.CLONE and rsc.is_ordered:
+            _probes_before_stops_of_instances(rsc)
+        if rsc.kind is Kind.CLONE and rsc.is_promotable:
+            _probes_before_promotions(rsc)
+            _probes_before_demotions(rsc)
     for action in list(work.actions):
         if action.task != "monitor" or action.interval_ms or action.is_optional:
             continue

@@ -116,10 +116,14 @@ class Spreader:
             action = queue.popleft()
             action.is_queued = False
             for then, kind in action.before:
-                if kind & _DEMANDING or action.is_summary or not action.is_runnable:
+                if kind & _DEMANDING or (
+                    (action.is_summary or not action.is_runnable) and kind & Tie.BLOCKS
+                ):
                     self._update(action, then, kind)
             for first, kind in action.after:
-                if kind & _DEMANDING or first.is_summary or not first.is_runnable:
+                if kind & _DEMANDING or (
+                    (first.is_summary or not first.is_runnable) and kind & Tie.BLOCKS
+                ):
                     self._update(first, action, kind)
 
     def _changed(self, action: Action) -> None:
@@ -196,6 +200,8 @@ class Spreader:
                         self.block(other, f"colocation with {describe(action)}")
 
     def _update(self, first: Action, then: Action, kind: int) -> None:
+        if _are_at_rest(first, then):
+            return
         if kind & (Tie.SAME_NODE | Tie.SAME_NODE_IF_REQUIRED) and first.node is not then.node:
             return
         if (first.is_migratable or then.is_migratable) and first.resource is not then.resource:
@@ -253,6 +259,17 @@ class Spreader:
         if then.task in ("start", "promote") and rsc.is_active() and not is_required(then):
             return
         self.block(then, NO_PARTNER if first.task == NO_PARTNER else f"after {describe(first)}")
+
+
+def _are_at_rest(first: Action, then: Action) -> bool:
+    """Say whether both are single actions that are possible and not required: nothing spreads."""
+    return (
+        first.is_optional
+        and then.is_optional
+        and first.is_runnable
+        and then.is_runnable
+        and not (first.is_summary or then.is_summary)
+    )
 
 
 def _takes_effect(first: Action, then: Action) -> bool:

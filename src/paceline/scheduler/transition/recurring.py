@@ -22,7 +22,7 @@ from paceline.scheduler.state.failures import (
     find_operation,
     operation_meta,
 )
-from paceline.scheduler.state.op_history_names import ran_other_agent
+from paceline.scheduler.state.op_history_names import nodes_of_other_agent
 from paceline.scheduler.state.parameters import operation_parameters
 from paceline.scheduler.transition.cleanup import clear_fail_count
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work, role_of_word
@@ -199,9 +199,8 @@ def _is_failure_only(entry: HistoryEntry) -> bool:
 
 def find_entry(rsc: Resource, node: Node, task: str, interval_ms: int) -> HistoryEntry | None:
     """Return the history's entry of a recurring operation, None where it does not run."""
-    entries = rsc.history.get(node.name, ())
     found: HistoryEntry | None = None
-    for each in entries[_first_of_this_life(entries) :] if entries else ():
+    for each in _this_life(rsc, node):
         if each.task == task and each.interval_ms == interval_ms:
             if each.outcome in ("cancelled", "pending"):
                 continue
@@ -211,12 +210,13 @@ def find_entry(rsc: Resource, node: Node, task: str, interval_ms: int) -> Histor
     return found
 
 
-def _first_of_this_life(entries: Sequence[HistoryEntry]) -> int:
-    """Return the index of the first entry since the resource was started there.
+def _this_life(rsc: Resource, node: Node) -> Sequence[HistoryEntry]:
+    """Return the entries since the resource was started there.
 
     Where the history has forgotten the start, a promotion or demotion stands for it. After a stop
     everything before it is over.
     """
+    entries = rsc.history.get(node.name, ())
     started = stopped = changed = -1
     for index, each in enumerate(entries):
         if each.task == "stop" and each.outcome is OperationOutcome.DONE:
@@ -228,7 +228,7 @@ def _first_of_this_life(entries: Sequence[HistoryEntry]) -> int:
         elif each.task in ("promote", "demote"):
             changed = index
     begun = started if started >= 0 else changed
-    return max(0, begun, stopped + 1)
+    return entries[max(begun, stopped + 1) :]
 
 
 def cancel(
@@ -262,7 +262,7 @@ def check_history(work: Work, rsc: Resource, counts: FailCounts) -> None:
             _check_on(work, rsc, node, counts)
         elif any(action.is_migratable for action in rsc.actions):
             # It leaves this node anyway, but with new parameters it must not leave live.
-            for entry in _activating_entries(rsc, node):
+            for entry in _activating_entries(rsc, node, _this_life(rsc, node)):
                 _check_once(work, rsc, node, entry)
 
 
@@ -270,10 +270,9 @@ def _replace_other_agent(work: Work, rsc: Resource) -> None:
     """Where another agent ran under this name it is stopped, forgotten, and started anew."""
     if (rsc.is_removed and rsc.clone is None) or rsc.agent is None or rsc.in_maintenance:
         return
-    for name in rsc.history:
+    for name in nodes_of_other_agent(rsc):
         node = work.node_by_name[name]
-        same = not ran_other_agent(rsc, name)
-        if same or not node.is_online or node.is_unclean or node.is_shutting_down:
+        if not node.is_online or node.is_unclean or node.is_shutting_down:
             continue
         stop = rsc.find_action("stop", node)
         if not rsc.is_managed:
@@ -298,18 +297,19 @@ def _interchangeable(rsc: Resource) -> list[Resource]:
     return [each for each in clone.primitives() if each.agent_id == rsc.agent_id]
 
 
-def _activating_entries(rsc: Resource, node: Node) -> list[HistoryEntry]:
-    """Return the entries that show which parameters the running copy has."""
-    entries = rsc.history.get(node.name, ())
+def _activating_entries(
+    rsc: Resource, node: Node, life: Sequence[HistoryEntry]
+) -> list[HistoryEntry]:
+    """Return the entries of this life that show which parameters the running copy has."""
     started = role_changed = -1
-    for each in entries:
+    for each in rsc.history.get(node.name, ()):
         if each.task in ("start", "migrate_from") and each.rc == 0:
             started = each.call_id
         elif each.task in ("promote", "demote") and each.position:
             role_changed = each.call_id
     return [
         each
-        for each in entries[_first_of_this_life(entries) :]
+        for each in life
         if each.task in ("start", "promote")
         # A migration keeps its row, while a change of role overwrites any restart since then.
         or (each.task == "migrate_from" and role_changed < each.call_id)
@@ -326,9 +326,9 @@ def _activating_entries(rsc: Resource, node: Node) -> list[HistoryEntry]:
 
 
 def _check_on(work: Work, rsc: Resource, node: Node, counts: FailCounts) -> None:
-    entries = rsc.history.get(node.name, ())
-    activating = _activating_entries(rsc, node)
-    for each in entries[_first_of_this_life(entries) :]:
+    life = _this_life(rsc, node)
+    activating = _activating_entries(rsc, node, life)
+    for each in life:
         is_changed_now = False
         if each.interval_ms > 0:
             is_changed_now = _check_recurring(work, rsc, node, each)

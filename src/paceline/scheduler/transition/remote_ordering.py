@@ -16,13 +16,8 @@ def order_remote_actions(work: Work) -> None:
     """Tie every action on a remote or guest node to the node's connection."""
     if not any(node.is_remote for node in work.nodes):
         return
-    states = {
-        node.name: connection_state(node.remote_resource)
-        for node in work.nodes
-        if node.remote_resource is not None
-    }
     for rsc in work.primitives():
-        for action in list(rsc.actions):
+        for action in rsc.actions:
             node = action.node
             if action.task == "clear_failcount" and rsc.is_remote_connection:
                 for start in rsc.actions_of("start"):
@@ -36,7 +31,7 @@ def order_remote_actions(work: Work) -> None:
                 if action.task != "cancel":
                     _order_inside_guest(node, action)
             else:
-                _order_on_remote(node, action, states[node.name])
+                _order_on_remote(node, action, connection_state(node.remote_resource))
 
 
 def _stay_until_connected(rsc: Resource, node: Node) -> None:

@@ -33,7 +33,7 @@ def _is_unheard(node: Node) -> bool:
     connection = node.remote_resource
     if connection is None:
         return False
-    return is_lost(node) or (is_in_use(node) and not connection.running_on)
+    return is_lost(node) or (not connection.running_on and is_in_use(node))
 
 
 def order_after_doubts(work: Work, doubts: Doubts) -> None:
@@ -53,7 +53,7 @@ def order_after_doubts(work: Work, doubts: Doubts) -> None:
                 if not action.is_optional:
                     action.block("node-unclean")
     for node in work.nodes:
-        if node.reach not in (None, Reach.DOWN):
+        if node.is_guest and node.reach not in (None, Reach.DOWN):
             _order_after_guest(work, node)
 
 
