@@ -1,8 +1,11 @@
 """The loop's own account: how long it stood, and with what."""
 
+import selectors
 import time
 
-from paceline.daemon.loop import StallMeter, make_loop
+import pytest
+
+from paceline.daemon.loop import BEAT_MS, SLACK_MS, MeasuringSelector, StallMeter, make_loop
 
 
 class HandClock:
@@ -69,3 +72,23 @@ def test_collector_is_named_as_what_it_is() -> None:
     meter.end(mark, "the rest")
     meter.before_wait()
     assert "garbage collection" in meter.turns[0].parts
+
+
+def test_idle_loop_wakes_for_each_beat_but_makes_no_turn(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock, asked_ms = HandClock(), []
+    meter = StallMeter(clock)
+    stalls: list[int] = []
+    meter.on_stall = stalls.append
+    frozen_ms = {30: 700}
+
+    def sleep(_selector: object, timeout: float) -> list[object]:
+        asked_ms.append(round(timeout * 1000))
+        clock.ms += asked_ms[-1] + frozen_ms.get(len(asked_ms), 0)
+        return []
+
+    monkeypatch.setattr(selectors.EpollSelector, "select", sleep)
+    with MeasuringSelector(meter) as selector:
+        selector.select(2.05)
+        assert (asked_ms, stalls) == ([BEAT_MS] * 10 + [50], [])
+        selector.select(None)  # Only the freeze ends this.
+    assert (len(asked_ms), max(asked_ms), stalls) == (30, BEAT_MS, [700 - SLACK_MS])

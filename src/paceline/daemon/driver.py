@@ -20,7 +20,7 @@ from typing import assert_never
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.daemon.decisions import began_note, fence_note, notes_of
 from paceline.daemon.hurry import Hurry
-from paceline.daemon.loop import BEAT_MS, StallMeter
+from paceline.daemon.loop import StallMeter
 from paceline.model.errors import InvariantError, check
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.ports.clock import Clock
@@ -123,12 +123,11 @@ class Driver:
     def attach(
         self, *, engine: Engine, executor: Executor, journal: Journal, planner: Planner
     ) -> None:
-        """Give the driver its hands; the loop begins to beat."""
+        """Give the driver the adapters that carry out its effects."""
         self._engine = engine
         self._executor = executor
         self._journal = journal
         self._planner = planner
-        self._beat()
 
     # Events
 
@@ -147,9 +146,6 @@ class Driver:
         if not self._is_pumping:
             self._is_pumping = True
             self._turns.call(self._pump)
-
-    def _beat(self) -> None:
-        self._loop.call_later(BEAT_MS / 1000, self._beat)
 
     @property
     def is_busy(self) -> bool:

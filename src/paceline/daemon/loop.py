@@ -10,7 +10,9 @@ went to other threads and other processes.
 import asyncio
 import functools
 import gc
+import math
 import selectors
+import sys
 import time
 from collections.abc import Callable
 from contextvars import Context
@@ -28,7 +30,9 @@ Ts = TypeVarTuple("Ts")
 STALL_MS_MIN = 50
 """A turn longer than this is told: nothing in the loop may take longer (DESIGN 11)."""
 BEAT_MS = 200
-"""How often the loop turns at least, so that a freeze is noticed this exactly."""
+"""The longest time that the loop sleeps at once, so that a freeze is measured this exactly."""
+SLACK_MS = 1
+"""Clocks and timeouts are rounded to milliseconds."""
 WORK_SECONDS_MAX = 0.001
 """How long the loop works before it gives way for a moment.
 
@@ -71,7 +75,7 @@ class StallMeter:
 
     def __init__(self, clock: Clock) -> None:
         """Begin with nothing measured; `on_stall` may be set later."""
-        self._clock = clock
+        self.clock = clock
         self._woke_ms = clock.now_ms()
         self._woke_worked_ns = time.thread_time_ns()
         self._parts: list[tuple[int, object]] = []
@@ -94,7 +98,7 @@ class StallMeter:
 
     def before_wait(self) -> int:
         """Return the time at which the loop goes to sleep; its turn is over."""
-        now_ms = self._clock.now_ms()
+        now_ms = self.clock.now_ms()
         worked_ms = (time.thread_time_ns() - self._woke_worked_ns) // NS_PER_MS
         self.longest_work_ms = max(self.longest_work_ms, worked_ms)
         took_ms = now_ms - self._woke_ms
@@ -104,16 +108,15 @@ class StallMeter:
         self._note(took_ms)
         return now_ms
 
-    def after_wait(self, slept_from_ms: int, timeout_ms: int | None) -> None:
+    def after_wait(self, slept_from_ms: int, timeout_ms: int) -> None:
         """Measure how much longer than asked the loop slept."""
-        self._woke_ms = self._clock.now_ms()
+        self._woke_ms = self.clock.now_ms()
         self._woke_worked_ns = time.thread_time_ns()
         self._parts.clear()
-        if timeout_ms is not None:
-            late_ms = self._woke_ms - slept_from_ms - timeout_ms
-            if self._is_among_longest(late_ms):
-                self._keep(LongTurn(late_ms, 0, self._woke_ms, "waking up"))
-            self._note(late_ms)
+        late_ms = self._woke_ms - slept_from_ms - timeout_ms
+        if self._is_among_longest(late_ms):
+            self._keep(LongTurn(late_ms, 0, self._woke_ms, "waking up"))
+        self._note(late_ms)
 
     def _note(self, stalled_ms: int) -> None:
         self.longest_ms = max(self.longest_ms, stalled_ms)
@@ -185,12 +188,21 @@ class MeasuringSelector(selectors.EpollSelector):
         if not has_rested and time.monotonic() - self._rested_at >= WORK_SECONDS_MAX:
             time.sleep(SHORTEST_SLEEP_SECONDS)
             has_rested = True
-        events = super().select(timeout)
+        wait_ms = sys.maxsize if timeout is None else max(0, math.ceil(timeout * 1000))
+        # An empty turn of asyncio costs several times as much as waking up, so a beat that comes
+        # on time and brings nothing stays here.
+        while True:
+            asked_ms = min(wait_ms, BEAT_MS)
+            events = super().select(asked_ms / 1000)
+            now_ms = self._meter.clock.now_ms()
+            slept_ms = now_ms - slept_from_ms
+            wait_ms -= max(asked_ms, slept_ms)
+            if events or wait_ms <= 0 or slept_ms > asked_ms + SLACK_MS:
+                break
+            slept_from_ms = now_ms
         if has_rested:
             self._rested_at = time.monotonic()
-        self._meter.after_wait(
-            slept_from_ms, None if timeout is None else max(0, int(timeout * 1000)) + 1
-        )
+        self._meter.after_wait(slept_from_ms, asked_ms + SLACK_MS)
         return events
 
 
