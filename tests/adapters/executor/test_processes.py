@@ -51,6 +51,22 @@ def test_exit_status_and_output_are_told(tmp_path: Path) -> None:
     assert not ended.has_timed_out
 
 
+def test_output_of_a_short_run_does_not_wake_the_loop(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    watched: list[int] = []
+    add_reader = asyncio.SelectorEventLoop.add_reader
+
+    def counted(loop: asyncio.SelectorEventLoop, descriptor: int, callback: object) -> None:
+        watched.append(descriptor)
+        add_reader(loop, descriptor, callback)
+
+    monkeypatch.setattr(asyncio.SelectorEventLoop, "add_reader", counted)
+    monkeypatch.setattr(processes, "READ_AFTER_SECONDS", 600.0)
+    assert run(tmp_path, "echo a; echo b", timeout_ms=600_000).output == b"a\nb\n"
+    assert len(watched) == 1, "only the end of the process is watched"
+
+
 def test_last_words_are_told_of_an_agent_that_has_ended_meanwhile(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -1,10 +1,12 @@
 """Whose turn it is, and when a recurring operation runs next."""
 
+from collections import Counter
+
 from hypothesis import given
 from hypothesis import strategies as st
 
 from paceline.adapters.executor.lanes import Lanes, Turn
-from paceline.adapters.executor.recurring import wait_ms
+from paceline.adapters.executor.recurring import PLACES, wait_ms
 from paceline.model.identifiers import ResourceId
 
 
@@ -92,3 +94,9 @@ def test_runs_keep_their_place(now: int, interval: int) -> None:
     key = (ResourceId("R"), "monitor", interval)
     first = now + wait_ms(key, now)
     assert first + wait_ms(key, first) == first + interval
+
+
+def test_many_monitors_share_a_few_wake_ups_evenly() -> None:
+    waits = Counter(wait_ms((ResourceId(f"R{n}"), "monitor", 60_000), 0) for n in range(1000))
+    assert len(waits) == PLACES
+    assert max(waits.values()) < 2 * 1000 / PLACES

@@ -41,10 +41,9 @@ _FIXED = {
 }
 
 
-def agent_path(ocf_root: Path, provider: str, agent_type: str) -> Path:
+def agent_path(ocf_root: Path, provider: str, agent_type: str) -> str:
     """Return where the agent is: in the standard's layout, among ours, or at its path."""
-    folder = f"{ocf_root}/resource.d"
-    return Path(locate_agent(folder, provider, agent_type))
+    return locate_agent(f"{ocf_root}/resource.d", provider, agent_type)
 
 
 def ocf_command(
@@ -72,7 +71,7 @@ def ocf_command(
             environment[CHECK_LEVEL] = value
     environment.pop(f"OCF_RESKEY_{CHECK_LEVEL}", None)
     return Command(
-        argv=(str(agent_path(ocf_root, agent.provider, agent.agent_type)), action.task),
+        argv=(agent_path(ocf_root, agent.provider, agent.agent_type), action.task),
         environment=environment,
         timeout_ms=action.timeout_ms,
         name=f"{action.resource}_{action.task}_{action.interval_ms}",

@@ -10,6 +10,8 @@ from paceline.model.status import OperationOutcome
 
 RecurringKey = tuple[ResourceId, str, int]
 """Resource, task, interval in milliseconds."""
+PLACES = 20
+"""In each interval. Operations that share a place also share the daemon's wake-ups."""
 
 
 @dataclass(slots=True)
@@ -51,6 +53,6 @@ def wait_ms(key: RecurringKey, now_ms: int) -> int:
     spread evenly and stay so; the next place that is at least half an interval away is taken.
     """
     resource, task, interval_ms = key
-    place = zlib.crc32(f"{resource}_{task}".encode()) % interval_ms
+    place = zlib.crc32(f"{resource}_{task}".encode()) % PLACES * interval_ms // PLACES
     half = interval_ms // 2
     return half + (place - now_ms - half) % interval_ms

@@ -5,6 +5,7 @@ not. Metadata is asked for once, beside the first operation, and only of agents 
 reloading at all: a fail-over waits for nobody's metadata.
 """
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -48,21 +49,21 @@ class Reloads:
     def __init__(self, ask: MetadataAsker) -> None:
         """`ask` runs an agent and gives what it prints as metadata, later; nothing if it fails."""
         self._ask = ask
-        self._known: dict[Path, _Known] = {}
+        self._known: dict[str, _Known] = {}
 
-    def look(self, agent: Agent, path: Path) -> None:
+    def look(self, agent: Agent, path: str) -> None:
         """Begin to find out, unless it is known or under way."""
         try:
-            changed_ns = path.stat().st_mtime_ns
+            changed_ns = os.stat(path).st_mtime_ns
             known = self._known.get(path)
             if known is not None and known.changed_ns == changed_ns:
                 return
-            can_reload = RELOAD.encode() in path.read_bytes()
+            can_reload = RELOAD.encode() in Path(path).read_bytes()
         except OSError:
             return
         known = self._known[path] = _Known(changed_ns)
         if can_reload:
-            self._ask(path, lambda text: self._learn(known, agent, text))
+            self._ask(Path(path), lambda text: self._learn(known, agent, text))
         else:
             known.words = _Words()
 
@@ -73,7 +74,7 @@ class Reloads:
             go_on()
 
     def record(
-        self, action: PlannedAction, path: Path, answer: Answer, on_answer: Callable[[Answer], None]
+        self, action: PlannedAction, path: str, answer: Answer, on_answer: Callable[[Answer], None]
     ) -> None:
         """Hand the answer on, with what a later change is compared with, once that is known."""
         known = self._known.get(path)

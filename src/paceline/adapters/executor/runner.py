@@ -322,14 +322,12 @@ class AgentRunner:
     def _run_ocf(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
     ) -> None:
-        root = self._folders.ocf_root
-        path = agent_path(root, agent.provider, agent.agent_type)
-        if not _is_program(path):
+        command = ocf_command(operation, self._folders.ocf_root, self._base, node_id=self._node_id)
+        if not _is_program(path := command.argv[0]):
             name = f"agent ocf:{agent.provider}:{agent.agent_type}"
-            self._later(on_answer, _no_program(path, name))
+            self._later(on_answer, _no_program(Path(path), name))
             return
-        command = ocf_command(operation, root, self._base, node_id=self._node_id)
-        self._run_command(operation, replace(command, secrets=secrets), on_answer, is_lsb=False)
+        self._run_command(operation, command, secrets, on_answer, is_lsb=False)
 
     async def _run_container(
         self,
@@ -352,16 +350,22 @@ class AgentRunner:
             self._later(on_answer, _no_program(path, f"init script {agent.agent_type}"))
             return
         command = lsb_command(operation, self._folders.lsb, self._base)
-        self._run_command(operation, command, on_answer, is_lsb=True)
+        self._run_command(operation, command, command.secrets, on_answer, is_lsb=True)
 
     def _run_command(
-        self, operation: Operation, command: Command, on_answer: AnswerHandler, *, is_lsb: bool
+        self,
+        operation: Operation,
+        command: Command,
+        secrets: Secrets,
+        on_answer: AnswerHandler,
+        *,
+        is_lsb: bool,
     ) -> None:
         task, timeout_ms = operation.action.task, operation.action.timeout_ms
         name = operation.operation_id.replace("/", "_")
         path = f"{self._folders.runtime}/{TOOL_ERRORS_FOLDER}/{name}"
         environment = {**command.environment, tool_calls.VARIABLE: path}
-        command = replace(command, environment=environment, tool_errors=path)
+        command = replace(command, environment=environment, secrets=secrets, tool_errors=path)
 
         def ended(how: Ended) -> None:
             answer = answer_of_process(how, task=task, timeout_ms=timeout_ms, is_lsb=is_lsb)
@@ -584,8 +588,8 @@ def _no_program(path: Path, name: str) -> Answer:
     return not_installed(name)
 
 
-def _is_program(path: Path) -> bool:
-    return os.access(path, os.X_OK) and not path.is_dir()
+def _is_program(path: Path | str) -> bool:
+    return os.access(path, os.X_OK) and not os.path.isdir(path)
 
 
 def _duration_ms(text: str, otherwise_ms: int) -> int:

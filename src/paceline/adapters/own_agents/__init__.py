@@ -15,5 +15,7 @@ def locate_agent(installed_folder: str, provider: str, agent_type: str) -> str:
     A provider or type that is a path leads wherever it points.
     """
     installed = os.path.join(installed_folder, provider, agent_type)
+    if os.path.exists(installed):
+        return installed
     own = os.path.join(OWN_AGENTS, provider, agent_type)
-    return own if not os.path.exists(installed) and os.access(own, os.X_OK) else installed
+    return own if os.access(own, os.X_OK) else installed

@@ -2,8 +2,9 @@
 
 Each runs in a session and group of its own. It has ended when it exited, even if a daemon it left
 behind still holds its output (an agent's `send_arp`, a service that it started). What it prints is
-read always and kept in bounds. At its time limit its tree is looked at and saved, then its group
-gets TERM, then KILL; only when the group is gone is it certain that nothing more comes of it.
+read from shortly after its start, and kept in bounds. At its timeout its tree is examined and
+saved, then its group gets TERM, then KILL; only when the group is gone is it certain that nothing
+more comes of it.
 
     running --exit--> ended
     running --time limit--> examined --TERM--> ending --exit and group gone--> ended (timed out)
@@ -33,6 +34,8 @@ REASONS_MAX = 8
 INPUT_BYTES_MAX = 60 * 1024
 """What a pipe takes at once, with room: the input is written before the process reads."""
 READ_BYTES = 64 * 1024
+READ_AFTER_SECONDS = 0.1
+"""Until then the output waits in its pipe. Most agents end sooner, and wake the loop only once."""
 DRAIN_READS_MAX = 16
 """How often the pipe is read after the exit: a daemon left behind may go on writing."""
 KILL_AFTER_SECONDS = 5.0
@@ -121,9 +124,18 @@ class RunningProcess:
         self._began = loop.time()
         self.pid, self.start_time, self._pipe = _spawn(command)
         self._pidfd = _watch(self.pid, self._pipe)
-        loop.add_reader(self._pipe, self._read)
+        self._is_reading = False
         loop.add_reader(self._pidfd, self._exited)
-        self._timer = loop.call_later(command.timeout_ms / 1000, self._time_is_over)
+        now = loop.time()
+        deadline = now + command.timeout_ms / 1000
+        self._timer = loop.call_at(
+            min(now + READ_AFTER_SECONDS, deadline), self._begin_reading, deadline
+        )
+
+    def _begin_reading(self, deadline: float) -> None:
+        self._is_reading = True
+        self._loop.add_reader(self._pipe, self._read)
+        self._timer = self._loop.call_at(deadline, self._time_is_over)
 
     def _read(self) -> None:
         try:
@@ -169,7 +181,8 @@ class RunningProcess:
             self._finish(True)
 
     def _drain(self) -> None:
-        self._loop.remove_reader(self._pipe)
+        if self._is_reading:
+            self._loop.remove_reader(self._pipe)
         with contextlib.suppress(OSError):
             for _ in range(DRAIN_READS_MAX):
                 chunk = os.read(self._pipe, READ_BYTES)
@@ -291,14 +304,11 @@ def _spawn(command: Command) -> tuple[int, int, int]:
     """
     if len(command.input) > INPUT_BYTES_MAX:
         raise OSError(f"an input of {len(command.input)} bytes is more than {INPUT_BYTES_MAX}")
-    with contextlib.ExitStack() as unneeded:
-        reading, writing = os.pipe2(os.O_CLOEXEC)
-        unneeded.callback(os.close, writing)
-        failed = unneeded.enter_context(contextlib.ExitStack())
-        failed.callback(os.close, reading)
+    reading, writing = os.pipe2(os.O_CLOEXEC)
+    source = None
+    try:
         os.set_blocking(reading, False)
         source = _open_input(command.input)
-        unneeded.callback(os.close, source)
         with loading_first() as loading:
             pid = os.posix_spawn(
                 command.argv[0],
@@ -318,7 +328,13 @@ def _spawn(command: Command) -> tuple[int, int, int]:
             # and an ordinary process may have to wait for a processor in the middle of that.
             facts = find_process(pid)
             make_ordinary(pid)
-        failed.pop_all()
+    except BaseException:
+        os.close(reading)
+        raise
+    finally:
+        os.close(writing)
+        if source is not None:
+            os.close(source)
     return pid, facts.start_time if facts else 0, reading
 
 
