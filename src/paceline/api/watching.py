@@ -54,4 +54,5 @@ def _make_alert_watch(environment: Mapping[str, str]) -> AlertWatch:
         lambda: settings.stored().receivers,
         Followed(run, daemon, ("monitoring", "troubles"), Troubles).look,
         make_alerts().send,
+        daemon,
     )

@@ -1,11 +1,16 @@
-"""Looks at the cluster once a second where there are ready alerts, and sends what they say.
+"""Watch the cluster for the built-in alerts, and send their messages.
+
+After a change, and during an incident, it looks once a second. Otherwise it sleeps until the daemon
+reports the next change.
 
 It is here and not in the daemon, which must never wait for a mail server. Each receiver has a queue
 of its own; a message that is not taken is tried again, unless the receiver refuses it for good.
 """
 
 import asyncio
+import contextlib
 import logging
+import threading
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -19,11 +24,21 @@ from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
 from paceline.model.alert_message import AlertMessage
+from paceline.model.problem import flattened
 from paceline.ports.alerts import Refused
+from paceline.ports.daemon import Daemon
+from paceline.runtime.overview_client import FRESH_S, watch
 
 LOG = logging.getLogger("paceline.api")
 
 LOOK_S = 1.0
+SETTLED_S = FRESH_S + 10
+"""Some problems appear only seconds after their cause, so one fresh look must follow a change."""
+REST_MS_MAX = 300_000
+"""What neither a change nor an acknowledgement announces, such as a certificate's expiry, is
+noticed within this time."""
+WATCH_MS_MAX = 30_000
+"""A daemon that hangs is noticed within this time."""
 PAUSES_S = (2, 5, 15, 30, *(60,) * 60)
 """Between the tries of one message: about an hour."""
 RETRY_AFTER_S_MAX, TRYING_S_MAX = 600, 3700
@@ -91,26 +106,69 @@ class AlertWatch:
         read_receivers: Callable[[], tuple[Receiver, ...]],
         look: Callable[[], Troubles | None],
         send: Send,
+        daemon: Daemon,
     ) -> None:
-        """All three may block."""
+        """The three functions may block. `daemon` is only asked whether something has changed."""
         self._receivers, self._look = Shared(read_receivers, keep_s=0), Shared(look, keep_s=0)
-        self._send = send
+        self._send, self._daemon = send, daemon
         self._known: dict[str, tuple[Alarm, RedundancyAlarm, Outbox]] = {}
 
     async def run(self) -> None:
         """Watch until it is cancelled."""
+        mark, settled_s, rest_ms = "", 0.0, 0
+        receivers: tuple[Receiver, ...] = ()
+        look: Troubles | None = None
         while True:
             try:
+                before, mark = mark, await self._wait_for_change(mark, rest_ms)
+                if rest_ms:  # The alarms must know that the last look has held until now.
+                    self._handle(receivers, look)
+                if not mark or mark != before:
+                    settled_s = time.monotonic() + SETTLED_S
+                is_settled = time.monotonic() >= settled_s
                 receivers = await self._receivers.get()
                 look = await self._look.get() if receivers else None
-                # A look is reused while nothing changes, and durations need the present time.
-                look = look and replace(look, time_ms=time.time_ns() // 1_000_000)
-                self._handle(receivers, look, int(time.monotonic() * 1000))
+                self._handle(receivers, look)
+                rest_ms = self._rest_ms(look) if is_settled else 0
             except Exception:
+                rest_ms = 0
                 LOG.exception("checking for alerts failed")
-            await asyncio.sleep(LOOK_S)
+            if not rest_ms:
+                await asyncio.sleep(LOOK_S)
 
-    def _handle(self, receivers: tuple[Receiver, ...], look: Troubles | None, now_ms: int) -> None:
+    def _rest_ms(self, look: Troubles | None) -> int:
+        """Return how long no message can become due, unless the cluster changes."""
+        if look is None:
+            return 0 if self._known else REST_MS_MAX
+        alarms = (alarm for *both, _ in self._known.values() for alarm in both)
+        if not look.is_quorate or look.is_busy or any(each.is_waiting for each in alarms):
+            return 0
+        ends_ms = (x.acknowledged.until_ms for x in flattened(look.problems) if x.acknowledged)
+        return max(0, min((REST_MS_MAX, *(end_ms - _wall_ms() for end_ms in ends_ms))))
+
+    async def _wait_for_change(self, seen: str, wait_ms: int) -> str:
+        """Return the daemon's mark once it is not `seen`, or after the time; "" if it has none."""
+        loop = asyncio.get_running_loop()
+        answer: asyncio.Future[str] = loop.create_future()
+
+        def wait() -> None:
+            mark, left_ms = "", wait_ms
+            try:
+                while (mark := watch(self._daemon, seen, min(left_ms, WATCH_MS_MAX))) == seen:
+                    if (left_ms := left_ms - WATCH_MS_MAX) <= 0:
+                        break
+            finally:
+                with contextlib.suppress(RuntimeError):  # The loop has ended meanwhile.
+                    loop.call_soon_threadsafe(answer.set_result, mark)
+
+        # Not in a pool: the process would wait for that at its exit.
+        threading.Thread(target=wait, name="alert-watch", daemon=True).start()
+        return await asyncio.shield(answer)
+
+    def _handle(self, receivers: tuple[Receiver, ...], look: Troubles | None) -> None:
+        now_ms = int(time.monotonic() * 1000)
+        # A look is reused while nothing changes, and durations need the present time.
+        look = look and replace(look, time_ms=_wall_ms())
         for name in self._known.keys() - {each.id for each in receivers}:
             self._known.pop(name)[-1].clear()
         for each in receivers:
@@ -132,3 +190,7 @@ class AlertWatch:
                 outbox.put(message)
             for warning in redundancy.handle(look, quiet_ms=quiet_ms, now_ms=now_ms):
                 outbox.put(warning)
+
+
+def _wall_ms() -> int:
+    return time.time_ns() // 1_000_000

@@ -151,6 +151,11 @@ class Alarm:
         self._incident: _Incident | None = None
         self._owes_end = False
 
+    @property
+    def is_waiting(self) -> bool:
+        """Say whether time alone can lead to a message."""
+        return self._incident is not None
+
     def pause(self, now_ms: int) -> None:
         """Note that no daemon answers here: the other nodes report what happens meanwhile."""
         self._joining_until_ms, self._on_record = now_ms + JOINING_MS, None

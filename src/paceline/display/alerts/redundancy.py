@@ -40,6 +40,7 @@ class _Warning:
     unreported: frozenset[str]
     is_old: bool
     is_told: bool = False
+    is_gone: bool = False
     is_sent_here: bool = False
 
 
@@ -51,6 +52,11 @@ class RedundancyAlarm:
         self._settled_ms = now_ms + SETTLED_MS
         self._open: dict[str, _Warning] = {}
         self._told_ms: dict[str, int] = {}
+
+    @property
+    def is_waiting(self) -> bool:
+        """Say whether time alone can lead to a message."""
+        return any(x.is_gone or not (x.is_told or x.is_old) for x in self._open.values())
 
     def pause(self, now_ms: int) -> None:
         """Note that no daemon answers here, or that there is no quorum."""
@@ -68,6 +74,7 @@ class RedundancyAlarm:
         present = {each.id: each for each in flattened(look.problems)}
         for name, warning in list(self._open.items()):
             now = present.get(name)
+            warning.is_gone = now is None
             if now is not None and not now.acknowledged:
                 warning.problem, warning.seen_ms, warning.last_date_ms = now, now_ms, look.time_ms
                 continue
