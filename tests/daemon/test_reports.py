@@ -1,8 +1,12 @@
 """Members share their reports without a new plan, and what goes into a report is read rightly."""
 
+import asyncio
 import ctypes
 import os
+import subprocess
+import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from cryptography import x509
@@ -16,7 +20,8 @@ from paceline.adapters.host.boot_units import boot_links, is_enabled
 from paceline.adapters.host.disks import shortage_of
 from paceline.adapters.host.interfaces import Interface, InterfaceMemory, read_interfaces
 from paceline.adapters.node_paths import node_paths
-from paceline.daemon.reports import REPEAT_MS, ReportExchange
+from paceline.daemon import reports
+from paceline.daemon.reports import REPEAT_MS, Reporter, ReportExchange
 from paceline.model.node_report import MIB, REPORT_ATTRIBUTE, DeadInterface, NodeReport
 from paceline.replica.identity import Identity
 from paceline.replica.member.status import SharedReports
@@ -175,3 +180,71 @@ def test_agents_and_programs_are_found_without_running_them(tmp_path: Path) -> N
     there = ("ocf:own:app", "ocf:pacemaker:controld", "ocf:pacemaker:remote", "sh", str(agent))
     missing = ("ocf:own:other", "stonith:fence_none", "systemd:none-such", "lsb:none", "/bin/none")
     assert tuple(x for x in there + missing if is_installed(x, folders, {})) == there
+
+
+IN_OWN_NETWORK = """
+import subprocess
+from paceline.adapters.host.interfaces import InterfaceWatch
+watch = InterfaceWatch()
+assert watch.read_if_changed() is not None
+for change in ("link set lo up", "addr add 192.0.2.1/24 dev lo", "link set lo down"):
+    assert watch.read_if_changed() is None
+    subprocess.run(["ip", *change.split()], check=True)
+    assert watch.read_if_changed() is not None
+    subprocess.run(["sleep", "0.1"], check=True)  # IPv6 reports its address separately.
+    watch.read_if_changed()
+"""
+
+
+def test_interfaces_are_read_only_after_a_change() -> None:
+    unshare = ["unshare", "--map-root-user", "--net"]
+    if subprocess.run([*unshare, "true"], check=False).returncode:
+        pytest.skip("no network namespace can be made")
+    subprocess.run([*unshare, sys.executable, "-c", IN_OWN_NETWORK], check=True)
+
+
+@pytest.mark.parametrize("change", ["report", "cluster", "clock", "a minute"])
+def test_look_wakes_the_loop_only_after_a_change(
+    change: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(reports, "LOOK_MS", 1)
+    world = SimpleNamespace(looks=0, woken=0, report=NodeReport(node="n1"), now_ms=0, wall_ms=0)
+
+    def look(*_: object, **_times: int) -> NodeReport:
+        world.looks += 1
+        return world.report
+
+    async def wait_for_whole() -> None:
+        world.woken += 1
+
+    async def wait_for_looks() -> None:
+        wanted = world.looks + 20
+        while world.looks < wanted:  # noqa: ASYNC110  # The looks are made in a thread.
+            await asyncio.sleep(0.001)
+
+    driver = SimpleNamespace(
+        changes=0, replica=SimpleNamespace(configuration=b""), wait_for_whole=wait_for_whole
+    )
+
+    async def story() -> None:
+        clock = SimpleNamespace(now_ms=lambda: world.now_ms, wall_ms=lambda: world.wall_ms)
+        check = SimpleNamespace(look=look, close=lambda: None)
+        shared = SharedReports(can_share=False, incarnations={}, texts={})
+        reporter = Reporter(driver, Ring.identity("n1", 1), clock, check, lambda: shared)
+        task = asyncio.create_task(reporter.run(pytest.fail))
+        await wait_for_looks()
+        await wait_for_looks()
+        assert world.woken == 1
+        if change == "report":
+            world.report = replace(world.report, link_count=2)
+        elif change == "cluster":
+            driver.changes += 1
+        elif change == "clock":
+            world.wall_ms += reports.CLOCK_STEP_MS + 1
+        else:
+            world.now_ms = world.wall_ms = reports.UNCHANGED_MS_MAX
+        while world.woken == 1:
+            await wait_for_looks()
+        task.cancel()
+
+    asyncio.run(story())

@@ -15,6 +15,7 @@ import sys
 import traceback
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from msgspec import structs
@@ -466,7 +467,8 @@ class Daemon:
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         await server.open()
         self._link_remote_key()
-        dialer = Dialer(inlet, _read_remote_key, answerer.answer_remote)
+        read_key = partial(LocalNodeFiles(node_paths(os.environ)).read, FileName.REMOTE_AUTHKEY)
+        dialer = Dialer(inlet, read_key, answerer.answer_remote)
         secrets = node_paths(os.environ).secrets
         driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
         if self._start_state == "standby":
@@ -480,7 +482,7 @@ class Daemon:
             asyncio.ensure_future(self._feed_watchdog()),
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
-            asyncio.ensure_future(report_remote_key(driver, identity, _read_remote_key)),
+            asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]
         if self._start_state:
@@ -577,10 +579,6 @@ def _folders(settings: Settings) -> AgentFolders:
         secrets=node_paths(os.environ).secrets,
         variables=settings.variables,
     )
-
-
-def _read_remote_key() -> bytes | None:
-    return LocalNodeFiles(node_paths(os.environ)).read(FileName.REMOTE_AUTHKEY)
 
 
 def main() -> int:

@@ -28,6 +28,8 @@ REPEAT_MS = 600_000
 """An unchanged report is sent again this often, so that a drifting clock is noticed."""
 CLOCK_STEP_MS = 2_000
 """A report is sent at once if this node's clock was set by more than this."""
+UNCHANGED_MS_MAX = 60_000
+"""While nothing changes here or in the cluster, the loop hears of a look only this often."""
 ANSWER_MS_MAX = 70_000
 """Longer than a request waits for a view."""
 
@@ -156,6 +158,7 @@ class Reporter:
 
     def _look(self, loop: asyncio.AbstractEventLoop, on_failure: Callable[[str], None]) -> None:
         failure = ""
+        told: object = None
         # The loop refuses calls once it is closed.
         with contextlib.closing(self._check), contextlib.suppress(RuntimeError):
             while not self._stopping.wait(LOOK_MS / 1000):
@@ -168,4 +171,11 @@ class Reporter:
                 except Exception:  # A report is never worth a daemon, and the next look may work.
                     if failure != (failure := traceback.format_exc()):
                         loop.call_soon_threadsafe(on_failure, failure)
-                loop.call_soon_threadsafe(self._has_looked.set)
+                if told != (told := self._summary()):
+                    loop.call_soon_threadsafe(self._has_looked.set)
+
+    def _summary(self) -> object:
+        """Return a value that changes whenever there may be something to send or to receive."""
+        now_ms = self._clock.now_ms()
+        clock_offset = (self._clock.wall_ms() - now_ms) // CLOCK_STEP_MS
+        return self._found, self._driver.changes, clock_offset, now_ms // UNCHANGED_MS_MAX

@@ -1,7 +1,6 @@
 """Examine this node's host for its `NodeReport`. Everything here may block, so it has a thread."""
 
 import contextlib
-import ctypes
 import hashlib
 import os
 import socket
@@ -18,7 +17,7 @@ from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.service import unit_name
 from paceline.adapters.host.boot_units import boot_links, is_enabled
 from paceline.adapters.host.disks import short_disks
-from paceline.adapters.host.interfaces import InterfaceMemory, read_interfaces
+from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
 from paceline.cib.parse.document import read_configuration
@@ -83,7 +82,7 @@ class SelfCheck:
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
         self._written = (self._paths.state, log_folder, self._paths.runtime)
-        self._libc = ctypes.CDLL(None)
+        self._interface_watch = InterfaceWatch()
         self._interfaces = InterfaceMemory()
         self._durations = Durations()
         self._corosync: Redundancy | None = None
@@ -96,15 +95,17 @@ class SelfCheck:
         self._setup = NodeReport(node=node)
         self._setup_due_ms = 0
         self._addresses: dict[int, str] = {}
-        self._has_device = False
+        self._has_device = self._needs_key = False
 
     def look(self, configuration: bytes, *, now_ms: int, wall_ms: int) -> NodeReport:
         """Return the report, without what the sender adds."""
         since_ms = self._durations.since_ms
         self._durations.begin_look(now_ms=now_ms, wall_ms=wall_ms)
         with contextlib.suppress(OSError):
-            self._interfaces.update(read_interfaces(self._libc))
-        if self._has_new_needs(configuration) or now_ms >= self._setup_due_ms:
+            if (interfaces := self._interface_watch.read_if_changed()) is not None:
+                self._interfaces.update(interfaces)
+        is_due = self._follow_corosync() or now_ms >= self._setup_due_ms
+        if self._has_new_needs(configuration) or is_due:
             self._setup, self._setup_due_ms = self._read_setup(wall_ms), now_ms + SETUP_MS
         report = replace(
             self._setup,
@@ -120,33 +121,40 @@ class SelfCheck:
             api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
         )
         try:
-            return self._with_corosync(report)
+            return self._with_corosync(report, self._corosync) if self._corosync else report
         except UnreachableError:
-            self.close()
+            self._disconnect()
             return report
 
     def close(self) -> None:
-        """Disconnect from Corosync, until the next look."""
+        """End the connections to Corosync and the kernel."""
+        self._disconnect()
+        self._interface_watch.close()
+
+    def _disconnect(self) -> None:
+        self._needs_key = False
         if self._corosync is not None:
             self._corosync.close()
             self._corosync = None
 
-    def _connected(self) -> Redundancy:
-        self._corosync = self._corosync or Redundancy()
-        return self._corosync
+    def _follow_corosync(self) -> bool:
+        """Connect, and read Corosync's settings if they may have changed; say whether it did."""
+        try:
+            corosync = self._corosync = self._corosync or Redundancy()
+            if not corosync.has_changed():
+                return False
+            self._addresses = {n: self._resolve(x) for n, x in corosync.link_addresses().items()}
+            self._has_device = corosync.has_device()
+            self._needs_key = corosync.needs_key_file()
+        except UnreachableError:
+            self._disconnect()
+            return False
+        return True
 
     def _read_setup(self, wall_ms: int) -> NodeReport:
         """Return the part of the report that only an administrator changes."""
         files = {each.name: each for each in self._shared_files(wall_ms)}
-        needs_key = False
-        try:
-            corosync = self._connected()
-            self._addresses = {n: self._resolve(x) for n, x in corosync.link_addresses().items()}
-            self._has_device = corosync.has_device()
-            needs_key = corosync.needs_key_file()
-        except UnreachableError:
-            self.close()
-        if not (needs_key or files[COROSYNC_KEY].digest):
+        if not (self._needs_key or files[COROSYNC_KEY].digest):
             del files[COROSYNC_KEY]
         report = NodeReport(
             node=self._node,
@@ -156,10 +164,9 @@ class SelfCheck:
         )
         return self._with_software(report)
 
-    def _with_corosync(self, report: NodeReport) -> NodeReport:
-        corosync = self._connected()
+    def _with_corosync(self, report: NodeReport, corosync: Redundancy) -> NodeReport:
         links = tuple(self._lasting_links(corosync.broken_links(self._addresses)))
-        device = corosync.silent_device() if self._has_device and corosync.has_device() else None
+        device = corosync.silent_device() if self._has_device else None
         since = self._durations.since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
         return replace(
             report,

@@ -11,6 +11,9 @@ from paceline.adapters.corosync.votequorum import VoteQuorum
 from paceline.model.identifiers import NodeId
 from paceline.model.node_report import Link, QuorumDevice
 
+_TRACKED = ("nodelist.", "quorum.", "totem.", "runtime.members.")
+"""The prefixes of all keys whose change `has_changed` reports."""
+
 
 class Redundancy:
     """Connections to Corosync. All methods wait for it, and raise CorosyncError."""
@@ -21,11 +24,23 @@ class Redundancy:
             self._ring = opened.enter_context(closing(RingFigures()))
             self._settings = opened.enter_context(closing(Cmap()))
             self._votes = opened.enter_context(closing(VoteQuorum()))
+            for prefix in _TRACKED:
+                self._settings.track(prefix, lambda _key: None, is_prefix=True)
             self._opened = opened.pop_all()
+        self._others: list[int] | None = None
 
     def close(self) -> None:
         """Close the connections."""
         self._opened.close()
+
+    def has_changed(self) -> bool:
+        """Say whether settings or members have changed since the last call; true at the first."""
+        while self._settings.dispatch_one():
+            self._others = None
+        if self._others is not None:
+            return False
+        self._others = sorted(self._ring.others())
+        return True
 
     def link_addresses(self) -> dict[int, str]:
         """Return this node's address or host name on each link, by link number."""
@@ -34,9 +49,12 @@ class Redundancy:
         return {int(key[len(prefix)]): str(self._settings.find(key)) for key in keys}
 
     def broken_links(self, addresses: dict[int, str]) -> tuple[Link, ...]:
-        """Return the links that do not reach some member. A node that none reaches is lost."""
+        """Return the links that do not reach some member, as of the last `has_changed`.
+
+        A node that no link reaches is lost, and not listed.
+        """
         unreachable: dict[int, list[int]] = {}
-        for other in sorted(self._ring.others()) if len(addresses) > 1 else ():
+        for other in self._others if self._others and len(addresses) > 1 else ():
             down = [n for n in addresses if not self._ring.of_link(other, n, "connected")]
             for number in down if len(down) < len(addresses) else ():
                 unreachable.setdefault(number, []).append(other)

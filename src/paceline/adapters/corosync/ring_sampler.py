@@ -6,6 +6,7 @@ the daemon's own loop. Nothing is sent to other nodes, and the cluster decides n
 
 import contextlib
 import threading
+import time
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
@@ -159,7 +160,8 @@ class RingWatch:
         while not self._stopping.wait(CONNECT_MS / 1000):
             with contextlib.suppress(UnreachableError), contextlib.closing(RingFigures()) as ring:
                 lookout = Lookout(ring, self._clock.now_ms, read_ticks())
-                while not self._stopping.wait(BEAT_MS / 1000):
+                while not self._stopping.is_set():
+                    time.sleep(BEAT_MS / 1000)  # Waiting for the event costs much more.
                     lookout.beat()
                     if lookout.is_due:
                         self._note(lookout.end_period(read_ticks()))

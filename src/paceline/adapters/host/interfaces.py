@@ -1,4 +1,4 @@
-"""Follow the network interfaces' addresses and carrier. Source: getifaddrs(3), netdevice(7)."""
+"""Follow the network interfaces' addresses and carrier. Source: getifaddrs(3), rtnetlink(7)."""
 
 import ctypes
 import socket
@@ -11,6 +11,10 @@ from paceline.model.node_report import DeadInterface, interface_of
 _UP, _LOOPBACK, _RUNNING = 0x1, 0x8, 0x40
 _ADDRESS_BYTES: dict[int, slice] = {socket.AF_INET: slice(4, 8), socket.AF_INET6: slice(8, 24)}
 """Where a `sockaddr` of each family has its address."""
+_NEWS_GROUPS = 0x1 | 0x10 | 0x100
+"""RTMGRP_LINK, RTMGRP_IPV4_IFADDR and RTMGRP_IPV6_IFADDR."""
+NEWS_MAX = 1000
+"""How many notifications are discarded at once."""
 
 Address = tuple[bytes, bytes]
 """An address and its netmask, packed."""
@@ -79,6 +83,49 @@ def _entries(libc: ctypes.CDLL) -> Iterator[tuple[str, _Entry]]:
             place = entry.next
     finally:
         libc.freeifaddrs(first)
+
+
+class InterfaceWatch:
+    """Reads the interfaces only after the kernel has reported a change, or if it cannot report."""
+
+    def __init__(self) -> None:
+        """Subscribe to the kernel's notifications."""
+        self._libc = ctypes.CDLL(None)
+        self._is_read = False
+        self._news: socket.socket | None = None
+        try:
+            kind = socket.SOCK_RAW | socket.SOCK_NONBLOCK
+            self._news = socket.socket(socket.AF_NETLINK, kind, socket.NETLINK_ROUTE)
+            self._news.bind((0, _NEWS_GROUPS))
+        except OSError:
+            self.close()
+
+    def read_if_changed(self) -> dict[str, Interface] | None:
+        """Return the interfaces, or None if they are as last returned. Raises OSError."""
+        if not self._has_news() and self._is_read:
+            return None
+        self._is_read = False
+        interfaces = read_interfaces(self._libc)
+        self._is_read = True
+        return interfaces
+
+    def _has_news(self) -> bool:
+        if self._news is None:
+            return True
+        for count in range(NEWS_MAX):
+            try:
+                self._news.recv(1)
+            except BlockingIOError:
+                return count > 0
+            except OSError:  # The queue has overflowed, which is news too.
+                continue
+        return True
+
+    def close(self) -> None:
+        """End the subscription."""
+        if self._news is not None:
+            self._news.close()
+            self._news = None
 
 
 class InterfaceMemory:
