@@ -9,11 +9,14 @@ import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
+from paceline.adapters.host.unit_properties import read_unit_properties
 from paceline.adapters.process.run_command import Completed, run_bounded
 from paceline.ports.node_calls import Service, ServiceAction, ServiceState
 from paceline.ports.waits import SILENT, Waits
 
 ASK_MS_MAX = 10_000
+BUS_S_MAX = 0.5
+"""After that `systemctl` is asked, which does not depend on the system bus."""
 START_MS_MAX = 120_000
 STOP_MS_MAX = 1_860_000
 """A clean leave takes as long as the agents' stops: the unit's own limit (30 min) and a minute."""
@@ -21,7 +24,8 @@ MESSAGE_LENGTH_MAX = 500
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
 
 _INSTANCE = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
-_PROPERTIES = "--property=ActiveState,UnitFileState"
+_PROPERTIES = ("ActiveState", "UnitFileState")
+_SYSTEMDS_OWN = ("/usr/bin/systemctl", "/bin/systemctl")
 _WORDS: dict[ServiceAction, tuple[str, ...]] = {
     ServiceAction.START: ("start",),
     ServiceAction.STOP: ("stop",),
@@ -90,14 +94,24 @@ class SystemctlServices:
 
     def states(self, services: Sequence[Service]) -> tuple[ServiceState, ...]:
         """Return the states; "unknown" where the runner does not answer."""
-        return self.begin_states(services)()
+        return self._begin_show(services)()
 
     def begin_states(self, services: Sequence[Service]) -> Callable[[], tuple[ServiceState, ...]]:
-        """Begin to ask for the states; return what waits for them."""
+        """Begin to ask for the states; return what waits for them.
+
+        The system bus is asked if it leads to the same systemd as our `systemctl` does.
+        """
+        if self._program in _SYSTEMDS_OWN:
+            with contextlib.suppress(OSError):
+                states = _states_on_bus(services)
+                return lambda: states
+        return self._begin_show(services)
+
+    def _begin_show(self, services: Sequence[Service]) -> Callable[[], tuple[ServiceState, ...]]:
         units = (f"{service.value}.service" for service in services)
         try:
             asking = subprocess.Popen(
-                [self._program, "show", _PROPERTIES, *units],
+                [self._program, "show", f"--property={','.join(_PROPERTIES)}", *units],
                 env=self._environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
@@ -128,14 +142,21 @@ def _states_in(answer: str, services: Sequence[Service]) -> tuple[ServiceState, 
         for paragraph in answer.split("\n\n")
     ]
     found += [{}] * (len(services) - len(found))
-    return tuple(
-        ServiceState(
-            service=service,
-            active=state.get("ActiveState", "unknown"),
-            # Empty where there is no such unit.
-            enabled=state.get("UnitFileState", "unknown") or "disabled",
-        )
-        for service, state in zip(services, found, strict=False)
+    return tuple(map(_state_of, services, found))
+
+
+def _states_on_bus(services: Sequence[Service]) -> tuple[ServiceState, ...]:
+    """Raises OSError if systemd does not answer there at once."""
+    units = [f"{service.value}.service" for service in services]
+    return tuple(map(_state_of, services, read_unit_properties(units, _PROPERTIES, BUS_S_MAX)))
+
+
+def _state_of(service: Service, properties: Mapping[str, str]) -> ServiceState:
+    return ServiceState(
+        service=service,
+        active=properties.get("ActiveState", "unknown"),
+        # Empty where there is no such unit.
+        enabled=properties.get("UnitFileState", "unknown") or "disabled",
     )
 
 

@@ -50,7 +50,7 @@ def gather(
 ) -> Known:
     """Return what is known about the cluster, or the file, that `read` came from.
 
-    `lesser` is the result for the same `read` at a lesser depth; it saves parsing that again.
+    `lesser` is the result for the same `read` at the depth STATUS; what it has is not read again.
     """
     now_ms, is_live = ports.now_ms(), ports.cib.is_live
     snapshot = lesser.snapshot if lesser else cluster_of(read, now_ms)
@@ -58,7 +58,9 @@ def gather(
     view = lesser.view if lesser else view_of(snapshot, updated_ms=now_ms)
     situation = situation_of(snapshot, view) if is_deep and not read.is_partial else None
     view = situation.view if situation else view
-    asks_node = is_live and depth >= Depth.STATUS
+    corosync, fenced_ms = (lesser.corosync, lesser.fenced_ms) if lesser else (CorosyncFacts(), {})
+    if is_live and depth >= Depth.STATUS and lesser is None:
+        corosync, fenced_ms = _corosync(ports, read, view), kept_fencings(ports)
     episodes = _episodes(ports) if is_live and is_deep else ()
     return Known(
         snapshot=snapshot,
@@ -66,8 +68,8 @@ def gather(
         situation=situation,
         is_live=is_live,
         sees_configuration=not read.is_partial,
-        corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
-        fenced_ms=kept_fencings(ports) if asks_node else {},
+        corosync=corosync,
+        fenced_ms=fenced_ms,
         episodes=episodes,
         design=design_of(snapshot, ports.agents) if situation else DesignCheck(),
         changes=_changes(ports, read, view) if is_deep else (),
