@@ -113,6 +113,7 @@ class Node:
         self.go = threading.Event()
         self.go.set()
         status = msgspec.to_builtins(read_status(parse_cib(CIB), now_ms=1_700_000_000_000))
+        status["last_change"] = {"time_ms": 1_700_000_000_000}
         self._status = {**status, "local_node": status["nodes"][0]["name"]}
 
     def answer(self, request: dict[str, object]) -> dict[str, object]:
@@ -270,6 +271,17 @@ def test_failure_is_noted_for_the_daemon(node: Node, alone: Path, tmp_path: Path
 def test_agents_variables_count_for_its_own_call_only(node: Node, alone: Path) -> None:
     assert node.run_in_worker(alone, "OCF_RESKEY_CRM_meta_on_node=g crm_node -n")[1] == b"g\n"
     assert node.run_in_worker(alone, "crm_node -n") == node.run(PYTHON, "crm_node -n")
+
+
+@pytest.mark.parametrize("line", ["crm_mon -1", "pcs status"])
+def test_time_zone_counts_for_its_own_call_only(node: Node, alone: Path, line: str) -> None:
+    def times(programs: Path, variables: str) -> bytes:
+        return node.shell(f"{variables} {programs}/{line} | sed -n 's/.*Last change: *//p'")[1]
+
+    node.run_in_worker(alone, line)
+    usual, east = times(alone, ""), times(alone, "TZ=AAA-9:17")
+    assert usual != east == times(PYTHON, f"{TRIED_VARIABLE}=1 TZ=AAA-9:17")
+    assert times(alone, "") == usual
 
 
 def test_bare_value_is_escaped_on_a_terminal(node: Node, launchers: Path) -> None:

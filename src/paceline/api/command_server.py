@@ -32,7 +32,7 @@ from paceline.adapters.clients.command_socket import PING, PONG
 from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.api.asker import find_asker, read_asker, read_credentials
-from paceline.api.client_environment import command_environment
+from paceline.api.client_environment import command_environment, use_time_zone
 from paceline.api.command_places import CommandPlaces
 from paceline.api.parts import Part
 from paceline.api.quick_workers import QuickWorkers
@@ -299,6 +299,7 @@ def _run_one(
         return _refuse(
             terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"
         )
+    use_time_zone(environment, asked.environment)
     if asked.program in TOOLS and len(asked.words) <= WORDS_MAX:
         _end_with(link, unless=lambda: False)
         last = run_served_tool(

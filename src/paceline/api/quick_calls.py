@@ -31,7 +31,7 @@ from dataclasses import dataclass
 from paceline.adapters.clients.daemon import ANSWER_SLACK_MS, DaemonClient
 from paceline.adapters.process import tool_calls
 from paceline.api.asker import read_credentials
-from paceline.api.client_environment import command_environment
+from paceline.api.client_environment import command_environment, use_time_zone
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.quick_timers import turns_fencing_off
 from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
@@ -162,6 +162,7 @@ def answer_call(link: socket.socket, ours: Mapping[str, str]) -> bytes:
         call = _read_call(link) if read_credentials(link)[1] == 0 else None
         if call is None or not _is_quick(call):
             return b""
+        use_time_zone(ours, call.environment)
         link.settimeout(SEND_S_MAX)
         launcher = _Launcher(link, call)
         is_agent = any(name.startswith("OCF_RES") for name in call.environment)

@@ -19,6 +19,7 @@ PACKAGES = ("paceline.scheduler",)
 MODULES = (
     "paceline.adapters.programs.drbd",
     "paceline.commands.status.warnings",
+    "paceline.commands.tools.stored_attributes",
     "paceline.model.file_text",
 )
 """Packages and modules that those commands import only when they run."""
