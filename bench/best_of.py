@@ -14,6 +14,8 @@ from collections.abc import Mapping, Sequence
 
 ON_TERMINAL = "<tty"
 """Among the words, this makes the program's input a terminal."""
+NEW_VALUE = "NEW"
+"""Among the words, this stands for a number that differs in each run."""
 
 Cell = tuple[float, float]
 """CPU and wall, in milliseconds."""
@@ -39,9 +41,16 @@ def least(cells: Sequence[Cell]) -> Cell:
     )
 
 
+def with_new_value(words: Sequence[str]) -> list[str]:
+    """Return the words with a new number for NEW_VALUE."""
+    return [str(time.monotonic_ns() // 1000 % 10**6) if w == NEW_VALUE else w for w in words]
+
+
 if __name__ == "__main__":
     empty = (sys.executable, "-c", "pass")
     program = [word for word in sys.argv[2:] if word != ON_TERMINAL]
     given = os.ttyname(os.openpty()[1]) if ON_TERMINAL in sys.argv else os.devnull
-    turns = [(once(program, source=given), once(empty)) for _ in range(int(sys.argv[1]))]
+    turns = [
+        (once(with_new_value(program), source=given), once(empty)) for _ in range(int(sys.argv[1]))
+    ]
     print(*least([cell for cell, _ in turns]), least([python for _, python in turns])[1])

@@ -16,6 +16,7 @@ import os
 import shlex
 import sys
 import tempfile
+import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from functools import partial
@@ -27,6 +28,7 @@ import msgspec
 from best_of import Cell, least, once
 from origin import Origin, made_by, origin_now
 
+from paceline.api.quick_workers import LAST_IDLE_S_MAX
 from paceline.lab.systemd_node import SystemdNode, why_not
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
@@ -87,18 +89,35 @@ LIVE_CALLS = (
     "crm_mon -1",
     "crm_mon -1 --output-as=xml",
     "crm_resource -W -r r7",
+    "crm_resource -r r7 --meta -g migration-threshold",
     "cibadmin -Q",
+    "cibadmin -Q --xpath //node_state[@crmd='online'] --no-children",
     "crm_attribute -l reboot -n x -G -d 1",
     "crm_attribute -n stonith-enabled -G",
     "crm_master -l reboot -r r7 -v 5",
+    "crm_master -l forever -r r7 -v NEW",
+    "crm_master -l forever -r r7 -G",
     "attrd_updater -n x -U 4",
+    "attrd_updater -n x -U NEW",
+    "attrd_updater -n x -Q",
     "crm_node -n",
+    "crm_node -p",
+    "pacemakerd -$",
     "crm_failcount -G -r r7",
     "crm_standby -G",
     "crm_verify -L",
     "stonith_admin -L",
     "crmadmin -D",
     "crm_ticket -l",
+)
+REST_S = 10
+"""The shortest usual monitor interval."""
+FIRST_CALLS = (
+    ("after a rest", "crm_node -n"),
+    ("after a rest", "crm_attribute -n stonith-enabled -G"),
+    ("new worker", "crm_node -n"),
+    ("new worker", "crm_mon -1 --output-as=xml"),
+    ("new worker", "pcs status <tty"),
 )
 
 
@@ -126,6 +145,9 @@ class Times(NamedTuple):
     wall: float
     python: float
     server: float
+
+
+NOT_RUN = Times(0.0, 0.0, 0.0, 0.0)
 
 
 def main(words: list[str]) -> int:
@@ -210,18 +232,40 @@ def measure_live(runs: int) -> list[Call]:
             for words in LIVE_CALLS:
                 found.append(measure_call(sides, words, runs, where=f"live, {count}"))
                 print(row(found[-1]), flush=True)
+            for case, words in FIRST_CALLS:
+                rounds = [first_times(sides, words, case) for _ in range(min(runs, ROUNDS))]
+                found.append(best_call(words, rounds, where=f"live, {count}, {case}"))
+                print(row(found[-1]), flush=True)
     return found
+
+
+def first_times(sides: Sequence[tuple[SystemdNode, Path]], words: str, case: str) -> list[Times]:
+    """Measure a single call after a rest. The side without the compiled launcher is left out."""
+    ours, _, *others = sides
+    run_checked(
+        ours[0], "systemctl restart paceline-api" if case == "new worker" else words, ours[1]
+    )
+    time.sleep(REST_S)
+    return [live_times(*ours, words, 1), NOT_RUN, *(live_times(*side, words, 1) for side in others)]
 
 
 def measure_call(
     sides: Sequence[tuple[SystemdNode, Path]], words: str, runs: int, *, where: str
 ) -> Call:
     """Measure one call with the launcher, without it, and with Pacemaker if that is a side."""
+    for node, programs in sides:  # It must work, and its first run may start a worker.
+        plain = [word for word in call_of(programs, words) if word != best_of.ON_TERMINAL]
+        run_checked(node, shlex.join(best_of.with_new_value(plain)), programs)
     rounds = [[live_times(*side, words, runs) for side in sides] for _ in range(ROUNDS)]
+    return best_call(words, rounds, where=where)
+
+
+def best_call(words: str, rounds: Sequence[Sequence[Times]], *, where: str) -> Call:
+    """Return the least times of each side."""
     ours, plain, *others = (
         Times(*map(min, zip(*times, strict=True))) for times in zip(*rounds, strict=True)
     )
-    peer = others[0] if others else Times(0.0, 0.0, 0.0, 0.0)
+    peer = others[0] if others else NOT_RUN
     return Call(
         words=words, where=where, cpu_ms=ours.cpu, wall_ms=ours.wall, server_ms=ours.server,
         peer_cpu_ms=peer.cpu, peer_wall_ms=peer.wall, peer_server_ms=peer.server,
@@ -229,17 +273,20 @@ def measure_call(
     )  # fmt: skip
 
 
+def call_of(programs: Path, words: str) -> list[str]:
+    """Return the arguments of a call, with the program of one side."""
+    name, *rest = words.split()
+    return [str((programs if (programs / name).exists() else OURS) / name), *rest]
+
+
 def live_times(node: SystemdNode, programs: Path, words: str, runs: int) -> Times:
-    """Run a call once to see that it works, and then `runs` times.
+    """Run a call `runs` times.
 
     What `node.run` starts is outside the node's cgroup, so that counts the servers alone.
     """
-    name, *rest = words.split()
-    call = [str((programs if (programs / name).exists() else OURS) / name), *rest]
-    check = shlex.join(word for word in call if word != best_of.ON_TERMINAL)
     used = "sed -n 's/^usage_usec //p' /sys/fs/cgroup/cpu.stat"
-    timed = f"{sys.executable} /root/best_of.py {runs} {shlex.join(call)}"
-    said = run_checked(node, f"{check} >/dev/null && {used} && {timed} && {used}", programs)
+    timed = f"{sys.executable} /root/best_of.py {runs} {shlex.join(call_of(programs, words))}"
+    said = run_checked(node, f"{used} && {timed} && {used}", programs)
     before_us, cpu, wall, python, after_us = map(float, said.split())
     return Times(cpu, wall, python, server=(after_us - before_us) / 1000 / runs)
 
@@ -377,9 +424,12 @@ def section() -> str:
         "",
         f"Milliseconds, the best of several runs, on a CIB file with {RESOURCES} resources or on a",
         "live cluster with the given number. Live calls use the packages' launcher and follow each",
-        "other, so they find a worker running; the first call after 30 s of rest also has to start",
-        "one. *Servers* is the CPU time of all the node's services per call. The ratios divide",
-        "Paceline's time by that of pcs or Pacemaker's tool, so below 1 Paceline is faster.",
+        "other, so they find a worker running. No result is cached. `NEW` is a new value in each",
+        f"call. *After a rest* is a single call after {REST_S} s, as an agent's monitor makes it.",
+        f"*New worker* is the first call after {LAST_IDLE_S_MAX:g} s without any; it is measured",
+        f"{REST_S} s after a restart of the API service. *Servers* is the CPU time of all the",
+        "node's services per call. The ratios divide Paceline's time by that of pcs or Pacemaker's",
+        "tool, so below 1 Paceline is faster.",
         "",
         "| command | on | client CPU | servers | elapsed | elapsed without launcher "
         "| peer: client CPU | peer: servers | peer: elapsed | ratio, all CPU | ratio, elapsed |",
