@@ -16,8 +16,9 @@ from results import spread
 from scenarios import Row
 from stacks import Paceline
 
-from paceline.lab import Lab, LabError
+from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
+from paceline.lab.lab import LabError
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.ring_timers import read_timers
 

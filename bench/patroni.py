@@ -21,7 +21,8 @@ import peer
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
 from scenarios import Row
 
-from paceline.lab import Lab, LabError, Member
+from paceline.lab import Lab, Member
+from paceline.lab.lab import LabError
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import (
     ADDRESS,
