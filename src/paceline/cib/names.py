@@ -9,6 +9,8 @@ _FIRST = re.compile(r"[A-Za-z_]")
 _REST = re.compile(r"[A-Za-z0-9_.\-]")
 _NOT_ALLOWED = re.compile(r"[^A-Za-z0-9_.\-]")
 _GUEST_NAMES = "configuration/resources//meta_attributes/nvpair[@name='remote-node']"
+BY_HAND = ("cli-ban-", "cli-prefer-")
+"""Beginnings of the ids that move and ban leave."""
 
 
 def check_id_form(value: str, what: str = "id") -> tuple[Report, ...]:

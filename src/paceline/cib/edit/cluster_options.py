@@ -9,6 +9,8 @@ from enum import Enum
 from paceline.cib.edit.operations import interval_ms_or_none
 from paceline.cib.edit.option_messages import quoted_sorted
 from paceline.cib.options.known_option import Effect, KnownOption, known
+from paceline.cib.parse.option_names import FENCE_TESTS as FENCE_TESTS
+from paceline.cib.parse.option_names import HOLD as HOLD
 from paceline.model.booleans import BOOLEANS
 from paceline.model.scores import parse_score
 
@@ -84,10 +86,6 @@ MONITORING_FROM, MONITORING_TOKENS = "paceline-monitoring-from", "paceline-monit
 """Who may read figures from another host (`paceline.cib.features.monitoring_access`)."""
 ACKNOWLEDGED = "paceline-acknowledged"
 """Problems that are deliberate (`paceline.cib.features.acknowledgements`)."""
-FENCE_TESTS = "paceline-fence-tests"
-"""When nodes are fenced for a test (`paceline.cib.features.fence_tests`)."""
-HOLD = "paceline-adopt"
-"""Set while the cluster migrates from or to Pacemaker (`cib.features.adoption_freeze`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     _option(
         "batch-limit",

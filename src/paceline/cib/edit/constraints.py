@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 
 from paceline.cib.edit.resources import find_resource, outer_clone, parent_resource
+from paceline.cib.names import BY_HAND as BY_HAND
 from paceline.cib.names import check_new_id
 from paceline.cib.tree import (
     Element,
@@ -21,8 +22,6 @@ LOCATION, COLOCATION, ORDER, TICKET = "rsc_location", "rsc_colocation", "rsc_ord
 TAGS = (LOCATION, COLOCATION, ORDER, TICKET)
 MEMBERS_IN_ID = 3
 """How many members of sets a constraint's id is made of, as pcs has it."""
-BY_HAND = ("cli-ban-", "cli-prefer-")
-"""Beginnings of the ids that move and ban leave."""
 RESOURCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then")
 
 

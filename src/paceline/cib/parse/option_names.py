@@ -1,4 +1,9 @@
-"""The old and new names of cluster options. Imports nothing, so that any tool can use it."""
+"""Names of cluster options, old and new. Imports nothing, so that any tool can use it."""
+
+FENCE_TESTS = "paceline-fence-tests"
+"""When nodes are fenced for a test (`paceline.cib.features.fence_tests`)."""
+HOLD = "paceline-adopt"
+"""Set while the cluster migrates from or to Pacemaker (`cib.features.adoption_freeze`)."""
 
 NEW_NAMES = {
     "fence-reaction": "fencing-reaction",

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from paceline.cib.tree import Element, parse_cib
-from paceline.commands.request.contract import Ports
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.cib_store import CibSnapshot
 
-if TYPE_CHECKING:  # these bring the scheduler, which loads slowly
+if TYPE_CHECKING:  # these bring the scheduler or all ports, which load slowly
+    from paceline.commands.request.contract import Ports
     from paceline.display.status.view import StatusView
     from paceline.model.history import Timings
     from paceline.model.snapshot import Snapshot
@@ -42,7 +42,7 @@ def cluster_of(read: CibSnapshot, now_ms: int) -> "Snapshot":
     return Snapshot(configuration=read_configuration(root), status=status_of(read, now_ms, root))
 
 
-def timings_of(ports: Ports) -> "Timings":
+def timings_of(ports: "Ports") -> "Timings":
     """Return what things took in the running cluster; nothing for a file, or without a history."""
     from paceline.model.history import Timings
 
@@ -52,7 +52,7 @@ def timings_of(ports: Ports) -> "Timings":
         return Timings()
 
 
-def kept_fencings(ports: Ports) -> Mapping[str, int]:
+def kept_fencings(ports: "Ports") -> Mapping[str, int]:
     """Return when nodes were last really fenced by this node's history; nothing without one."""
     try:
         return ports.open_history().last_fenced()

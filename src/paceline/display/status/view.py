@@ -9,8 +9,8 @@ from datetime import datetime
 
 from msgspec import Struct, structs
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS, HOLD
-from paceline.cib.edit.constraints import BY_HAND
+from paceline.cib.names import BY_HAND
+from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.cib.parse.options import find_value, own_value, values_in_force
 from paceline.cib.rule_evaluation import Moment
 from paceline.display.status.activations import BlockingRecord, blocking_records
