@@ -162,7 +162,7 @@ class Checked:
 def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
     """Return the valid checks of resources that are not disabled."""
     checks, found = read_checks(configuration), []
-    for top in configuration.resources:
+    for top in configuration.resources if checks else ():
         family = tuple(with_inner((top,)))
         for resource in (each for each in family if each.id in checks):
             around = [each for each in family if resource in with_inner((each,))]

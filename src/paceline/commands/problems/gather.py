@@ -5,6 +5,8 @@ from contextlib import suppress
 from dataclasses import replace
 from enum import IntEnum
 
+from msgspec import structs
+
 from paceline.cib.features.acknowledgements import read_acknowledgements
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
@@ -45,22 +47,14 @@ class Depth(IntEnum):
     """Also what the other nodes must be asked for."""
 
 
-def gather(
-    ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW, *, lesser: Known | None = None
-) -> Known:
-    """Return what is known about the cluster, or the file, that `read` came from.
-
-    `lesser` is the result for the same `read` at the depth STATUS; what it has is not read again.
-    """
+def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Known:
+    """Return what is known about the cluster, or the file, that `read` came from."""
     now_ms, is_live = ports.now_ms(), ports.cib.is_live
-    snapshot = lesser.snapshot if lesser else cluster_of(read, now_ms)
+    snapshot = cluster_of(read, now_ms)
     is_deep = depth >= Depth.OVERVIEW
-    view = lesser.view if lesser else view_of(snapshot, updated_ms=now_ms)
-    situation = situation_of(snapshot, view) if is_deep and not read.is_partial else None
-    view = situation.view if situation else view
-    corosync, fenced_ms = (lesser.corosync, lesser.fenced_ms) if lesser else (CorosyncFacts(), {})
-    if is_live and depth >= Depth.STATUS and lesser is None:
-        corosync, fenced_ms = _corosync(ports, read, view), kept_fencings(ports)
+    situation = situation_of(snapshot) if is_deep and not read.is_partial else None
+    view = situation.view if situation else view_of(snapshot, updated_ms=now_ms)
+    asks_node = is_live and depth >= Depth.STATUS
     episodes = _episodes(ports) if is_live and is_deep else ()
     return Known(
         snapshot=snapshot,
@@ -68,13 +62,26 @@ def gather(
         situation=situation,
         is_live=is_live,
         sees_configuration=not read.is_partial,
-        corosync=corosync,
-        fenced_ms=fenced_ms,
+        corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
+        fenced_ms=kept_fencings(ports) if asks_node else {},
         episodes=episodes,
         design=design_of(snapshot, ports.agents) if situation else DesignCheck(),
         changes=_changes(ports, read, view) if is_deep else (),
         fencings=_fencings(ports, snapshot.status, episodes),
         acknowledgements=read_acknowledgements(snapshot.configuration.options, now_ms),
+    )
+
+
+def as_for_status(known: Known, now_ms: int) -> Known:
+    """Return what `gather` finds at the depth STATUS, of a result at any greater depth."""
+    return Known(
+        snapshot=known.snapshot,
+        view=structs.replace(known.view, updated_ms=now_ms),
+        is_live=known.is_live,
+        sees_configuration=known.sees_configuration,
+        corosync=known.corosync,
+        fenced_ms=known.fenced_ms,
+        acknowledgements=known.acknowledgements,
     )
 
 

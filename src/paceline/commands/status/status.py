@@ -92,13 +92,11 @@ def status(request: Request, ports: Ports) -> Outcome:
         raise UsageError("Only one of '--full', '--hide-inactive' can be used")
     snapshot = _read_cib(ports)
     services = _begin_services(ports) if ports.cib.is_live else None
-    from paceline.commands.status.warnings import read_warnings, warn_person  # slow to load
+    from paceline.commands.status.warnings import read_warnings  # slow to load
 
     known, found = read_warnings(request, ports, snapshot)
     view, is_full = _named(request, ports, known.view), request.has("full")
     fenced = last_fenced_of(view, known.fenced_ms) if ports.cib.is_live else ()
-    if ports.cib.is_live and request.is_terminal and not request.is_classic:
-        warn_person(request, ports, snapshot, known, fenced)
     if wants_json(request):
         record = status_record(view, has_inactive=not request.has("hide-inactive"))
         states = {

@@ -3,16 +3,13 @@
 from collections.abc import Sequence
 
 from paceline.cib.edit.cluster_options import FENCE_TESTS
-from paceline.commands.problems.gather import Depth, gather
+from paceline.commands.problems.gather import Depth, as_for_status, gather
 from paceline.commands.request.contract import (
     Ports,
     Request,
 )
 from paceline.display.problems import STATUS_CODES, problem_line, status_warnings
-from paceline.display.status.last_fenced import (
-    LastFenced,
-    overdue_text,
-)
+from paceline.display.status.last_fenced import last_fenced_of, overdue_text
 from paceline.model.problem import Problem, Severity
 from paceline.model.ring_timers import has_setups_step
 from paceline.ports.cib_store import CibSnapshot
@@ -27,8 +24,13 @@ _EVIDENT = (
 
 
 def read_warnings(request: Request, ports: Ports, read: CibSnapshot) -> tuple[Known, list[str]]:
-    """Return what is known, and the lines under WARNINGS."""
-    known = gather(ports, read, Depth.STATUS)
+    """Return what is known, and the lines under WARNINGS. A person is also warned of the rest."""
+    if ports.cib.is_live and request.is_terminal and not request.is_classic:
+        everything = gather(ports, read)
+        known = as_for_status(everything, ports.now_ms())
+        _warn_person(request, find_problems(everything), known)
+    else:
+        known = gather(ports, read, Depth.STATUS)
     return known, status_warnings(find_problems(known), _warning_codes(request, known))
 
 
@@ -45,15 +47,9 @@ def _warning_codes(request: Request, known: Known) -> tuple[str, ...]:
     return (*first, *STATUS_CODES, *(code for code, is_shown in optional.items() if is_shown))
 
 
-def warn_person(
-    request: Request,
-    ports: Ports,
-    read: CibSnapshot,
-    known: Known,
-    fenced: Sequence[LastFenced],
-) -> None:
+def _warn_person(request: Request, problems: Sequence[Problem], known: Known) -> None:
     """Say on standard error what pcs's layout does not say, and scripts do not expect."""
-    view, problems = known.view, find_problems(gather(ports, read, lesser=known))
+    view, fenced = known.view, last_fenced_of(known.view, known.fenced_ms)
     if worst := next(filter(_is_news, problems), None):
         text = f"{problem_line(worst, view.updated_ms)}. For the cure, run:  paceline overview"
         request.findings.warn("outage" if worst.severity is Severity.OUTAGE else "problem", text)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from paceline.display.overview.records import Level
-from paceline.display.status.view import StatusView, places, primitives, view_of
+from paceline.display.status.view import StatusView, places, primitives, view_of_current
 from paceline.model.configuration import DateExpression
 from paceline.model.explanation import Explanation, NodeExplanation
 from paceline.model.identifiers import NodeName, base_name
@@ -15,7 +15,9 @@ from paceline.model.snapshot import Snapshot
 from paceline.model.state import ActiveOn, NodeState, ResourceState
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
-from paceline.scheduler.run import run
+from paceline.scheduler.query.current import current_before_decision
+from paceline.scheduler.reading import read_state
+from paceline.scheduler.run import decide
 
 CHANGING_TASKS = frozenset({"start", "stop", "promote", "demote", "migrate_to", "migrate_from"})
 
@@ -60,15 +62,16 @@ class Situation:
     has_reasons: bool = True
 
 
-def situation_of(snapshot: Snapshot, view: StatusView | None = None) -> Situation:
-    """Return the situation; it costs one decision of the scheduler.
-
-    `view` is the snapshot's view, if the caller has it already.
-    """
-    now_ms = snapshot.status.now_ms
-    view = replace(view, updated_ms=now_ms) if view else view_of(snapshot, updated_ms=now_ms)
-    work = run(snapshot, with_reasons=True)
+def situation_of(snapshot: Snapshot) -> Situation:
+    """Return the situation; it costs one decision of the scheduler."""
+    work, reader = read_state(snapshot, with_reasons=True)
+    now = current_before_decision(snapshot, work)
+    view = view_of_current(snapshot, now, updated_ms=snapshot.status.now_ms)
+    decide(work, reader)
     reasons = {each.resource: each for each in explanations(work)}
+    # Of several reasons of one node the first is the gravest.
+    node_reasons = {each.node: each for each in reversed(node_explanations(work))}
+    work.discard()
     return Situation(
         snapshot=snapshot,
         view=view,
@@ -78,8 +81,7 @@ def situation_of(snapshot: Snapshot, view: StatusView | None = None) -> Situatio
             for each in _shown_primitives(top)
             if each.id in reasons
         ),
-        # Of several reasons of one node the first is the gravest.
-        node_reasons={each.node: each for each in reversed(node_explanations(work))},
+        node_reasons=node_reasons,
         changed_ms={
             (base_name(entry.resource), node): entry.last_rc_change_ms
             for node, history in view.history

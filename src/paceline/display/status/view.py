@@ -38,7 +38,7 @@ from paceline.model.status import (
     TicketStatus,
 )
 from paceline.scheduler.options import Options, parse_options
-from paceline.scheduler.query.current import read_current
+from paceline.scheduler.query.current import Current, read_current
 
 UNPROMOTED_WORDS = ("Unpromoted", "Slave")
 WRITTEN = "%a %b %d %H:%M:%S %Y"
@@ -225,8 +225,13 @@ def view_of(snapshot: Snapshot, *, updated_ms: int, has_bans: bool = False) -> S
 
     Bans are looked for only with `has_bans`: every location constraint must be evaluated.
     """
-    configuration, status = snapshot.configuration, snapshot.status
     now = read_current(snapshot, has_bans=has_bans)
+    return view_of_current(snapshot, now, updated_ms=updated_ms)
+
+
+def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> StatusView:
+    """Return the view, if the scheduler has already read the state."""
+    configuration, status = snapshot.configuration, snapshot.status
     resources = with_replicas(now.resources, configuration)
     options = values_in_force(configuration.options, Moment(status.now_ms))
     options |= {

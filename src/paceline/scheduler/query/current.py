@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from paceline.model.configuration import Configuration, LocationConstraint
+from paceline.model.configuration import Configuration, LocationConstraint, TicketConstraint
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import (
@@ -56,6 +56,19 @@ def read_current(snapshot: Snapshot, *, has_bans: bool = False) -> Current:
     """Return what is so now. The location constraints are evaluated only with `has_bans`."""
     work, _ = read_state(snapshot)
     apply_tickets(work)
+    current = _current(work, has_bans=has_bans)
+    work.discard()
+    return current
+
+
+def current_before_decision(snapshot: Snapshot, work: Work) -> Current:
+    """Return the same as `read_current`, from a state that was just read. That stays unchanged."""
+    if any(isinstance(each, TicketConstraint) for each in snapshot.configuration.constraints):
+        return read_current(snapshot)  # Applying them changes the work.
+    return _current(work, has_bans=False)
+
+
+def _current(work: Work, *, has_bans: bool) -> Current:
     return Current(
         resources=_resources(work),
         nodes=_nodes(work),
@@ -301,4 +314,4 @@ def _location_ids(configuration: Configuration) -> Iterator[str]:
             yield from (rule.id for rule in each.rules)
 
 
-__all__ = ["Current", "read_current"]
+__all__ = ["Current", "current_before_decision", "read_current"]
