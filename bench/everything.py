@@ -83,14 +83,14 @@ PARTS = (
     _failover("apache", 11, "crash", "stop", "move", "coldstart"),
     _failover("small", 5, "stop-vip", "move-vip", "kill"),
     _part("cli", 8, "--runs 15", "--runs 1"),
-    _part("ring", 2, "", "--seconds 1"),
+    _part("ring", 1, "", "--seconds 1"),
     _part("scheduler", 10, "--limit 30", "--quick"),
     _part("remote_nodes", 1, "", "10"),
     _part("patroni", 35, "--pairs 5", "--pairs 1", packages="--alternatives"),
     _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",
-        17,
+        30,
         trial="10",
         # Pacemaker needs another 20 minutes for 1000 resources.
         commands=("scale 200", "scale 1000 1000x3 1000x5 200x16 --without-peer"),

@@ -8,13 +8,13 @@ import argparse
 import subprocess
 from pathlib import Path
 
+from usage import PCSD_PROGRAMS
+
 from paceline.lab import Lab, Member
 from paceline.lab.cluster import CLUSTER_NAME
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 LOG = "/var/log/pacemaker/pacemaker.log"
-PROCESSES = "pgrep '^pacemaker'"
-"""A command that lists Pacemaker's processes in a node, without Corosync."""
 START_SECONDS_MAX = 180
 _INSTALLER = Path(__file__).resolve().parents[1] / "tools" / "install-packages.sh"
 _TAKE_OVER = """set -e
@@ -94,8 +94,11 @@ def stop(node: Member) -> None:
     node.run(["systemctl", "stop", "corosync"]).check()
 
 
-def memory_mib(node: Member) -> float:
-    """Return the proportional set size of Pacemaker's processes in a node."""
-    rollups = node.shell(f"for pid in $({PROCESSES}); do cat /proc/$pid/smaps_rollup; done").check()
-    lines = (line.split() for line in rollups.out.splitlines())
-    return sum(int(words[1]) for words in lines if words[0] == "Pss:") / 1024
+def start_pcsd(node: Member) -> None:
+    """Start both services of pcsd, as systemd would."""
+    node.shell("mkdir -p /var/log/pcsd /var/lib/pcsd").check()
+    for program in PCSD_PROGRAMS:
+        line = f"setsid -f {program} </dev/null >>/var/log/lab/pcsd.log 2>&1"
+        node.shell(f"set -a; . /etc/default/pcsd; {line}").check()
+    wait = "until [ -S /run/pcsd-ruby.socket ] && ss -Hltn sport 2224 | grep -q .; do sleep 1; done"
+    node.shell(wait, timeout_s=START_SECONDS_MAX).check()

@@ -1,10 +1,10 @@
-"""What a cluster of three nodes carries, and what it costs while it does nothing.
+"""The throughput of a cluster of three nodes.
 
     ./dev bench ring [--nodes N] [--seconds S] [--clients C]
 
 C clients on each node set transient attributes for S seconds, each waiting for its answer: entries
 that all members accepted, by the log's position, and how long a client waits. Then changes of a
-small configuration, one by one, until they are acknowledged. Then the cluster is left alone.
+small configuration, one by one, until they are acknowledged.
 
 The row goes to bench/results/ring.json and into its own section of bench/RESULTS.md.
 """
@@ -20,7 +20,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import asdict
 from origin import Origin, origin_now
-from scale import SOURCE, idle, internal, number, wait_idle, write_times
+from scale import SOURCE, internal, wait_idle, write_times
 
 from paceline.lab import Lab
 from paceline.lab.cluster import set_up
@@ -29,20 +29,9 @@ from paceline.lab.members import member_python
 
 HERE = Path(__file__).resolve().parent
 RESULTS = HERE / "results" / "ring.json"
-HEADING = "## Throughput, and an idle cluster"
+HEADING = "## Throughput"
 NODES_DEFAULT, SECONDS_DEFAULT, CLIENTS_DEFAULT = 3, 10.0, 16
 SLACK_SECONDS = 60.0
-PCSD = "/usr/sbin/pcsd"
-PCSD_SECONDS = 15.0
-"""How long the real pcsd is given to come up, and to come to rest."""
-RUN_PCSD = (
-    "mkdir -p /var/log/pcsd /run/pcsd /var/lib/pcsd;"
-    f" PCSD_PORT=2299 setsid {PCSD} >/dev/null 2>&1 </dev/null &"
-)
-PCSD_MEMORY = (
-    f"cat $(pgrep -f '^[^ ]*python3 -Es {PCSD}' | sed 's#.*#/proc/&/smaps_rollup#')"
-    " | awk '/^Pss:/ {s += $2} END {print s}'"
-)
 SET = """
 import sys, threading, time
 from paceline.adapters.clients.daemon import DaemonClient
@@ -65,7 +54,7 @@ print(" ".join(map(str, waited)))
 
 
 class Found(Origin, frozen=True, kw_only=True):
-    """What was measured: `*_ms` in milliseconds, `idle_*` and `memory_mib` of one node."""
+    """What was measured: `*_ms` in milliseconds."""
 
     nodes: int
     clients: int
@@ -77,10 +66,6 @@ class Found(Origin, frozen=True, kw_only=True):
     write_p99_ms: float
     stall_ms: int
     work_ms: int
-    idle_cpu_percent: float
-    idle_packets: float
-    memory_mib: float
-    pcsd_mib: float = 0.0
 
 
 def main(words: list[str]) -> int:
@@ -99,7 +84,7 @@ def main(words: list[str]) -> int:
 
 
 def measure(nodes: int, seconds: float, clients: int) -> Found:
-    """Make a cluster, load it, leave it alone; the lab is removed in any case."""
+    """Make a cluster and load it; the lab is removed in any case."""
     lab = Lab(f"ring-{os.getpid()}"[:16], nodes=nodes)
     lab.up()
     try:
@@ -116,7 +101,6 @@ def measure(nodes: int, seconds: float, clients: int) -> Found:
         entries = int(internal(first, "position")) - position
         wait_idle(first)
         writes = write_times(first)
-        rest = idle(lab)
         return Found(
             nodes=nodes,
             clients=clients,
@@ -128,10 +112,6 @@ def measure(nodes: int, seconds: float, clients: int) -> Found:
             write_p99_ms=statistics.quantiles(writes, n=100)[98],
             stall_ms=max(int(internal(node, "loop-longest-stall-ms")) for node in lab.nodes),
             work_ms=max(int(internal(node, "loop-longest-work-ms")) for node in lab.nodes),
-            idle_cpu_percent=rest.cpu_percent,
-            idle_packets=rest.packets,
-            memory_mib=rest.pss_mib,
-            pcsd_mib=pcsd_memory(first),
         )
     finally:
         lab.down()
@@ -145,15 +125,6 @@ def set_attributes(node: Member, seconds: float, clients: int) -> list[float]:
         timeout_s=seconds + SLACK_SECONDS,
     )
     return [float(word) for word in done.check().out.split()]
-
-
-def pcsd_memory(node: Member) -> float:
-    """Return what the machine's real pcsd alone takes, in MiB; 0 where there is none."""
-    if not Path(PCSD).exists():
-        return 0.0
-    node.shell(RUN_PCSD).check()
-    time.sleep(PCSD_SECONDS)
-    return number(node, PCSD_MEMORY) / 1024
 
 
 def section() -> str:
@@ -174,17 +145,12 @@ def section() -> str:
         ("latency of an answer, median / p99, ms", waits),
         ("a change of a small configuration, median / p99, ms", writes),
         ("longest iteration of the event loop (CPU time), ms", turn),
-        ("idle: CPU of a node's daemon and API service, %", f"{found.idle_cpu_percent:.1f}"),
-        ("idle: packets per node and second", f"{found.idle_packets:.0f}"),
-        ("idle: memory of daemon and API service, MiB", f"{found.memory_mib:.0f}"),
-        ("for comparison: memory of pcsd alone, MiB", f"{found.pcsd_mib:.0f}"),
     ]
     return "\n".join(
         [
             HEADING,
             "",
-            "Clients set transient node attributes as fast as they can. The idle figures include",
-            "Corosync's packets, but not its memory.",
+            "Clients set transient node attributes as fast as they can.",
             "",
             "| measurement | result |",
             "| --- | --- |",

@@ -8,7 +8,7 @@
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
-    ./dev bench ring                     entries, writes and a cluster at rest
+    ./dev bench ring                     throughput of entries and changes
     ./dev bench scheduler, small_files   the scheduler alone
     ./dev bench remote_nodes             what 1000 remote nodes cost a member
     ./dev bench simulation               crm_simulate -S and --dry-run with many resources

@@ -5,7 +5,8 @@
 Each cell makes a cluster of its own (two nodes without an `xNODES`), loads COUNT `ocf:pacemaker:
 Dummy` with a monitor every 60 s at once, waits until all run, takes the power of a node, and waits
 until all run again. They are counted from outside of the product, by the files that the agents
-make. The peer is measured on two nodes only.
+make. In between the cluster is left alone, to measure its processor time and memory. The peer is
+measured the same way, on two nodes only.
 
 Rows go to bench/results/scale.json and into their own section of bench/RESULTS.md.
 """
@@ -17,16 +18,15 @@ import re
 import statistics
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 import msgspec
 import peer
 from msgspec.structs import asdict
 from origin import Origin, made_by, origin_now
 from standstill import Turn, felt_percent, longest_apart, look_out, now
-from usage import DAEMON, NodeUsage
+from usage import HISTORY, HTTPS, PCSD, STARTS_AGENTS, NodeUsage, Process
 
 from paceline.lab import Lab
 from paceline.lab.cluster import run_in_real_time, set_up
@@ -46,6 +46,11 @@ LIMIT_SECONDS = 1800.0
 POLL_SECONDS = 0.1
 MONITOR_SECONDS = 60
 """Also how long an idle node is measured, so that each monitor counts once."""
+REST_SECONDS = 140
+"""Before that. Paceline's HTTPS server and history process end after about two idle minutes, and no
+monitor is due for half an interval after its first run."""
+IDLE_TRIES = 4
+HTTPS_REQUEST = "curl -sk --max-time 60 -o /dev/null https://127.0.0.1:2224/health"
 WRITES = 40
 PACKETS = "awk '/ens33|ens37/ {s += $3 + $11} END {print s}' /proc/net/dev"
 WRITE = """
@@ -69,16 +74,33 @@ for number in range(int(sys.argv[1])):
 """
 
 
+class Use(msgspec.Struct, frozen=True, kw_only=True):
+    """What some processes of an idle node use: the mean of the nodes, in % of one processor."""
+
+    cpu_percent: float
+    agents_percent: float
+    pss_mib: float
+    private_mib: float
+    active_pss_mib: float
+    """Before the rest: right after the last change and an HTTPS request."""
+
+
+class Idle(msgspec.Struct, frozen=True, kw_only=True):
+    """An idle cluster. `packets` are per node and second; pcsd runs only beside Pacemaker."""
+
+    cluster: Use
+    pcsd: Use | None
+    packets: float
+
+
 class Cell(Origin, frozen=True, kw_only=True):
-    """One cluster. Seconds; `write_*` in milliseconds; `idle_*` of one node; 0 is not measured."""
+    """One cluster, in one run. Seconds; `write_*` in milliseconds; 0 is not measured."""
 
     count: int
     nodes: int
     started: float
     failed_over: float
     moved: int
-    memory_mib: float = 0.0
-    private_mib: float = 0.0
     stall_ms: int = 0
     """Of the turns that felt no standstill of the machine; `all_stall_ms`: of all."""
     all_stall_ms: int = 0
@@ -87,25 +109,11 @@ class Cell(Origin, frozen=True, kw_only=True):
     felt_percent: float = 0.0
     write_median_ms: float = 0.0
     write_p99_ms: float = 0.0
-    idle_cpu_percent: float = 0.0
-    idle_agents_percent: float = 0.0
-    idle_packets: float = 0.0
+    idle: Idle | None = None
     peer_started: float = 0.0
     peer_failed_over: float = 0.0
     peer_moved: int = 0
-    peer_memory_mib: float = 0.0
-    peer_made_by: str = ""
-    """The origin of the peer's figures; nothing where they are of the same run."""
-
-
-class Idle(NamedTuple):
-    """The mean of the nodes of an idle cluster. Percentages are of one processor."""
-
-    cpu_percent: float
-    agents_percent: float
-    packets: float
-    pss_mib: float
-    private_mib: float
+    peer_idle: Idle | None = None
 
 
 def main(words: list[str]) -> int:
@@ -123,12 +131,12 @@ def main(words: list[str]) -> int:
         count, _, nodes = text.partition("x")
         cell = measure_ours(int(count), int(nodes or 2))
         origin = asdict(origin_now("bench", "scale", *words))
-        cell = with_earlier_peer(msgspec.structs.replace(cell, **origin))
+        cell = msgspec.structs.replace(cell, **origin)
         record(cell)
         if not given.without_peer and cell.nodes == 2:
             cell = with_peer(cell)
             record(cell)
-        print(row(cell), flush=True)
+        print(row(cell), *idle_rows(cell), sep="\n", flush=True)
     return 0
 
 
@@ -177,14 +185,10 @@ def measure_lab(count: int, nodes: int) -> tuple[Cell, list[list[Turn]]]:
         started=started,
         failed_over=failed_over,
         moved=moved,
-        memory_mib=rest.pss_mib,
-        private_mib=rest.private_mib,
         work_ms=round(max(turn.worked for each in turns for turn in each) * 1000),
         write_median_ms=statistics.median(writes),
         write_p99_ms=statistics.quantiles(writes, n=100)[98],
-        idle_cpu_percent=rest.cpu_percent,
-        idle_agents_percent=rest.agents_percent,
-        idle_packets=rest.packets,
+        idle=rest,
     )
     return cell, turns
 
@@ -259,29 +263,48 @@ def write_times(node: Member) -> list[float]:
 def idle(lab: Lab) -> Idle:
     """Leave the cluster alone for a whole monitor interval, and return what it used."""
     wait_idle(lab.nodes[0])
-    # After its first run, no monitor is due for half an interval. That time would look too cheap.
-    time.sleep(MONITOR_SECONDS / 2)
     usages = [NodeUsage(node) for node in lab.nodes]
 
-    def counters() -> tuple[float, float, float]:
+    def counters() -> tuple[list[Process], float]:
         processes = [each for usage in usages for each in usage.processes()]
-        own_s = sum(each.cpu_s + each.children_cpu_s for each in processes)
-        agents_s = sum(each.children_cpu_s for each in processes if each.part == DAEMON)
-        return own_s - agents_s, agents_s, sum(number(node, PACKETS) for node in lab.nodes)
+        return processes, sum(number(node, PACKETS) for node in lab.nodes)
 
-    before, began = counters(), time.monotonic()
-    time.sleep(MONITOR_SECONDS)
-    node_seconds = (time.monotonic() - began) * len(usages)
-    own, agents, packets = (
-        (after - first) / node_seconds for first, after in zip(before, counters(), strict=True)
-    )
-    processes = [each for usage in usages for each in usage.processes()]
+    for node in lab.nodes:
+        node.shell(HTTPS_REQUEST).check()
+    active, _ = counters()
+    time.sleep(REST_SECONDS)
+    for _ in range(IDLE_TRIES):
+        (before, packets_before), began = counters(), time.monotonic()
+        time.sleep(MONITOR_SECONDS)
+        seconds = time.monotonic() - began
+        after, packets = counters()
+        # The time of a worker that ends is added to its parent's children, and looks like agents'.
+        is_same = {each.pid for each in before} == {each.pid for each in after}
+        if is_same and not any(each.part in (HISTORY, HTTPS) for each in after):
+            break
+    else:
+        raise TimeoutError("the processes of the idle cluster did not come to rest")
+
+    def use(*, of_pcsd: bool) -> Use:
+        def total(processes: list[Process], figure: Callable[[Process], float]) -> float:
+            return sum(figure(x) for x in processes if (x.part == PCSD) == of_pcsd) / len(usages)
+
+        def percent(cpu_s: Callable[[Process], float]) -> float:
+            return 100 * (total(after, cpu_s) - total(before, cpu_s)) / seconds
+
+        agents = percent(lambda each: each.children_cpu_s if each.part in STARTS_AGENTS else 0)
+        return Use(
+            cpu_percent=percent(lambda each: each.cpu_s + each.children_cpu_s) - agents,
+            agents_percent=agents,
+            pss_mib=total(after, lambda each: each.pss_mib),
+            private_mib=total(after, lambda each: each.private_mib),
+            active_pss_mib=total(active, lambda each: each.pss_mib),
+        )
+
     return Idle(
-        cpu_percent=own * 100,
-        agents_percent=agents * 100,
-        packets=packets,
-        pss_mib=sum(each.pss_mib for each in processes) / len(usages),
-        private_mib=sum(each.private_mib for each in processes) / len(usages),
+        cluster=use(of_pcsd=False),
+        pcsd=use(of_pcsd=True) if any(each.part == PCSD for each in after) else None,
+        packets=(packets - packets_before) / seconds / len(usages),
     )
 
 
@@ -313,7 +336,9 @@ def with_peer(cell: Cell) -> Cell:
         peer.start_all(lab)
         started = start_dummies(lab, cell.count)
         wait_idle(lab.nodes[0])
-        memory = statistics.mean(map(peer.memory_mib, lab.nodes))
+        for node in lab.nodes:
+            peer.start_pcsd(node)
+        rest = idle(lab)
         coordinator = lab.nodes[0].shell("crmadmin --dc_lookup --quiet").check()
         moved, failed_over = fail_over(lab, (coordinator.out + coordinator.err).strip(), cell.count)
     return msgspec.structs.replace(
@@ -321,24 +346,7 @@ def with_peer(cell: Cell) -> Cell:
         peer_started=started,
         peer_failed_over=failed_over,
         peer_moved=moved,
-        peer_memory_mib=memory,
-        peer_made_by="",
-    )
-
-
-def with_earlier_peer(cell: Cell) -> Cell:
-    """Return the cell with the peer's figures of an earlier run, where there are some."""
-    same = (old for old in recorded() if (old.count, old.nodes) == (cell.count, cell.nodes))
-    old = next((each for each in same if each.peer_started), None)
-    if old is None:
-        return cell
-    return msgspec.structs.replace(
-        cell,
-        peer_started=old.peer_started,
-        peer_failed_over=old.peer_failed_over,
-        peer_moved=old.peer_moved,
-        peer_memory_mib=old.peer_memory_mib,
-        peer_made_by=old.peer_made_by or old.sentence,
+        peer_idle=rest,
     )
 
 
@@ -380,41 +388,66 @@ def section() -> str:
         "- *Host pauses*: the longest time for which the host stopped a processor, the share of",
         "  the run that pauses affected, and the longest iteration including them. Where they were",
         "  measured, the column before leaves those iterations out.",
-        "- *Memory* per node, without Corosync. Paceline's includes the API service; Pacemaker's",
-        "  does not include pcsd. The nodes share their libraries, which lowers these figures.",
-        "  *Private* is Paceline's anonymous memory, which does not depend on that.",
-        "- *Idle*: the share of one processor that a node uses over a whole monitor interval, with",
-        "  no alert, end-to-end check or browser. The first figure is for all of Paceline's",
-        "  processes, the second for the agents that they start. Corosync is in neither.",
         "",
         "| resources x nodes | start all, s | failover, s | resources moved"
-        " | change, median / p99, ms | longest iteration (CPU time), ms | host pauses"
-        " | idle CPU %: Paceline + agents | idle packets/s | memory, MiB | private, MiB |",
-        "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |",
+        " | change, median / p99, ms | longest iteration (CPU time), ms | host pauses |",
+        "| --- | --- | --- | --- | --- | --- | --- |",
         *map(row, found),
         "",
-        *made_by(
-            (
-                *((f"{each.count} x {each.nodes}", each.sentence) for each in found),
-                *(("Pacemaker", each.peer_made_by) for each in found if each.peer_made_by),
-            )
-        ),
+        *idle_table(found),
+        *made_by((f"{each.count} x {each.nodes}", each.sentence) for each in found),
     ]
     return "\n".join(lines) + "\n"
 
 
+def idle_table(cells: list[Cell]) -> list[str]:
+    """Return the part of the section about idle nodes; nothing where none was measured."""
+    rows = [row for cell in cells for row in idle_rows(cell)]
+    if not rows:
+        return []
+    return [
+        f"An idle node of these clusters, from {REST_SECONDS} s after the last change, over a",
+        "whole monitor interval, with no alert, end-to-end check or browser. Corosync is left out,",
+        "except for its packets. Paceline includes its API service, which takes the place of pcsd.",
+        "",
+        "- *CPU*: the share of one processor, for the product's own processes and for the agents.",
+        "- *Memory* is the proportional set size. The nodes share their libraries, which lowers",
+        "  it. *Private* is the anonymous part, which does not depend on that. *Active* is the",
+        "  memory right after a change and an HTTPS request: with Paceline's HTTPS server and",
+        "  history process, which end while they are not needed.",
+        "",
+        "| resources x nodes | processes | CPU, % | agents' CPU, % | memory, MiB | private, MiB"
+        " | active, MiB | packets/s |",
+        "| --- | --- | --- | --- | --- | --- | --- | --- |",
+        *rows,
+        "",
+    ]
+
+
+def idle_rows(cell: Cell) -> Iterator[str]:
+    """Yield a cell's lines of the table of idle nodes."""
+
+    def line(name: str, use: Use, agents: str = "-", packets: str = "-") -> str:
+        return (
+            f"| {cell.count} x {cell.nodes} | {name} | {use.cpu_percent:.2f} | {agents}"
+            f" | {use.pss_mib:.0f} | {use.private_mib:.0f} | {use.active_pss_mib:.0f} | {packets} |"
+        )
+
+    for name, rest in (("**Paceline**", cell.idle), ("Pacemaker", cell.peer_idle)):
+        if rest is not None:
+            agents = f"{rest.cluster.agents_percent:.2f}"
+            yield line(name, rest.cluster, agents, f"{rest.packets:.0f}")
+            if rest.pcsd is not None:
+                yield line("pcsd", rest.pcsd)
+
+
 def row(cell: Cell) -> str:
     """Return a cell's line of the table."""
-    peer_memory = f" / {cell.peer_memory_mib:.0f}" if cell.peer_memory_mib else ""
-    idle_cpu = f"{cell.idle_cpu_percent:.2f} + {cell.idle_agents_percent:.2f}"
-    private = f"{cell.private_mib:.0f}" if cell.private_mib else "-"
     return (
         f"| {cell.count} x {cell.nodes} | {beside(cell.started, cell.peer_started)}"
         f" | {beside(cell.failed_over, cell.peer_failed_over)} | {cell.moved}"
         f" | {cell.write_median_ms:.0f} / {cell.write_p99_ms:.0f}"
-        f" | {cell.stall_ms} ({cell.work_ms}) | {standstills(cell)}"
-        f" | {idle_cpu if cell.idle_cpu_percent else '-'} | {cell.idle_packets:.0f}"
-        f" | **{cell.memory_mib:.0f}**{peer_memory} | {private} |"
+        f" | {cell.stall_ms} ({cell.work_ms}) | {standstills(cell)} |"
     )
 
 

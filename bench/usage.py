@@ -1,4 +1,4 @@
-"""What Paceline's processes use on a lab node, read from outside so as not to disturb it."""
+"""What a cluster's processes use on a lab node, read from outside so as not to disturb it."""
 
 import contextlib
 import os
@@ -22,10 +22,14 @@ PARTS = {
     "paceline-api": API,
 }
 """By the program or module that Python runs. The API service's commands are forks of it."""
+EXECUTOR, PACEMAKER, PCSD = "pacemaker-execd", "Pacemaker", "pcsd"
+PCSD_PROGRAMS = ("/usr/sbin/pcsd", "/usr/share/pcsd/pcsd")
+"""Those of the units pcsd and pcsd-ruby; the first requires the second."""
+STARTS_AGENTS = (DAEMON, EXECUTOR)
 
 
 class Process(NamedTuple):
-    """One of Paceline's processes."""
+    """One of Paceline's processes, or of Pacemaker's or pcsd's where they have taken over."""
 
     part: str
     pid: int
@@ -57,14 +61,14 @@ class NodeUsage:
         """The node's files."""
 
     def processes(self) -> list[Process]:
-        """Return Paceline's processes, without Corosync, agents and the lab's own."""
+        """Return the cluster's processes, without Corosync, agents and the lab's own."""
         found = []
         for pid in processes_in(self._namespace):
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # It has ended.
                 if part := _part_of(pid):
                     found.append(_read_process(part, pid))
         # Until an agent is loaded, its process looks like a second daemon.
-        return [each for each in found if not (each.part == DAEMON and each.is_fork)]
+        return [each for each in found if not (each.part in STARTS_AGENTS and each.is_fork)]
 
     def disk_mib(self, folder: str, *, without: str = "") -> float:
         """Return the space that the files in a folder take, except in its subfolder `without`."""
@@ -80,7 +84,12 @@ class NodeUsage:
 def _part_of(pid: int) -> str:
     program, *arguments = Path(f"/proc/{pid}/cmdline").read_text(errors="replace").split("\0")
     target = next((each for each in arguments if not each.startswith("-")), "")
-    part = PARTS.get(Path(target).name, "") if "python" in Path(program).name else ""
+    name = Path(program).name
+    if name.startswith("pacemaker"):
+        return EXECUTOR if name == EXECUTOR else PACEMAKER
+    if target in PCSD_PROGRAMS or program.rstrip().endswith("[pcsd]"):  # Puma renames its process.
+        return PCSD
+    part = PARTS.get(Path(target).name, "") if "python" in name else ""
     return part and API_PARTS.get(Path(f"/proc/{pid}/comm").read_text().strip(), part)
 
 
