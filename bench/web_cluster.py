@@ -146,7 +146,8 @@ class WebCluster:
         row = {}
         for _ in self._lab.nodes:
             active, _ = self._active_and_other()
-            row[active.name] = self._crash()["outage"]
+            hung = self._crash()
+            row |= {active.name: hung["outage"], f"{active.name}_decided": hung["decided"]}
             self._settle()
         return row
 

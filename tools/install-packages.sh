@@ -63,7 +63,7 @@ missing_web_tools() {
     have npm || say npm npm "it installs the linter, the type checker and axe-core for the web UI"
 }
 
-# What builds the packages' launcher for the tools. Without it, the packages use the Python programs.
+# What builds the packages' launcher for the tools (`--compiler`). Without it, the packages use the Python programs.
 missing_compiler() {
     have cc || say gcc gcc "it compiles the launcher in the packages"
     [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "the launcher's headers"
@@ -311,7 +311,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives)
+               --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives | --compiler)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac
