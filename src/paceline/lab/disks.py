@@ -9,10 +9,11 @@ import os
 from pathlib import Path
 
 from paceline.lab.layout import LabPaths, LabSpec
-from paceline.lab.netadmin import run_checked
+from paceline.lab.netadmin import NetAdminError, run_checked
 
 _MACHINE_MIB = 2048
 """Room for the images of a machine's own disks."""
+_SHRINK_TRIES = 20
 _FILLER = ".full"
 _CHUNKS_BYTES = (1 << 24, 1 << 16, 1 << 12)
 
@@ -45,9 +46,7 @@ class Disk:
     def fill(self) -> None:
         """Leave no room on it."""
         if self._is_in_memory:
-            status = os.statvfs(self.root)
-            used = (status.f_blocks - status.f_bfree) * status.f_frsize
-            run_checked(["mount", "-o", f"remount,size={used}", str(self.root)])
+            self._shrink_to_used()
             return
         with open(self.root / _FILLER, "ab") as filler:
             for chunk in _CHUNKS_BYTES:
@@ -55,6 +54,19 @@ class Disk:
                     while True:
                         end = os.fstat(filler.fileno()).st_size
                         os.posix_fallocate(filler.fileno(), end, chunk)
+
+    def _shrink_to_used(self) -> None:
+        """The kernel refuses a size below what is used, and the member may be writing."""
+        for tries_left in reversed(range(_SHRINK_TRIES)):
+            status = os.statvfs(self.root)
+            used = (status.f_blocks - status.f_bfree) * status.f_frsize
+            try:
+                run_checked(["mount", "-o", f"remount,size={used}", str(self.root)])
+            except NetAdminError:
+                if not tries_left:
+                    raise
+            else:
+                return
 
     def free(self) -> None:
         """Give it its room again."""
