@@ -172,7 +172,7 @@ def test_other_node_is_known_by_the_name_that_it_gives(
             clock_ms=5, clock_error_ms=2,
         )  # fmt: skip
 
-    monkeypatch.setattr(host_look, "greet", greet)
+    monkeypatch.setattr("paceline.adapters.clients.peer_https.greet", greet)
     targets = (("n1", "10.0.0.1", 2224), ("n2", "10.0.0.1", 2224), ("n3", "10.0.0.3", 1))
     right, wrong, refused = look.probe(targets).seen
     assert right.detail == ""

@@ -140,8 +140,11 @@ class AlertWatch:
         """Return how long no message can become due, unless the cluster changes."""
         if look is None:
             return 0 if self._known else REST_MS_MAX
-        alarms = (alarm for *both, _ in self._known.values() for alarm in both)
-        if not look.is_quorate or look.is_busy or any(each.is_waiting for each in alarms):
+        is_waiting = any(
+            alarm.is_waiting or redundancy.is_waiting
+            for alarm, redundancy, _ in self._known.values()
+        )
+        if not look.is_quorate or look.is_busy or is_waiting:
             return 0
         ends_ms = (x.acknowledged.until_ms for x in flattened(look.problems) if x.acknowledged)
         return max(0, min((REST_MS_MAX, *(end_ms - _wall_ms() for end_ms in ends_ms))))

@@ -70,7 +70,9 @@ def situation_of(snapshot: Snapshot) -> Situation:
     decide(work, reader)
     reasons = {each.resource: each for each in explanations(work)}
     # Of several reasons of one node the first is the gravest.
-    node_reasons = {each.node: each for each in reversed(node_explanations(work))}
+    node_reasons: dict[str, NodeExplanation] = {
+        each.node: each for each in reversed(node_explanations(work))
+    }
     work.discard()
     return Situation(
         snapshot=snapshot,
