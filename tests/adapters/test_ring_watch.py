@@ -1,5 +1,6 @@
 """What the daemon counts of its ring: pauses and loss, but no node that was really away."""
 
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -11,8 +12,9 @@ from paceline.model.ring_record import LinkSeen, RingRecord, Seen, added
 class Ring:
     """A Corosync with one other node, and who watches it."""
 
-    def __init__(self) -> None:
-        self.now_ms = self.breaks = 0
+    def __init__(self, link_count: int = 1) -> None:
+        self.now_ms = self.breaks = self.reads = 0
+        self.link_count, self.dead_links = link_count, set()
         self.pings = self.pongs = 1
         self.members = (2,)
         self.seen = Seen()
@@ -36,15 +38,21 @@ class Ring:
     def of_ring(self, name: str) -> int:
         return self.breaks
 
-    def of_link(self, node_id: int, link: int, name: str) -> int:
-        return self.pongs
+    def packets_received(self, link: LinkSeen) -> Callable[[], int]:
+        def read() -> int:
+            self.reads += 1
+            return 1 if link.link in self.dead_links else self.pongs
+
+        return read
 
     def others(self) -> tuple[int, ...]:
         return self.members
 
     def links(self) -> tuple[LinkSeen, ...]:
         return tuple(
-            LinkSeen(node_id=n, link=0, pings=self.pings, pongs=self.pongs) for n in self.members
+            LinkSeen(node_id=node_id, link=link, pings=self.pings, pongs=self.pongs)
+            for node_id in self.members
+            for link in range(self.link_count)
         )
 
 
@@ -55,6 +63,26 @@ def test_load_and_loss_are_counted() -> None:
         ring.go(1, is_heard=False)
     link = LinkSeen(node_id=2, link=0, pings=100, pongs=90)
     assert ring.seen == Seen(watched_ms=10_000, busy_ms=10_000, stolen_ms=1000, links=(link,))
+
+
+def test_second_link_is_asked_only_while_the_first_is_silent() -> None:
+    ring = Ring(link_count=2)
+    ring.go(1)
+    ring.reads = 0
+    ring.go(50)
+    assert ring.reads == 50
+    ring.dead_links = {0}
+    ring.go(200)
+    assert ring.seen.silences == {}
+
+
+def test_silence_on_two_links_is_as_long_as_on_one() -> None:
+    rings = Ring(link_count=1), Ring(link_count=2)
+    for ring in rings:
+        ring.go(20)
+        ring.go(7, is_heard=False)
+        ring.go(20)
+    assert [ring.seen.silences for ring in rings] == [{600: 1}, {600: 1}]
 
 
 def test_standstill_is_noted_at_once() -> None:

@@ -108,7 +108,9 @@ class CorosyncLibraries:
     def _get(self, _handle: object, name: bytes, buffer: Any, length: Any, kind: Any) -> int | None:
         if name.decode() not in self.keys:
             return Result.NOT_EXIST
-        kind._obj.value, raw = self.keys[name.decode()]
+        value_type, raw = self.keys[name.decode()]
+        if kind is not None:
+            kind._obj.value = value_type
         length._obj.value = len(raw)
         if buffer is not None:
             ctypes.memmove(buffer, raw, len(raw))

@@ -86,6 +86,17 @@ def test_lost_corosync_is_an_error_and_no_empty_table(
         asked()
 
 
+def test_counter_reads_the_current_value_each_time(libraries: CorosyncLibraries) -> None:
+    read = Cmap().counter("packets")
+    assert read() == 0
+    for count in (1 << 40, 7):
+        libraries.keys["packets"] = (8, struct.pack("=Q", count))
+        assert read() == count
+    libraries.answers["cmap_get"] = Result.LIBRARY
+    with pytest.raises(CorosyncError, match="cmap_get"):
+        read()
+
+
 def test_changed_key_is_told_from_inside_a_dispatch(libraries: CorosyncLibraries) -> None:
     table, told = Cmap(), []
     table.track("nodelist.", told.append, is_prefix=True)

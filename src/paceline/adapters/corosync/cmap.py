@@ -107,6 +107,13 @@ class Cmap(Connection):
         check_result("cmap_get", result)
         return int(_decode(value_type.value, buffer.raw[: length.value]))
 
+    def counter(self, key: str) -> Callable[[], int]:
+        """Return a function like `number` for one key of 64 bits, at a fraction of the cost."""
+        value, length = ctypes.c_uint64(), ctypes.c_size_t(_NUMBER_BYTES_MAX)
+        arguments = (self._handle, key.encode(), ctypes.byref(value), ctypes.byref(length), None)
+        get, ok = self._get, Result.OK.value
+        return lambda: value.value if get(*arguments) == ok else self.number(key)
+
     def keys(self, prefix: str = "") -> tuple[str, ...]:
         """Return the keys that begin with `prefix`, sorted. Raises CorosyncError."""
         iterator = Handle(0)

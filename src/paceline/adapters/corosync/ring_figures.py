@@ -1,5 +1,7 @@
 """What Corosync counts of its ring and links. Source: cmap_keys(7)."""
 
+from collections.abc import Callable
+
 from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.library import CorosyncError
 from paceline.model.ring_record import LinkSeen
@@ -35,6 +37,11 @@ class RingFigures:
     def of_link(self, node_id: int, link: int, name: str) -> int:
         """Return a figure of a link; 0 where there is no such link."""
         return self._figures.number(f"stats.knet.node{node_id}.link{link}.{name}")
+
+    def packets_received(self, link: LinkSeen) -> Callable[[], int]:
+        """Return a function that reads how many packets have arrived on a link."""
+        key = f"stats.knet.node{link.node_id}.link{link.link}.rx_total_packets"
+        return self._figures.counter(key)
 
     def others(self) -> tuple[int, ...]:
         """Return the ids of the ring's other members, beginning with the one after this node."""

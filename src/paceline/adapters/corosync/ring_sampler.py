@@ -69,7 +69,8 @@ class Lookout:
         self._ring, self._now_ms = ring, now_ms
         self._beat_ms = self._heard_ms = now_ms()
         self._neighbour: list[LinkSeen] = []
-        self._packets = self._silent_ms = 0
+        self._packets: list[int] = []
+        self._silent_ms = 0
         self._begin(ticks)
 
     def _begin(self, ticks: Ticks) -> None:
@@ -80,6 +81,7 @@ class Lookout:
         self._links = links = self._ring.links()
         if not self._silent_ms:
             self._neighbour = [link for link in links if link.node_id == links[0].node_id]
+        self._counters = [self._ring.packets_received(link) for link in self._neighbour]
         # Between two pings nothing need come.
         timers = (f"interface.{link.link}.knet_ping_interval" for link in self._neighbour)
         self._usual_ms = min(map(self._ring.timer_ms, timers), default=0)
@@ -92,23 +94,32 @@ class Lookout:
 
     def beat(self) -> None:
         """Ask once what came from the next node."""
-        ring = self._ring
-        packets = sum(ring.of_link(x.node_id, x.link, "rx_total_packets") for x in self._neighbour)
+        is_heard = self._has_new_packets()
         before_ms, self._beat_ms = self._beat_ms, self._now_ms()
         if self._beat_ms - before_ms > PAUSE_MS_MIN:
             self._standstills[rounded_up(self._beat_ms - before_ms)] += 1
-        if packets != self._packets or not self._neighbour:
+        if is_heard or not self._neighbour:
             if self._silent_ms:
                 self._silences[rounded_up(self._silent_ms)] += 1
-            self._packets, self._heard_ms, self._silent_ms = packets, self._beat_ms, 0
+            self._heard_ms, self._silent_ms = self._beat_ms, 0
             return
         silent_ms = self._beat_ms + BEAT_MS - self._heard_ms - self._usual_ms
         if silent_ms > PAUSE_MS_MIN:
             # So early only a node that said goodbye is out of the ring.
-            has_left = not self._silent_ms and self._neighbour[0].node_id not in ring.others()
+            node_id = self._neighbour[0].node_id
+            has_left = not self._silent_ms and node_id not in self._ring.others()
             self._silent_ms = silent_ms
             if has_left or silent_ms > SILENCE_MS_MAX:
-                self._neighbour, self._silent_ms = [], 0
+                self._neighbour, self._counters, self._silent_ms = [], [], 0
+
+    def _has_new_packets(self) -> bool:
+        """Ask one link after the other, until one has received something since the last beat."""
+        before, self._packets = self._packets, []
+        for index, read in enumerate(self._counters):
+            self._packets.append(count := read())
+            if index < len(before) and count != before[index]:
+                return True
+        return not before
 
     def end_period(self, ticks: Ticks) -> Seen:
         """Return what was seen, and begin the next period. Time spent alone does not count."""
