@@ -11,6 +11,7 @@ import pytest
 from tests.released.old_release import TODAY, old_release
 
 from paceline import __version__
+from paceline.adapters.storage.own_files import SETTLE_S
 from paceline.lab.systemd_node import SystemdNode, why_not
 from paceline.lab.upgrade.history import RELEASES
 from paceline.lab.upgrade.packages import get_old_package, make_package
@@ -121,6 +122,17 @@ def test_going_back_gives_the_node_that_the_old_package_made(
     assert footprint(node) == before
     assert done(node, "systemctl is-active paceline-api") == "active\n"
     done(node, dpkg("--purge", "paceline-lab", "paceline"))
+
+
+def test_api_service_outlasts_a_slow_downgrade(node: SystemdNode, package: Path) -> None:
+    done(node, dpkg("--install", package))
+    done(node, "systemctl reset-failed; systemctl enable --now paceline-api")
+    done(node, dpkg("--unpack", old_package(SECOND)))
+    done(node, f"sleep {3 * SETTLE_S}")
+    done(node, dpkg("--configure", "paceline"))
+    state = node.run("systemctl is-active paceline-api").stdout
+    done(node, dpkg("--purge", "paceline"))
+    assert state == "active\n"
 
 
 def test_going_back_on_a_running_node_is_refused_and_changes_nothing(

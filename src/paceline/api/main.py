@@ -75,7 +75,7 @@ def main() -> int:
             part.stop()
     # Modules are loaded on demand, and those of two releases must not meet in one process.
     LOG.info("Paceline's files were replaced: restarting")
-    files.wait_until_settled()
+    files.wait_until_settled(sys.executable, sys.argv[0])
     return os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
 
 

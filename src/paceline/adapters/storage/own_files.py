@@ -20,10 +20,13 @@ class InstalledFiles:
         """Say whether other files are there now. Missing ones do not count: they cannot start."""
         return _identity() not in (self.identity, None)
 
-    def wait_until_settled(self) -> None:
-        """Wait until the files have not changed for a moment."""
+    def wait_until_settled(self, *programs: str) -> None:
+        """Wait until the files have not changed for a moment, and these programs exist.
+
+        A downgrade removes the links to our programs, and the older package makes them again.
+        """
         seen = self.identity
-        while seen != (seen := _identity()):
+        while seen != (seen := _identity()) or not all(map(os.path.exists, programs)):
             time.sleep(SETTLE_S)
 
 
