@@ -28,6 +28,7 @@ from paceline.model.node_report import (
     COROSYNC_CONF,
     COROSYNC_KEY,
     REMOTE_KEY,
+    DeadInterface,
     Link,
     NodeReport,
     SharedFile,
@@ -36,6 +37,8 @@ from paceline.ports.node_calls import FileName, Service
 
 NETWORK_HOLD_MS = 1_500
 """A link or a carrier must be down at two looks. A node's links never come up all at once."""
+LINK_RETURN_MS_MAX = 30_000
+"""Corosync takes up to about one token timeout to use a link again after its repair."""
 SERVICE_HOLD_MS = 5_000
 """The quorum device and the API service get this long to start or restart."""
 SETUP_MS = 5_000
@@ -71,6 +74,28 @@ class Durations:
         return wall_ms if self._times[0] - began_ms >= hold_ms else 0
 
 
+class ReturningInterfaces:
+    """Keeps a repaired interface in the reports until Corosync's link on it works again.
+
+    Otherwise that link would be a new problem for some seconds, with an alert of its own.
+    """
+
+    def __init__(self) -> None:
+        """Know none yet."""
+        self._last_dead: dict[str, tuple[DeadInterface, int]] = {}
+
+    def add_to(self, report: NodeReport, now_ms: int) -> NodeReport:
+        """Return the report of this look, with the interfaces whose links have not returned."""
+        waiting = {link.interface for link in report.broken_links}
+        self._last_dead = {
+            name: (interface, seen_ms)
+            for name, (interface, seen_ms) in self._last_dead.items()
+            if name in waiting and now_ms - seen_ms < LINK_RETURN_MS_MAX
+        } | {each.name: (each, now_ms) for each in report.dead_interfaces}
+        dead = (self._last_dead[name][0] for name in sorted(self._last_dead))
+        return replace(report, dead_interfaces=tuple(dead))
+
+
 class SelfCheck:
     """Makes this node's report. Only one thread may use it."""
 
@@ -84,6 +109,7 @@ class SelfCheck:
         self._written = (self._paths.state, log_folder, self._paths.runtime)
         self._interface_watch = InterfaceWatch()
         self._interfaces = InterfaceMemory()
+        self._returning = ReturningInterfaces()
         self._durations = Durations()
         self._corosync: Redundancy | None = None
         self._resolved: dict[str, str] = {}
@@ -121,10 +147,10 @@ class SelfCheck:
             api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
         )
         try:
-            return self._with_corosync(report, self._corosync) if self._corosync else report
+            report = self._with_corosync(report, self._corosync) if self._corosync else report
         except UnreachableError:
             self._disconnect()
-            return report
+        return self._returning.add_to(report, now_ms)
 
     def close(self) -> None:
         """End the connections to Corosync and the kernel."""
