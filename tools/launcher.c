@@ -100,8 +100,11 @@ static int show(int stream, size_t size)
             return 0;
         for (size_t done = 0; done < part;) {
             ssize_t count = write(stream, buffer + done, part - done);
-            if (count < 0)
+            if (count < 0) {
+                if (errno != EPIPE)
+                    perror("Error: cannot write the output");
                 _exit(1);
+            }
             done += (size_t)count;
         }
         size -= part;

@@ -90,8 +90,25 @@ def test_command_on_its_users_files_is_left_to_him(server: Path) -> None:
 @root_only
 def test_the_clients_paths_do_not_count(server: Path) -> None:
     environment = {"PATH": "/tmp/evil", "OCF_ROOT": "/tmp/evil", "COLUMNS": "80"}
-    answers = _run(server, _words("resource", "providers", environment=environment))
+    answers = _run(server, _words("resource", "providers", environment=environment, user="root"))
     assert "heartbeat" in str(answers)
+
+
+@root_only
+@pytest.mark.parametrize(
+    ("environment", "is_in_place"),
+    [
+        ({"OCF_ROOT": "/opt/ocf"}, True),
+        ({"PACELINE_FENCE_DIR": "/opt/fence"}, True),
+        ({"TZ": ":/opt/zone"}, True),
+        ({"OCF_ROOT": "/usr/lib/ocf", "TZ": "Europe/Paris"}, False),
+    ],
+)
+def test_root_runs_a_command_itself_if_it_names_its_own_files(
+    server: Path, environment: dict[str, str], is_in_place: bool
+) -> None:
+    answers = _run(server, _words("resource", "standards", environment=environment))
+    assert answers[-1] == ({"in_place": True} if is_in_place else {"exit": 0})
 
 
 def test_a_line_that_is_no_request_is_refused(server: Path) -> None:

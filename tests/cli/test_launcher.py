@@ -22,6 +22,7 @@ from package_launcher import SCRIPTS, LauncherError, copy_with_launchers
 from tests.cli.slow_node import PATIENCE_S
 from tests.commands.status_cib import CIB
 
+from paceline.adapters.clients.command_socket import ALIVE_EVERY_S
 from paceline.adapters.host.installation import is_our_program
 from paceline.api.quick_calls import FRAME, LENGTH
 from paceline.api.quick_workers import WORKERS_MAX
@@ -94,6 +95,7 @@ DECLINED = (
     "CIB_shadow=copy attrd_updater -n x -U 4",
     "CIB_user=nobody attrd_updater -n x -U 4",
     "CIB_port=1 cibadmin -Q",
+    "TZ=:/opt/zone crm_mon -1",
     "LC_ALL=de_DE.ISO-8859-1 crm_node -n",
     "crm_attribute -l reboot -n x -v \udcff",
     f"crm_attribute -l reboot -n x -v {'1' * 70_000}",
@@ -321,6 +323,29 @@ def test_reader_that_has_gone_gives_the_same_status(node: Node, launchers: Path)
     os.close(writing)
 
 
+@pytest.mark.parametrize("line", ["crm_node -n", "cibadmin -Q", "pcs status", "pcs resource"])
+def test_full_disk_is_reported(node: Node, launchers: Path, alone: Path, line: str) -> None:
+    said = (1, b"", b"Error: cannot write the output: No space left on device\n")
+    for programs in (f"{TRIED_VARIABLE}=1 {PYTHON}", PYTHON, launchers):
+        assert node.shell(f"{programs}/{line} >/dev/full") == said
+
+
+@pytest.mark.parametrize("line", ["cibadmin -Q", "pcs resource status"])
+def test_call_succeeds_with_bytes_that_are_not_utf8(
+    node: Node, launchers: Path, line: str, tmp_path: Path
+) -> None:
+    (folder := tmp_path / "\udcff").mkdir()
+    for start in (f"cd {folder} &&", "OCF_RESKEY_x=\udcff PACELINE_X=\udcff"):
+        assert node.shell(f"{start} {launchers}/{line}") == node.run(PYTHON, line)
+
+
+def test_tool_under_another_name_says_so(node: Node, tmp_path: Path) -> None:
+    (tmp_path / "mon").symlink_to(PYTHON / "crm_mon")
+    status, _, err = node.run(tmp_path, "mon -1")
+    assert status == 64
+    assert b"only under its own name" in err
+
+
 def test_input_is_left_for_the_caller(node: Node, launchers: Path) -> None:
     line = f"echo rest | {{ {launchers}/crm_node -q >/dev/null; cat; }}"
     assert node.shell(line) == (0, b"rest\n", b"")
@@ -407,6 +432,41 @@ def test_change_is_not_repeated_when_the_worker_dies(tmp_path: Path, alone: Path
         status, _, err = finish(process)
         assert status == 102
         assert b"whether it took effect is unknown" in err
+
+
+def test_served_tool_fails_as_not_connected_when_the_service_dies(tmp_path: Path) -> None:
+    with running_node(tmp_path) as node:
+        node.go.clear()
+        process = node.start(PYTHON, "crm_attribute -n cluster-name -v other")
+        wait_until(lambda: node.changes)
+        os.killpg(node.service, signal.SIGKILL)
+        status, _, err = finish(process)
+        assert status == 102
+        assert b"whether it took effect is unknown" in err
+
+
+def test_served_tool_waits_for_a_slow_daemon_but_not_for_a_hung_service(tmp_path: Path) -> None:
+    impatient = f"""
+import sys
+from paceline.adapters.clients import command_socket
+command_socket.SILENCE_S_MAX = {ALIVE_EVERY_S + 3}
+from paceline.cli.tools import run_tool
+sys.exit(run_tool("crm_attribute", "-n cluster-name -v other".split()))
+"""
+    with running_node(tmp_path) as node:
+        node.go.clear()
+        with subprocess.Popen([sys.executable, "-c", impatient], env=node.environment) as process:
+            wait_until(lambda: node.changes)
+            with pytest.raises(subprocess.TimeoutExpired):
+                process.wait(ALIVE_EVERY_S + 4)
+            os.killpg(node.service, signal.SIGSTOP)
+            assert process.wait(PATIENCE_S) == 102
+
+
+def test_pcs_works_while_the_service_hangs(tmp_path: Path, launchers: Path) -> None:
+    with running_node(tmp_path) as node:
+        os.killpg(node.service, signal.SIGSTOP)
+        assert node.run(launchers, "pcs status")[0] == 0
 
 
 def test_change_finishes_when_the_service_is_stopped(tmp_path: Path, alone: Path) -> None:

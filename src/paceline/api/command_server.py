@@ -7,7 +7,8 @@ folder and rights, and leaves nothing to the next one. It is single-threaded, so
 A connection: one JSON line `{"words", "program", "cwd", "environment", "is_terminal"}` in; then
 lines `{"out"}`, `{"err"}`, `{"ask", "secret"}` out, where each `ask` is answered by `{"answer"}`;
 last `{"exit"}`, or `{"in_place"}` where a command needs something of its user's own.
-A client may first send `PING` and wait for `PONG`, to learn that the service does not hang.
+A client may first send `PING` and wait for `PONG`, to learn that the service does not hang. While
+a tool runs, lines `{"alive"}` tell the same.
 
 The same process keeps the workers for the packages' launcher (`quick_workers`), and the `parts`.
 """
@@ -28,11 +29,16 @@ import msgspec
 from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_GROUP
-from paceline.adapters.clients.command_socket import PING, PONG
+from paceline.adapters.clients.command_socket import ALIVE_EVERY_S, PING, PONG
 from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.api.asker import find_asker, read_asker, read_credentials
-from paceline.api.client_environment import command_environment, use_time_zone
+from paceline.api.client_environment import (
+    command_environment,
+    has_own_agents,
+    has_own_zone_file,
+    use_time_zone,
+)
 from paceline.api.command_places import CommandPlaces
 from paceline.api.parts import Part
 from paceline.api.quick_workers import QuickWorkers
@@ -96,6 +102,7 @@ class SocketTerminal:
         """Write to `link`; `on_question` is told when an answer is waited for, and when it came."""
         self._link, self._on_question = link, on_question
         self._rest = b""
+        self._sending = threading.Lock()
 
     def out(self, text: str) -> None:
         """Show text on standard output."""
@@ -121,8 +128,9 @@ class SocketTerminal:
 
     def send(self, record: Mapping[str, str | int | bool]) -> None:
         """Send one line. Raises OSError where the client is gone."""
-        self._link.settimeout(SEND_S_MAX)
-        self._link.sendall(msgspec.json.encode(record) + b"\n")
+        with self._sending:
+            self._link.settimeout(SEND_S_MAX)
+            self._link.sendall(msgspec.json.encode(record) + b"\n")
 
     def read_line(self, wait_s_max: float) -> bytes:
         """Return the next line; b"" where none comes."""
@@ -299,9 +307,15 @@ def _run_one(
         return _refuse(
             terminal, f"user '{asker.name}' is neither root nor in the group '{CLUSTER_GROUP}'"
         )
+    has_own_files = has_own_zone_file(asked.environment) or has_own_agents(
+        environment, asked.environment
+    )
+    if has_own_files and asker.uid == 0 and not asked.user:
+        terminal.send({"in_place": True})
+        return 0
     use_time_zone(environment, asked.environment)
     if asked.program in TOOLS and len(asked.words) <= WORDS_MAX:
-        _end_with(link, unless=lambda: False)
+        _end_with(link, unless=lambda: False, meanwhile=lambda: terminal.send({"alive": True}))
         last = run_served_tool(
             asked.program,
             asked.words,
@@ -370,17 +384,25 @@ def _refuse(terminal: SocketTerminal, why: str) -> int:
     return 1
 
 
-def _end_with(link: socket.socket, *, unless: Callable[[], bool]) -> None:
+def _end_with(
+    link: socket.socket,
+    *,
+    unless: Callable[[], bool],
+    meanwhile: Callable[[], None] = lambda: None,
+) -> None:
     """End this process when the client goes away (Ctrl-C there ends the command here).
 
-    It ends by SIGTERM, which a command defers while it has a temporary change to undo.
+    It ends by SIGTERM, which a command defers while it has a temporary change to undo. Until
+    then, `meanwhile` is called every few seconds.
     """
     command_thread = threading.get_ident()
 
     def watch() -> None:
         poller = select.poll()
         poller.register(link, select.POLLRDHUP | select.POLLHUP)
-        poller.poll()
+        with contextlib.suppress(OSError):
+            while not poller.poll(ALIVE_EVERY_S * 1000):
+                meanwhile()
         if not unless():
             signal.pthread_kill(command_thread, signal.SIGTERM)
 

@@ -31,7 +31,7 @@ from dataclasses import dataclass
 from paceline.adapters.clients.daemon import ANSWER_SLACK_MS, DaemonClient
 from paceline.adapters.process import tool_calls
 from paceline.api.asker import read_credentials
-from paceline.api.client_environment import command_environment, use_time_zone
+from paceline.api.client_environment import command_environment, has_own_zone_file, use_time_zone
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.quick_timers import turns_fencing_off
 from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
@@ -205,7 +205,9 @@ def _is_quick(call: _Call) -> bool:
     locale = variable("LC_ALL") or variable("LC_CTYPE") or variable("LANG", "")
     if call.program not in QUICK_PROGRAMS or any(map(variable, OTHER_CIB)):
         return False
-    if not UTF8_LOCALE.fullmatch(locale) or not os.path.isabs(variable(tool_calls.VARIABLE) or "/"):
+    if not UTF8_LOCALE.fullmatch(locale) or has_own_zone_file(call.environment):
+        return False
+    if not os.path.isabs(variable(tool_calls.VARIABLE) or "/"):
         return False
     own_words = HELP_WORDS if call.program == "pacemakerd" else OWN_WORDS
     if not own_words.isdisjoint(words) or any(word.startswith("--output-to") for word in words):

@@ -8,7 +8,7 @@ import os
 import sys
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
-from paceline.cli.short_life import open_closed_streams
+from paceline.cli.short_life import open_closed_streams, report_failed_output
 from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 PATIENCE_S = 0.25
@@ -76,8 +76,11 @@ def _follow(link: RawSocket, program: str) -> int | None:
                 break
     except OSError:
         pass  # The worker has declined the call, is gone, or is silent for too long.
-    if not is_committed:
-        return None
+    return report_lost_call(program) if is_committed else None
+
+
+def report_lost_call(program: str) -> int:
+    """Say that the service was lost during the call, and return the exit status for that."""
     problem = (
         "the API service stopped responding before the call finished; whether it took effect is "
         "unknown"
@@ -104,5 +107,6 @@ def _show(stream: int, content: bytes | bytearray) -> None:
     try:
         while rest:
             rest = rest[os.write(stream, rest) :]
-    except OSError:
+    except OSError as error:
+        report_failed_output(error)
         os._exit(1)

@@ -51,9 +51,26 @@ def escape_unprintable() -> None:
 
 
 def write_output(text: str) -> None:
-    """Write to standard output at once. On a terminal even exact values are escaped."""
-    sys.stdout.write(safe_output(text) if sys.stdout.isatty() else text)
-    sys.stdout.flush()
+    """Write to standard output at once. On a terminal even exact values are escaped.
+
+    Raises BrokenPipeError whatever the reason of a failure, so that callers end in one way.
+    """
+    try:
+        sys.stdout.write(safe_output(text) if sys.stdout.isatty() else text)
+        sys.stdout.flush()
+    except OSError as error:
+        report_failed_output(error)
+        raise BrokenPipeError from error
+
+
+def report_failed_output(error: OSError) -> None:
+    """Say why output is lost, unless its reader has gone, as in `cibadmin -Q | head`."""
+    if isinstance(error, BrokenPipeError):
+        return
+    try:
+        os.write(2, f"Error: cannot write the output: {error.strerror}\n".encode())
+    except OSError:  # Standard error is on the same full disk.
+        return
 
 
 def leave(status: int) -> "NoReturn":

@@ -16,7 +16,7 @@ from paceline.cli.short_life import (
 )
 from paceline.cli.tool_ports import cib_path, named_user, tool_ports
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
-from paceline.commands.tools.exit_statuses import EXIT_NOT_PERMITTED, EXIT_UNIMPLEMENTED
+from paceline.commands.tools.exit_statuses import EXIT_NOT_PERMITTED, EXIT_UNIMPLEMENTED, EXIT_USAGE
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import HELP_WORDS, TOOLS, is_served, load_tool, tells_waits
 from paceline.model.rights import Right
@@ -29,6 +29,9 @@ def main() -> NoReturn:
     open_closed_streams()
     escape_unprintable()
     name, words = os.path.basename(sys.argv[0]), sys.argv[1:]
+    if name not in TOOLS:
+        sys.stderr.write(f"{name}: this tool works only under its own name; use a wrapper script\n")
+        leave(EXIT_USAGE)
     path = os.environ.get(tool_calls.VARIABLE)
     try:
         status = _run_in_operation(name, words, path) if path else run_tool(name, words)

@@ -14,6 +14,8 @@ CHUNK_BYTES = 1 << 16
 LAST_LOOK_S = 0.1
 UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""
+ALIVE_EVERY_S, SILENCE_S_MAX = 5, 70
+"""While it runs a tool, the service says that it is alive. Silence then means that it hangs."""
 SHUT_WR = 1
 PING, PONG = b'{"ping":true}\n', b'{"pong":true}\n'
 
@@ -75,6 +77,8 @@ def run_command(
                     link.close()  # The service could only complain that no answer came.
                     raise
                 _send(link, {"answer": typed})
+            elif "alive" in answer:
+                link.settimeout(SILENCE_S_MAX)
             elif "exit" in answer:
                 return int(answer["exit"])
             elif "in_place" in answer:

@@ -1,8 +1,8 @@
 """Where each low-level tool stands and runs, and what right it needs.
 
 A light tool asks the daemon itself and loads no library. The others (they read XML, or let the
-scheduler judge) are run by the node service, which has everything loaded; where none serves, or
-where a tool turns out to need a file of the user's, they run in place.
+scheduler judge) are run by the API service, which has their libraries loaded; where none serves,
+or where a tool turns out to need a file of the user's, they run in place.
 """
 
 from collections.abc import Mapping, Sequence
