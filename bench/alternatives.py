@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import msgspec
 import peer
 from msgspec.structs import asdict
+from numbers_given import positive
 from origin import RESULTS, Origin, made_by, origin_now
 from origin import UNPACKED as UNPACKED  # for the contenders
 from results import spread
@@ -57,7 +58,7 @@ class Comparison:
         names = [each.name for each in self.contenders]
         parser = argparse.ArgumentParser(prog=f"./dev bench {self.name}")
         parser.add_argument("only", nargs="*", metavar="CONTENDER", help=", ".join(names))
-        parser.add_argument("--pairs", type=int, default=PAIRS_DEFAULT, help="runs of each")
+        parser.add_argument("--pairs", type=positive, default=PAIRS_DEFAULT, help="runs of each")
         parser.add_argument("--no-record", action="store_true", help="only print the figures")
         given = parser.parse_args(words)
         if unknown := [name for name in given.only if name not in names]:

@@ -26,6 +26,7 @@ from typing import NamedTuple
 import best_of
 import msgspec
 from best_of import Cell, least, once
+from numbers_given import positive
 from origin import Origin, made_by, origin_now
 
 from paceline.api.quick_workers import LAST_IDLE_S_MAX
@@ -153,7 +154,7 @@ NOT_RUN = Times(0.0, 0.0, 0.0, 0.0)
 def main(words: list[str]) -> int:
     """Obey the command line; return the exit status."""
     parser = argparse.ArgumentParser(prog="./dev bench cli", description=__doc__.split("\n")[0])
-    parser.add_argument("--runs", type=int, default=RUNS_DEFAULT)
+    parser.add_argument("--runs", type=positive, default=RUNS_DEFAULT)
     parser.add_argument("--without-live", action="store_true")
     parser.add_argument("--without-files", action="store_true")
     parser.add_argument("--no-record", action="store_true")

@@ -90,10 +90,10 @@ PARTS = (
     _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",
-        30,
+        35,
         trial="10",
         # Pacemaker needs another 20 minutes for 1000 resources.
-        commands=("scale 200", "scale 1000 1000x3 1000x5 200x16 --without-peer"),
+        commands=("scale 10 200", "scale 1000 1000x3 1000x5 200x16 --without-peer"),
     ),
     _part("web", 6, "--pairs 5", "--pairs 1", packages="--pacemaker --browser"),
     _part("machines", 8, "--rounds 1", "--rounds 1", packages="--machines"),
@@ -135,7 +135,7 @@ def main(words: list[str]) -> int:
         parser.error(f"there is no part {', '.join(unknown)}; --list shows them")
     chosen = _named(given.only) if given.only else PARTS
     chosen = [part for part in chosen if part not in _named(given.skip)]
-    parts = _plan(chosen, is_resuming=not (given.again or given.trial))
+    parts = _plan(chosen, is_resuming=not (given.again or given.trial), is_trial=given.trial)
     if given.list or not parts:
         return 0
     peer.install(" ".join(part.packages for part in parts))
@@ -154,7 +154,7 @@ def _named(names: Sequence[str]) -> list[Part]:
     ]
 
 
-def _plan(chosen: Sequence[Part], *, is_resuming: bool) -> list[Part]:
+def _plan(chosen: Sequence[Part], *, is_resuming: bool, is_trial: bool) -> list[Part]:
     """Print the parts with their state, and return those to run."""
     parts = []
     for part in chosen:
@@ -163,7 +163,7 @@ def _plan(chosen: Sequence[Part], *, is_resuming: bool) -> list[Part]:
         elif is_resuming and is_done(part):
             state = "skipped: already measured on this code"
         else:
-            state = "; ".join(part.commands)
+            state = part.trial if is_trial else "; ".join(part.commands)
             parts.append(part)
         print(f"{part.name:18} {part.minutes:4} min  {state}")
     print(f"About {_minutes(parts)} minutes with the full settings.", flush=True)

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, origin_now
 
 from paceline.model.corosync_conf import parse_corosync_conf, render_corosync_conf
@@ -51,7 +52,7 @@ def main(words: list[str]) -> int:
     from paceline.lab.cluster import set_password
 
     parser = argparse.ArgumentParser(prog="./dev bench false_alarms", description=__doc__)
-    parser.add_argument("--minutes", type=int, default=120)
+    parser.add_argument("--minutes", type=positive, default=120)
     parser.add_argument("--burners", type=int, default=2 * (os.cpu_count() or 1), help="busy loops")
     parser.add_argument("--disk", type=int, default=64, metavar="MIB", help="synced each second")
     parser.add_argument("--loss", type=float, default=1.0, metavar="PERCENT", help="each way")

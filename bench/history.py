@@ -11,6 +11,7 @@ import os
 import time
 
 import msgspec
+from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 
 from paceline.lab import Lab
@@ -83,7 +84,7 @@ def measure(count: int) -> list[str]:
 def main(words: list[str]) -> int:
     """Measure, print and record."""
     parser = argparse.ArgumentParser(prog="./dev bench history", description=__doc__)
-    parser.add_argument("counts", nargs="*", type=int, default=[4, 100], metavar="COUNT")
+    parser.add_argument("counts", nargs="*", type=positive, default=[4, 100], metavar="COUNT")
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     rows = [measure(count) for count in given.counts]

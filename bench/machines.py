@@ -9,6 +9,7 @@ from pathlib import Path
 
 import msgspec
 import peer
+from numbers_given import positive
 from origin import Origin, origin_now
 
 HERE = Path(__file__).resolve().parent
@@ -28,7 +29,7 @@ def main(words: list[str]) -> int:
     from paceline.lab.demo.on_machines import rehearse
 
     parser = argparse.ArgumentParser(prog="./dev bench machines", description=__doc__)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=positive, default=3)
     rounds = parser.parse_args(words).rounds
     peer.install("--machines")
     maker = [sys.executable, HERE.parent / "tools/make_package.py"]

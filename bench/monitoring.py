@@ -10,6 +10,7 @@ import argparse
 import os
 
 import msgspec
+from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 from usage import NodeUsage
 
@@ -57,7 +58,7 @@ def processor_ms(usage: NodeUsage) -> float:
 def main(words: list[str]) -> int:
     """Measure, print and record."""
     parser = argparse.ArgumentParser(prog="./dev bench monitoring", description=__doc__)
-    parser.add_argument("--seconds", type=int, default=10)
+    parser.add_argument("--seconds", type=positive, default=10)
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     if given.seconds < 1:

@@ -16,6 +16,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, origin_now
 
 from paceline.model.identifiers import RequestId
@@ -67,7 +68,7 @@ class Recorded(Replica):
 def main(words: list[str]) -> int:
     """Obey the command line."""
     parser = argparse.ArgumentParser(prog="./dev bench remote_nodes", description=__doc__)
-    parser.add_argument("counts", nargs="*", type=int, default=[100, 1000], metavar="COUNT")
+    parser.add_argument("counts", nargs="*", type=positive, default=[100, 1000], metavar="COUNT")
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     rows = [measure(count, origin_now("bench", "remote_nodes", *words)) for count in given.counts]

@@ -19,6 +19,7 @@ from pathlib import Path
 
 import msgspec
 from msgspec.structs import asdict
+from numbers_given import positive
 from origin import Origin, origin_now
 from scale import SOURCE, internal, wait_idle, write_times
 
@@ -71,9 +72,9 @@ class Found(Origin, frozen=True, kw_only=True):
 def main(words: list[str]) -> int:
     """Measure, and write the results down."""
     parser = argparse.ArgumentParser(prog="./dev bench ring", description=__doc__.split("\n")[0])
-    parser.add_argument("--nodes", type=int, default=NODES_DEFAULT)
+    parser.add_argument("--nodes", type=positive, default=NODES_DEFAULT)
     parser.add_argument("--seconds", type=float, default=SECONDS_DEFAULT)
-    parser.add_argument("--clients", type=int, default=CLIENTS_DEFAULT)
+    parser.add_argument("--clients", type=positive, default=CLIENTS_DEFAULT)
     given = parser.parse_args(words)
     found = measure(given.nodes, given.seconds, given.clients)
     found = msgspec.structs.replace(found, **asdict(origin_now("bench", "ring", *words)))

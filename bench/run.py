@@ -40,6 +40,7 @@ from pathlib import Path
 import everything
 import peer
 from msgspec.structs import asdict
+from numbers_given import positive
 from origin import code_now, origin_now
 from results import SIDES, Measured, table, write
 from scenarios import SCENARIOS, Row, Scenario, find_scenario
@@ -81,17 +82,20 @@ def main(words: list[str]) -> int:
     code_now()
     if words[:1] == ["all"]:
         return everything.main(words[1:])
-    if words == ["report"]:
+    if words[:1] == ["report"]:
+        about = "Generate bench/RESULTS.md from bench/results, and measure nothing."
+        argparse.ArgumentParser(prog="./dev bench report", description=about).parse_args(words[1:])
         rewrite_report()
         return 0
     if words and words[0] in PROGRAMS:
         status: int = import_module(words[0]).main(words[1:])
         rewrite_report()
         return status
-    parser = argparse.ArgumentParser(prog="./dev bench", description=__doc__.split("\n")[0])
+    parser = argparse.ArgumentParser(prog="./dev bench", description=listing())
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("what", nargs="?", default="")
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO")
-    parser.add_argument("--pairs", type=int, default=PAIRS_DEFAULT)
+    parser.add_argument("--pairs", type=positive, default=PAIRS_DEFAULT, help="runs of each side")
     peer.add_arguments(parser)
     parser.add_argument(
         "--output", type=Path, default=HERE, help="folder of results and RESULTS.md"
@@ -100,8 +104,6 @@ def main(words: list[str]) -> int:
     if not given.what:
         print(listing())
         return 0
-    if given.pairs < 1:
-        parser.error("--pairs must be at least 1")
     wanted = [*given.scenarios] if given.what == "failover" else [given.what, *given.scenarios]
     unknown = [name for name in wanted if find_scenario(name) is None]
     if unknown:

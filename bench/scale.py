@@ -39,6 +39,7 @@ SOURCE = HERE.parent / "src"
 RESULTS = HERE / "results" / "scale.json"
 HEADING = "## Many resources"
 TURN = re.compile(r"(\d+) ms \((\d+) of processor\) until ([\d.]+) s")
+CELL = re.compile(r"[1-9]\d*(x[1-9]\d*)?")
 CELLS_DEFAULT = ("200", "1000")
 AGENT = OCF_AGENTS / "pacemaker" / "Dummy"
 LIMIT_SECONDS = 1800.0
@@ -122,6 +123,8 @@ def main(words: list[str]) -> int:
     parser.add_argument("cells", nargs="*", metavar="COUNT[xNODES]", default=list(CELLS_DEFAULT))
     peer.add_arguments(parser)
     given = parser.parse_args(words)
+    if wrong := [text for text in given.cells if not CELL.fullmatch(text)]:
+        parser.error(f"'{wrong[0]}' is not a number of resources, as in 200 or 200x3")
     if not given.without_peer:
         peer.install()
     if not AGENT.exists():

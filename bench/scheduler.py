@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, made_by, origin_now
 from scheduler_clusters import CLUSTERS, NOW_MS, QUICK, STATES, Cluster, make_states
 
@@ -75,7 +76,7 @@ def main(words: list[str]) -> int:
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("clusters", nargs="*", metavar="CLUSTER")
     parser.add_argument("--quick", action="store_true", help="small clusters")
-    parser.add_argument("--runs", type=int, default=1, help="how often each is run")
+    parser.add_argument("--runs", type=positive, default=1, help="how often each is run")
     parser.add_argument("--limit", type=float, default=120, help="CPU seconds of one process")
     parser.add_argument("--profile", action="store_true", help="show where ours spends its time")
     parser.add_argument("--no-record", action="store_true", help="write no results")

@@ -12,6 +12,7 @@ import tempfile
 from pathlib import Path
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, origin_now
 from scheduler_clusters import Cluster, make_states
 
@@ -35,8 +36,8 @@ def main(words: list[str]) -> int:
     """Obey the command line."""
     parser = argparse.ArgumentParser(prog="./dev bench simulation", description=__doc__)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
-    parser.add_argument("counts", nargs="*", type=int, default=list(COUNTS), metavar="COUNT")
-    parser.add_argument("--runs", type=int, default=3, help="the least of so many counts")
+    parser.add_argument("counts", nargs="*", type=positive, default=list(COUNTS), metavar="COUNT")
+    parser.add_argument("--runs", type=positive, default=3, help="the least of so many counts")
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     if min(given.runs, *given.counts) < 1:

@@ -22,6 +22,7 @@ from pathlib import Path
 import msgspec
 from best_of import once
 from msgspec.structs import asdict
+from numbers_given import positive
 from origin import Origin, origin_now
 
 HERE = Path(__file__).resolve().parent
@@ -49,8 +50,10 @@ def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="./dev bench small_files", description=__doc__)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("source", nargs="?", type=Path, default=KIT, metavar="FOLDER | ARCHIVE")
-    parser.add_argument("--every", type=int, default=1, metavar="N", help="each Nth file only")
-    parser.add_argument("--runs", type=int, default=1, metavar="N", help="how often each is run")
+    parser.add_argument("--every", type=positive, default=1, metavar="N", help="each Nth file only")
+    parser.add_argument(
+        "--runs", type=positive, default=1, metavar="N", help="how often each is run"
+    )
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     if not given.source.exists():

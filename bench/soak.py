@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, origin_now
 from scale import dummies
 from usage import API, DAEMON, HISTORY, HTTPS, SCHEDULER, WATCH, NodeUsage, Process
@@ -160,7 +161,7 @@ class Soaked(msgspec.Struct, frozen=True, kw_only=True):
 def main(words: list[str]) -> int:
     """Run, print and record."""
     parser = argparse.ArgumentParser(prog="./dev bench soak", description=__doc__.split("\n")[0])
-    parser.add_argument("--minutes", type=int, default=120, help="how long to run (120)")
+    parser.add_argument("--minutes", type=positive, default=120, help="how long to run (120)")
     parser.add_argument("--browsers", type=int, default=2, help="how many stay open (2)")
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from numbers_given import positive
 from origin import Origin, origin_now
 
 from paceline.lab import Lab
@@ -72,7 +73,7 @@ class Measured(msgspec.Struct, frozen=True, kw_only=True):
 def main(words: list[str]) -> int:
     """Measure, print and record."""
     parser = argparse.ArgumentParser(prog="./dev bench web", description=__doc__)
-    parser.add_argument("--pairs", type=int, default=5, help="runs of each measurement")
+    parser.add_argument("--pairs", type=positive, default=5, help="runs of each measurement")
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     with Lab(f"web-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
