@@ -8,12 +8,12 @@ import os
 import sys
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
-from paceline.cli.short_life import open_closed_streams, report_failed_output
+from paceline.cli.short_life import open_closed_streams, report_failed_output, report_lost_call
 from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 PATIENCE_S = 0.25
 """Until a worker takes the call. Each call loses this much to a service that hangs."""
-EXIT_NOT_CONNECTED, EXIT_INTERRUPTED = 102, 130
+EXIT_INTERRUPTED = 130
 NUMBER_BYTES = 4
 
 
@@ -77,16 +77,6 @@ def _follow(link: RawSocket, program: str) -> int | None:
     except OSError:
         pass  # The worker has declined the call, is gone, or is silent for too long.
     return report_lost_call(program) if is_committed else None
-
-
-def report_lost_call(program: str) -> int:
-    """Say that the service was lost during the call, and return the exit status for that."""
-    problem = (
-        "the API service stopped responding before the call finished; whether it took effect is "
-        "unknown"
-    )
-    _show(2, f"{program}: {problem}\n".encode())
-    return EXIT_NOT_CONNECTED
 
 
 def _receive_number(link: RawSocket) -> int:

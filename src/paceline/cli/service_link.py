@@ -12,8 +12,7 @@ from paceline.adapters.clients.command_socket import (
     run_command,
 )
 from paceline.adapters.clients.raw_socket import RawSocket
-from paceline.cli.launcher import report_lost_call
-from paceline.cli.short_life import working_folder, write_output
+from paceline.cli.short_life import report_lost_call, working_folder, write_output
 
 COLUMNS_DEFAULT = 80
 SENT_ENVIRONMENT = frozenset({"COLUMNS", "LANG", "LC_ALL", "OCF_ROOT", "PATH", "TZ"})

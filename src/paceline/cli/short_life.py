@@ -15,6 +15,7 @@ TYPE_CHECKING = False  # as in `typing`, which the thin client does without
 if TYPE_CHECKING:
     from typing import NoReturn
 
+EXIT_NOT_CONNECTED = 102
 GARBAGE_THRESHOLD = 100_000
 """Objects more than were freed, before garbage is looked for: few commands ever have so many."""
 
@@ -65,11 +66,23 @@ def write_output(text: str) -> None:
 
 def report_failed_output(error: OSError) -> None:
     """Say why output is lost, unless its reader has gone, as in `cibadmin -Q | head`."""
-    if isinstance(error, BrokenPipeError):
-        return
+    if not isinstance(error, BrokenPipeError):
+        _report(f"Error: cannot write the output: {error.strerror}")
+
+
+def report_lost_call(program: str) -> int:
+    """Say that the API service was lost during a tool's call; return the exit status for that."""
+    _report(
+        f"{program}: the API service stopped responding before the call finished; whether it took "
+        "effect is unknown"
+    )
+    return EXIT_NOT_CONNECTED
+
+
+def _report(line: str) -> None:
     try:
-        os.write(2, f"Error: cannot write the output: {error.strerror}\n".encode())
-    except OSError:  # Standard error is on the same full disk.
+        os.write(2, f"{line}\n".encode())
+    except OSError:  # There is no other place to say it.
         return
 
 
