@@ -37,16 +37,16 @@ def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocke
     return link
 
 
-def is_responding(link: RawSocket) -> bool:
-    """Say whether a process of the service waits for the command. Nothing is carried out yet.
+def ping(link: RawSocket) -> bytes:
+    """Return `PONG` if a process of the service waits for the command, and b"" if none answers.
 
-    An older service refuses the question, and so counts as not responding.
+    An older service refuses the question, and closes the connection.
     """
     try:
         link.sendall(PING)
-        return link.recv(len(PONG)) == PONG
+        return link.recv(len(PONG))
     except OSError:
-        return False
+        return b""
 
 
 def run_command(
