@@ -62,10 +62,11 @@ def database_moves(judge: Judge) -> None:
 def database_stays(judge: Judge) -> None:
     """The return of a node costs no second outage."""
     first = _outlives_node(judge, DATABASE)
-    starts = judge.count("database", "started")
+    # Not "started": the agent logs that only after the service can be seen to run.
+    starts = judge.count("database", "starting")
     _let_return(judge, first)
     _look(judge, DATABASE)
-    if judge.count("database", "started") > starts:
+    if judge.count("database", "starting") > starts:
         raise judge.missed("database was stopped and started again: a second outage.", "database")
 
 
