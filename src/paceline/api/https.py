@@ -16,7 +16,11 @@ from paceline.adapters.auth.pam_login import FAILURES_WINDOW_S
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.live_cib import LiveCib
 from paceline.adapters.node_paths import node_paths
-from paceline.adapters.process.free_memory import return_large_blocks
+from paceline.adapters.process.free_memory import (
+    return_free_pages,
+    return_large_blocks,
+    share_one_heap,
+)
 from paceline.adapters.programs.quorumtool import QuorumTool
 from paceline.api.monitoring.wiring import make_monitoring_site
 from paceline.api.node_calls import NodeCalls
@@ -54,6 +58,7 @@ def serve_https(
         LOG.error("the API service cannot start: %s", error)
         return False
     return_large_blocks()
+    share_one_heap()
     node = make_node(environment)
     server, page = _make_server(node, tls, environment), make_page(node, environment)
     server.serve_site(page)
@@ -75,6 +80,7 @@ def serve_https(
         while not ended.is_set() and (left_s := seconds_left()) > 0:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(ended.wait(), left_s)
+            return_free_pages()
         loop.remove_reader(lifeline)
         await server.stop()
 

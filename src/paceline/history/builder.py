@@ -131,7 +131,7 @@ class HistoryBuilder:
             moment=numbers.moment,
             time_ms=glance.time_ms,
             configuration=self._configuration[0],
-            outline=glance.outline,
+            outline=glance.outline and self._picture.share_fencing(glance.outline),
             rows=self._tables.changed_rows(),
             records=glance.records,
         )

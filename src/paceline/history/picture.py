@@ -57,6 +57,17 @@ class Picture:
             if not rows:
                 del self._rows[node][resource]
 
+    def share_fencing(self, outline: Outline) -> Outline:
+        """Return an equal outline that reuses the current one's fencing records.
+
+        Each outline has the whole fencing history, and many outlines wait for one write.
+        """
+        fencing = self.outline.status.fencing
+        if outline.status.fencing != fencing:
+            known = {record: record for record in fencing}
+            fencing = tuple(known.get(record, record) for record in outline.status.fencing)
+        return replace(outline, status=replace(outline.status, fencing=fencing))
+
     def resources_on(self, node: NodeName) -> Iterable[str]:
         """Return the resources of which a node has results."""
         return self._rows.get(node, {})

@@ -7,7 +7,7 @@ which it was written, and goes when the stretch of that moment does.
 import contextlib
 import sqlite3
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TypeVar
 
@@ -16,6 +16,8 @@ import msgspec
 DATABASE = "past-1.sqlite"
 """The number is the format: a release that writes another one leaves this file alone."""
 BUSY_SECONDS = 10.0
+ZLIB_LEVEL = 3
+MSGPACK_ARRAY_32 = b"\xdd"
 TABLES = {
     "memory": "name TEXT PRIMARY KEY, record BLOB",
     "events": "number INTEGER PRIMARY KEY, moment INTEGER, record BLOB",
@@ -64,7 +66,15 @@ def is_damage(problem: Exception) -> bool:
 
 def pack(value: object) -> bytes:
     """Return a value as it is stored."""
-    return zlib.compress(msgspec.msgpack.encode(value), 3)
+    return zlib.compress(msgspec.msgpack.encode(value), ZLIB_LEVEL)
+
+
+def pack_list(items: Sequence[object]) -> bytes:
+    """Return a list as it is stored, with only one item at a time uncompressed in memory."""
+    packer = zlib.compressobj(ZLIB_LEVEL)
+    parts = [packer.compress(MSGPACK_ARRAY_32 + len(items).to_bytes(4, "big"))]
+    parts += (packer.compress(msgspec.msgpack.encode(item)) for item in items)
+    return b"".join((*parts, packer.flush()))
 
 
 def find_value(packed: bytes, kind: type[T]) -> T | None:

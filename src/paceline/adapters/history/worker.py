@@ -19,6 +19,7 @@ from paceline.adapters.history.marks import create_quiet_mark
 from paceline.adapters.history.messages import Limits, NoticeTime, Rest, Resume, Store
 from paceline.adapters.history.writer import HistoryFileWriter
 from paceline.adapters.process.frames import read_frames, write_frame
+from paceline.adapters.process.free_memory import return_free_pages, return_large_blocks
 from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.history.builder import HistoryBuilder
 from paceline.replica.member.history_feed import Sight
@@ -31,6 +32,7 @@ RELEASE = f"{InstalledFiles().identity}\n".encode()
 def main(folder: str, age_ms_max: str, bytes_max: str) -> None:
     """Keep what comes."""
     os.umask(0o077)
+    return_large_blocks()
     limits = Limits(age_ms_max=int(age_ms_max), bytes_max=int(bytes_max))
     messages: Iterator[Message] = map(msgspec.msgpack.Decoder(Message).decode, read_frames(0))
     state: State | None = None
@@ -41,6 +43,7 @@ def main(folder: str, age_ms_max: str, bytes_max: str) -> None:
         writer, builder = state = state or _begin(Path(folder), limits)
         if isinstance(message, Store):
             _answer(writer.write(builder).encode(errors="replace"))
+            return_free_pages()
         elif isinstance(message, Rest):
             create_quiet_mark(Path(folder))
             _answer(RELEASE + zlib.compress(pickle.dumps(state), 1))

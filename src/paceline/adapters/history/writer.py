@@ -18,6 +18,7 @@ from paceline.adapters.history.database import (
     find_value,
     is_damage,
     pack,
+    pack_list,
 )
 from paceline.adapters.history.marks import DAMAGE_MARK, read_quiet_mark_ms, remove_quiet_mark
 from paceline.adapters.history.messages import Limits
@@ -135,7 +136,7 @@ class HistoryFileWriter:
         self._span = first.moment if pages.is_after_gap else self._span
         self._stretch = first.moment if pages.is_whole else self._stretch
         place = (first.moment, self._span, self._stretch, first.time_ms, last.time_ms)
-        changes = pack(pages.changes)
+        changes = pack_list(pages.changes)
         _put(database, "moments", *place, first.configuration, changes)
         for moment, kept in pages.configurations.items():
             _put(database, "configurations", moment, pack(kept))

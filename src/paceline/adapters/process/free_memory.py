@@ -1,10 +1,13 @@
-"""What is free goes back to the system at once."""
+"""Make the C library return free memory to the system. Source: mallopt(3), malloc_trim(3).
+
+With a C library that lacks these calls, nothing happens.
+"""
 
 import contextlib
 import ctypes
 
 _M_MMAP_THRESHOLD = -3
-"""Source: mallopt(3)."""
+_M_ARENA_MAX = -8
 LARGE_BYTES = 128 * 1024
 
 
@@ -13,5 +16,17 @@ def return_large_blocks() -> None:
 
     By itself it learns to keep them: the buffers of 256 connections with TLS are 64 MiB.
     """
-    with contextlib.suppress(AttributeError):  # C libraries that have no such choice
+    with contextlib.suppress(AttributeError):
         ctypes.CDLL(None).mallopt(_M_MMAP_THRESHOLD, LARGE_BYTES)
+
+
+def share_one_heap() -> None:
+    """Let all threads use one heap; by default each keeps the most that it ever needed."""
+    with contextlib.suppress(AttributeError):
+        ctypes.CDLL(None).mallopt(_M_ARENA_MAX, 1)
+
+
+def return_free_pages() -> None:
+    """Give back the free pages that lie between blocks in use."""
+    with contextlib.suppress(AttributeError):
+        ctypes.CDLL(None).malloc_trim(0)
