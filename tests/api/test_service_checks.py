@@ -168,3 +168,17 @@ def test_result_of_a_lost_node_does_not_count(cluster: ExampleCluster) -> None:
 def test_check_that_was_broken_by_hand_is_reported(cluster: ExampleCluster) -> None:
     cluster.run("paceline resource meta website paceline-check=ftp://192.0.2.10")
     assert list(concerns(cluster)) == ["check-invalid"]
+
+
+def test_metrics_of_outages_end_with_their_resource(cluster):
+    def outage_metrics():
+        lines = cluster.run("paceline monitoring metrics").splitlines()
+        return {line.partition("{")[0] for line in lines if "last_outage_seconds{" in line}
+
+    publish(cluster, "node2", "connection refused")
+    cluster.run("paceline resource move website")
+    publish(cluster, "node2")
+    both = {"paceline_last_outage_seconds", "paceline_check_last_outage_seconds"}
+    assert outage_metrics() == both
+    cluster.run("paceline resource delete website")
+    assert outage_metrics() == set()

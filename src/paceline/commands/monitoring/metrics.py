@@ -21,15 +21,22 @@ from paceline.display.metrics.checks import check_families
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
 from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
-from paceline.display.metrics.own import daemon_families, fail_over_families, fencing_family
+from paceline.display.metrics.own import (
+    daemon_families,
+    fail_over_families,
+    fencing_family,
+    outage_family,
+)
 from paceline.display.metrics.problems import problem_families
+from paceline.display.status.view import primitives
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.sbd_devices import devices_in, parse
-from paceline.model.status import ClusterStatus, last_real_fencings
-from paceline.ports.cib_store import CibSnapshot
+from paceline.model.status import last_real_fencings
 from paceline.ports.node_calls import FileName
 from paceline.problems.finder import find_problems
+from paceline.problems.known import Known
 
 EPISODES_MAX = 200
 """So far back the last fail-over is looked for."""
@@ -84,34 +91,37 @@ def _collectors(
     engine, drbd = ports.open_engine_tools(), ports.open_drbd()
 
     @cache
-    def read() -> CibSnapshot:
+    def known() -> Known:
         if not internals:
             raise UnreachableError("the daemon on this node is not responding")
-        return ports.cib.read()
+        return gather(ports, ports.cib.read())
 
-    yield "pacemaker", lambda: _of_cluster(ports, read(), internals)
+    yield "pacemaker", lambda: _of_cluster(known(), internals)
     yield "corosync", lambda: corosync_families(engine.quorum_text(), engine.links_text())
-    yield "history", lambda: _of_history(ports, read().status if internals else None)
+    yield "history", lambda: _of_history(ports, known() if internals else None)
     if settings := ports.open_node().files.read(FileName.SBD_CONFIG):
         yield "sbd", lambda: _of_sbd(ports, settings.decode(errors="replace"))
     if drbd.is_loaded():
         yield "drbd", lambda: drbd_families(drbd.status(), drbd.split_brains())
 
 
-def _of_cluster(ports: Ports, read: CibSnapshot, internals: dict[str, str]) -> Iterator[Family]:
-    known = gather(ports, read)
+def _of_cluster(known: Known, internals: dict[str, str]) -> Iterator[Family]:
     yield from pacemaker_families(known.view, known.snapshot.configuration)
     yield from check_families(known.snapshot, known.episodes)
     yield from problem_families(find_problems(known))
     yield from daemon_families(internals)
 
 
-def _of_history(ports: Ports, status: ClusterStatus | None) -> Iterator[Family]:
+def _of_history(ports: Ports, known: Known | None) -> Iterator[Family]:
     past, nodes = ports.open_history(), tuple[str, ...]()
     with suppress(InvalidRequestError):  # this host is in no cluster
         nodes = cluster_names(ports)
-    yield from fail_over_families(past.episodes(limit=EPISODES_MAX))
-    fenced_ms = last_real_fencings(status.fencing if status else (), past.last_fenced())
+    episodes = past.episodes(limit=EPISODES_MAX)
+    yield from fail_over_families(episodes)
+    resources = {base_name(each.id) for each in primitives(known.view.resources)} if known else None
+    yield outage_family(episodes, resources)
+    fencings = known.snapshot.status.fencing if known else ()
+    fenced_ms = last_real_fencings(fencings, past.last_fenced())
     yield fencing_family(fenced_ms, nodes, ports.now_ms())
 
 

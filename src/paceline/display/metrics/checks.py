@@ -11,10 +11,9 @@ from paceline.model.snapshot import Snapshot
 
 def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[Family]:
     """Yield each check's state and last outage. `episodes` come newest last."""
+    checks = [each.check for each in read_checked(cluster.configuration)]
     verdicts = [
-        verdict
-        for each in read_checked(cluster.configuration)
-        if (verdict := verdict_of(results_of(cluster.status, each.check)))
+        verdict for check in checks if (verdict := verdict_of(results_of(cluster.status, check)))
     ]
     yield gauge(
         "paceline_check_up",
@@ -26,7 +25,9 @@ def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[F
         "Time since when the end-to-end check has passed, or failed.",
         (({"resource": each.resource}, each.since_ms / 1000) for each in verdicts),
     )
-    last = {one.resource: one for each in episodes for one in each.client_outages}
+    checked = {check.resource for check in checks}
+    outages = (one for each in episodes for one in each.client_outages)
+    last = {one.resource: one for one in outages if one.resource in checked}
     yield gauge(
         "paceline_check_last_outage_seconds",
         "Duration of the last outage that the end-to-end check saw.",

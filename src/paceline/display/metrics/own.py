@@ -1,11 +1,12 @@
 """What only Paceline knows: of its daemon's loop and disk, of fail-overs and fencings."""
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 
 from paceline.display.metrics.families import Family, counter, gauge, histogram
 from paceline.model.histogram import read_histogram
 from paceline.model.history import FAULT_KINDS, Episode
+from paceline.model.identifiers import base_name
 
 HISTOGRAMS = (
     (
@@ -74,6 +75,10 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
         for step, took_ms in each.phases
     )
     yield gauge(f"{name}_step_seconds", "Duration of each step of the last failover.", steps)
+
+
+def outage_family(episodes: Sequence[Episode], resources: Container[str] | None) -> Family:
+    """Return the last outage of each configured resource; of all, if `resources` is unknown."""
     outages = (
         (
             {"resource": one.resource, "role": "promoted" if one.is_promotion else "started"},
@@ -81,9 +86,9 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
         )
         for each in reversed(episodes)
         for one in reversed(each.outages)
-        if one.ended_ms
+        if one.ended_ms and (resources is None or base_name(one.resource) in resources)
     )
-    yield gauge(
+    return gauge(
         "paceline_last_outage_seconds", "Duration of the last outage of each resource.", outages
     )
 
