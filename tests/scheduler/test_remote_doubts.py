@@ -1,5 +1,6 @@
 """Remote and guest nodes of a running cluster, which knows how far they can be reached."""
 
+import pytest
 from checked import schedule
 from msgspec.structs import replace
 
@@ -10,6 +11,7 @@ from paceline.model.status import Reach
 DUMMY = 'class="ocf" provider="heartbeat" type="Dummy"'
 CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'
 REMOTE = f'<primitive id="far" {CONNECTION}/>'
+APP = f'<primitive id="app" {DUMMY}/>'
 NO_PARAMETERS = "f2317cad3d54cec5d7d7aa7d0bf35cf8"
 RESULTS = {
     "sent": ("migrate_to", 0, 0),
@@ -19,14 +21,16 @@ RESULTS = {
 }
 
 
-def guest(**meta: str) -> str:
+def meta_of(owner: str = "", **meta: str) -> str:
     pairs = "".join(
         f'<nvpair id="{name}" name="{name.replace("_", "-")}" value="{value}"/>'
-        for name, value in {"remote_node": "far", **meta}.items()
+        for name, value in meta.items()
     )
-    return (
-        f'<primitive id="vm" {DUMMY}><meta_attributes id="m">{pairs}</meta_attributes></primitive>'
-    )
+    return f'<meta_attributes id="m{owner}">{pairs}</meta_attributes>'
+
+
+def guest(**meta: str) -> str:
+    return f'<primitive id="vm" {DUMMY}>{meta_of(remote_node="far", **meta)}</primitive>'
 
 
 def history(**resources: str) -> str:
@@ -43,19 +47,20 @@ def history(**resources: str) -> str:
 
 def plan_of(
     node: str,
-    reach: Reach,
+    reach: Reach | None,
     *,
     near: str,
     far: str = "",
     wish: str = "",
     fencing: str = "true",
+    app: str = APP,
     is_silent: bool = False,
 ) -> Plan:
     """Return the plan; `app` likes the member."""
     document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config>
         <cluster_property_set id="c"><nvpair id="f" name="stonith-enabled" value="{fencing}"/>
         </cluster_property_set></crm_config>
-        <nodes><node id="1" uname="near"/></nodes><resources>{node}<primitive id="app" {DUMMY}/>
+        <nodes><node id="1" uname="near"/></nodes><resources>{node}{app}
         <primitive id="power" class="stonith" type="fence_ipmilan"/></resources><constraints>
         <rsc_location id="near" rsc="app" node="near" score="5"/>
         <rsc_location id="wish" rsc="app" node="far" {wish or 'score="0"'}/>
@@ -68,10 +73,12 @@ def plan_of(
         replace(n, reach=reach) if n.name == "far" else replace(n, in_maintenance=is_silent)
         for n in status.nodes
     )
+    if reach is None:  # A running cluster that has no status for the node yet.
+        nodes = tuple(replace(n, boot_id="b") for n in nodes if n.name != "far")
     return schedule(replace(snapshot, status=replace(status, nodes=nodes)))
 
 
-def waits(node: str, reach: Reach, **given: str) -> dict[str, set[str]]:
+def waits(node: str, reach: Reach | None, **given: str) -> dict[str, set[str]]:
     """Return each action of the plan with all that comes before it."""
     plan = plan_of(node, reach, **given)
     words = {a.id: f"{a.task} {a.resource or a.node}" for a in plan.actions if not a.interval_ms}
@@ -147,3 +154,48 @@ def test_a_guest_does_not_count_as_fenced_while_its_machine_cannot_be_stopped() 
     assert "guest-fenced" in [action.task for action in plan.actions]
     plan = plan_of(guest(), Reach.UNSEEN, near=near, far=far, is_silent=True)
     assert "guest-fenced" not in [action.task for action in plan.actions]
+
+
+UNSEEN = pytest.mark.parametrize("unseen", [Reach.UNSEEN, None])
+
+
+@UNSEEN
+def test_nothing_starts_that_may_run_in_an_unmanaged_guest_that_was_never_asked(unseen):
+    node, near = guest(is_managed="false"), history(vm="runs", far="stopped", app="stopped")
+    assert "start app" not in waits(node, unseen, near=near)
+    assert "start app" in waits(node, unseen, near=near, wish='score="-INFINITY"')
+    assert "start app" in waits(node, Reach.DOWN, near=near)
+    stopped = history(vm="stopped", far="stopped", app="stopped")
+    assert "start app" in waits(node, unseen, near=stopped)
+
+
+@UNSEEN
+def test_a_start_waits_until_it_is_known_whether_an_unseen_guest_runs(unseen):
+    for node in (guest(is_managed="false"), guest(target_role="Stopped")):
+        assert "monitor vm" in waits(node, unseen, near=history(app="stopped"))["start app"]
+
+
+@UNSEEN
+def test_a_start_waits_for_the_first_connection_where_nobody_probes(unseen):
+    allowed, banned = (f'score="{n}" resource-discovery="never"' for n in ("1", "-INFINITY"))
+    for node, vm in ((REMOTE, {}), (guest(), {"vm": "runs"})):
+        near = history(far="stopped", app="stopped", **vm)
+        assert "start far" in waits(node, unseen, near=near, wish=allowed)["start app"]
+        assert "start far" not in waits(node, unseen, near=near, wish=banned)["start app"]
+
+
+@UNSEEN
+def test_without_fencing_nothing_starts_that_may_run_behind_an_unmanaged_connection(unseen):
+    node = REMOTE.replace("/>", f">{meta_of(is_managed='false')}</primitive>")
+    given = {"near": history(far="stopped", app="stopped"), "fencing": "false"}
+    assert "start app" not in waits(node, unseen, **given)
+    assert "start app" in waits(node, unseen, **given, wish='score="-INFINITY"')
+    assert "start app" in waits(node, Reach.DOWN, **given)
+
+
+@pytest.mark.parametrize(("clone_max", "does_start"), [("1", False), ("2", True)])
+def test_an_instance_that_may_run_in_a_lost_guest_counts_towards_clone_max(clone_max, does_start):
+    app = f'<clone id="all">{meta_of("c", clone_max=clone_max)}{APP}</clone>'
+    near = history(vm="runs", far="failed", app="stopped")
+    plan = waits(guest(is_managed="false"), Reach.LOST, near=near, app=app, fencing="false")
+    assert any(word.startswith("start app") for word in plan) == does_start

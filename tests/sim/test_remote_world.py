@@ -60,3 +60,21 @@ def test_a_silent_guest_is_fenced_by_the_stop_of_its_machine() -> None:
 def test_every_promise_holds_with_remote_and_guest_nodes(seed: int) -> None:
     result = run_seed(seed, RunOptions(remotes=1, guests=2))
     assert not result.violations, [str(violation) for violation in result.violations]
+
+
+def test_all_members_can_leave_while_a_connection_moves() -> None:
+    options = RunOptions(nodes=3, remotes=1, guests=0, fencing=True, has_clients=False, shapes=())
+
+    def story(*faults: Fault) -> list[tuple[int, str]]:
+        result = run_seed(1, options, faults=faults)
+        assert not result.violations, [str(violation) for violation in result.violations]
+        begun_us = next(at_us for at_us, _, text in result.lines if "FAULT" in text)
+        lines = [((at_us - begun_us) // 1000, text) for at_us, _, text in result.lines]
+        return [(at_ms, text) for at_ms, text in lines if 0 <= at_ms < 30_000]
+
+    holder_leaves = Fault(60_000, "shutdown", (1,), 40_000)
+    moves_ms = next(at_ms for at_ms, text in story(holder_leaves) if "held -> idle" in text)
+    others_leave = Fault(60_000 + moves_ms - 20, "shutdown", (2, 3), 40_000)
+    texts = [text for _, text in story(holder_leaves, others_leave)]
+    assert texts.count("daemon leaves: 0 left the cluster") == 3
+    assert not [text for text in texts if "POWER OFF" in text]

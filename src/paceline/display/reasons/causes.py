@@ -101,6 +101,8 @@ _WHY_NOT = {
     "node-unclean": "the node is unclean",
     "node-pending": "the node has not finished joining",
     "node-unheard": "it may be active on a node whose daemon has not reported yet",
+    "remote-unseen": "it may be active on a remote or guest node that cannot be asked until the"
+    " resource of its connection or machine is managed again",
     "recorded-elsewhere": "it is still recorded as active or promoted on another node",
     "blocked": "it is blocked by a failure",
     "no partner on its node": "the clone that it is ordered after has no instance on that node"

@@ -5,4 +5,5 @@ Begin with `place`, which takes the resources in order, and `choose_node`, which
     tickets, shutdown_lock               restrict the nodes first
     clones, promotion, bundle_placement  place instances and replicas
     colocation, utilization, node_order  decide which node is better
+    interrupted_moves                    connect to a remote node once more, to empty it
 """

@@ -6,6 +6,7 @@ placed; only clones try tentatively (`clones`).
 """
 
 from paceline.scheduler.placement.choose_node import place_primitive
+from paceline.scheduler.placement.interrupted_moves import is_between_members, reopen
 from paceline.scheduler.work import Kind, Node, Resource, Role, Work
 
 
@@ -13,9 +14,16 @@ def place_all(work: Work) -> None:
     """Place every resource; connections to remote nodes first."""
     for rsc in work.resources:
         if rsc.is_remote_connection and rsc.parent is None:
-            place(work, rsc)
+            _place_connection(work, rsc)
     for rsc in work.resources:
         place(work, rsc)
+
+
+def _place_connection(work: Work, connection: Resource) -> None:
+    # Placement overwrites the scores of a resource that is to stop.
+    scores = dict(connection.scores) if is_between_members(work, connection) else None
+    if place(work, connection) is None and scores is not None:
+        reopen(work, connection, scores)
 
 
 def place(

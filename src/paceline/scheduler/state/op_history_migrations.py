@@ -101,16 +101,21 @@ class Migrations:
     def is_cut_off(self, arrival: HistoryEntry, target: Node) -> bool:
         """Say whether only this unfinished arrival shows that the resource may run on the target.
 
-        That is so if the source no longer reports the departure, or if the target has left the
-        cluster: a clean leave stops nothing by itself.
+        That is so if the source no longer reports the departure or has stopped the resource since,
+        or if the target has left the cluster: a clean leave stops nothing by itself.
         """
         if not (target.is_remote or target.is_online or target.is_unclean):
             return True
         source = self._work.node_by_name.get(arrival.migrate_source)
         if source is None or not (source.is_remote or source.is_online or source.is_unclean):
             return True
+        if source.reach is Reach.LOST and not self._work.options.fencing_enabled:
+            return True  # Like a lost member, it counts as empty.
         rows = self._index[source.name].get(arrival.resource, ())
-        return all(each.task != "migrate_to" for each in rows)
+        departures = [each.call_id for each in rows if each.task == "migrate_to"]
+        return not departures or any(
+            each.task == "stop" and each.call_id > max(departures) for each in rows
+        )
 
     def take_failure(self, found: Found, rsc: Resource, node: Node, entry: HistoryEntry) -> None:
         """A migration failed: unless newer history says otherwise it may run on both sides."""

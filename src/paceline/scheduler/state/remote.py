@@ -7,7 +7,7 @@ and neither it nor its container failed.
 from enum import Enum, auto
 
 from paceline.model.scores import MINUS_INFINITY
-from paceline.model.status import Reach
+from paceline.model.status import OperationOutcome, Reach
 from paceline.scheduler.state.discovery import is_known_empty
 from paceline.scheduler.state.failures import reconnect_interval_ms
 from paceline.scheduler.state.nodes import counts_as_unclean_unseen, read_wishes, wants_shutdown
@@ -89,6 +89,42 @@ def is_line_broken(node: Node) -> bool:
 def is_in_use(node: Node) -> bool:
     """Say whether a running cluster had hold of the node, and has not seen it empty since."""
     return node.reach in (Reach.HELD, Reach.IDLE, Reach.LOST)
+
+
+def is_never_reached(work: Work, node: Node) -> bool:
+    """Say whether a running cluster has not been connected to a remote or guest node yet."""
+    if node.status is not None:
+        return node.reach is Reach.UNSEEN
+    # It has no status before the first attempt. In a file, the DC has no boot id.
+    dc = work.dc
+    return node.is_remote and dc is not None and dc.status is not None and bool(dc.status.boot_id)
+
+
+def serves_resources(connection: Resource) -> bool:
+    """Say whether it is the healthy connection of a remote node on which resources run."""
+    node = connection.remote_node
+    return (
+        node is not None
+        and node.reach in (Reach.HELD, Reach.IDLE)
+        and not node.is_guest
+        and connection.is_managed
+        and not (connection.failed or connection.is_removed)
+        and any(rsc.is_managed for rsc in node.running)
+    )
+
+
+def is_closing(connection: Resource) -> bool:
+    """Say whether its member has begun to release the node, which cannot be called off."""
+    node = connection.remote_node
+    return (
+        node is not None
+        and node.reach is Reach.HELD
+        and any(
+            row.outcome is OperationOutcome.PENDING and row.task in ("stop", "migrate_to")
+            for host in connection.running_on
+            for row in connection.history.get(host.name, ())
+        )
+    )
 
 
 def is_guest_to_dial(node: Node) -> bool:

@@ -6,6 +6,7 @@ become required (`spread`), and that is the restart.
 
 from paceline.scheduler.actions import INVERSE, cluster_action, get_action, tie
 from paceline.scheduler.state.op_history_names import nodes_of_other_agent
+from paceline.scheduler.state.remote import is_closing, serves_resources
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
 
 
@@ -227,8 +228,17 @@ def _keeps_history(node: Node) -> bool:
 
 
 def order_shutdown(work: Work, node: Node) -> None:
-    """A node that leaves is shut down after everything on it was stopped."""
+    """A node that leaves is shut down after everything on it was stopped.
+
+    It also waits for connections that move: without its vote they might never be opened again.
+    """
+    connections = [rsc for rsc in work.resources if serves_resources(rsc)]
+    if any(each.assigned is node or is_closing(each) for each in connections):
+        return  # A change of the remote node's holder brings a new plan.
     action = cluster_action(work, "do_shutdown", node)
+    for connection in connections:
+        for start in connection.actions_of("start"):
+            tie(start, action, Tie.ORDER)
     for rsc in work.primitives():
         for each in rsc.actions:
             if each.node is node and each.task in ("stop", "delete"):

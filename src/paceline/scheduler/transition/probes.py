@@ -8,6 +8,7 @@ from paceline.model.booleans import parse_flag
 from paceline.model.status import Reach
 from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.state.discovery import is_unknown
+from paceline.scheduler.state.remote import is_never_reached
 from paceline.scheduler.transition.ordering import first_actions
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
@@ -22,8 +23,9 @@ def make_probes(work: Work) -> None:
     nodes = [node for node in work.nodes if can_probe(node)]
     for rsc in work.resources:
         _probe(work, rsc, nodes)
-    for node in nodes:
-        if node.is_guest and node.bundle is None:
+    for node in work.nodes:
+        may_run = can_probe(node) or is_never_reached(work, node)
+        if node.is_guest and node.bundle is None and may_run:
             _order_after_host(work, node)
 
 
