@@ -10,6 +10,7 @@ from paceline import __version__
 from paceline.adapters.host.installation import (
     DIVERTED_SUFFIX,
     MANIFEST,
+    PROGRAM_FOLDER,
     SELINUX_MODULE,
     UNIT_FOLDER,
 )
@@ -24,10 +25,10 @@ if [ -d /run/systemd/system ] && systemctl -q is-active paceline-remote.service;
     exit 1
 fi"""
 
-# No package owns these files, so they would keep its folders from being removed.
-REMOVE_COMPILED = """\
-[ ! -d /opt/paceline/libraries ] ||
-    find /opt/paceline/libraries -name __pycache__ -prune -exec rm -r {} +"""
+# No package owns these files, so they would keep its folders from being removed. A running program
+# can write new ones at the same moment. Failing for that would leave the package half installed.
+REMOVE_CACHES = "-name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true"
+REMOVE_COMPILED = f"find /opt/paceline/libraries {REMOVE_CACHES}"
 
 COMPILE = """\
 for python in python3 python3.14 python3.13 python3.12 python3.11; do
@@ -42,10 +43,7 @@ LAB_FOLDERS = ("/opt/paceline/libraries/paceline/lab", "/opt/paceline/libraries/
 """The contents of the package paceline-lab."""
 COMPILE_LAB = f"""\
 /opt/paceline/bin/python -m compileall -q -f -j 0 {" ".join(LAB_FOLDERS)} || true"""
-REMOVE_COMPILED_LAB = f"""\
-for folder in {" ".join(LAB_FOLDERS)}; do
-    [ ! -d $folder ] || find $folder -name __pycache__ -prune -exec rm -r {{}} +
-done"""
+REMOVE_COMPILED_LAB = f"find {' '.join(LAB_FOLDERS)} {REMOVE_CACHES}"
 
 # rpm runs %post while the files of both releases are there, so it compiles those of both.
 REMOVE_STALE_COMPILED = """\
@@ -59,7 +57,21 @@ if ! /opt/paceline/bin/paceline install; then
     echo "Paceline is unpacked in /opt/paceline, and not set up. When the reason above is gone:" >&2
     echo "  /opt/paceline/bin/paceline install" >&2
 fi
-[ ! -d /run/systemd/system ] || systemctl try-restart paceline-api.service"""
+if [ -d /run/systemd/system ]; then
+    systemctl try-restart paceline-api.service
+    # It may have restarted, and given up, while the files of two releases were there.
+    if systemctl -q is-failed paceline-api && systemctl -q is-enabled paceline-api; then
+        systemctl reset-failed paceline-api.service
+        systemctl start paceline-api.service || true
+    fi
+fi"""
+
+# The API service restarts when its files were replaced, but not while this link is missing. Older
+# packages do not start a failed service, so it must wait until they have made the link again.
+API_LINK, API_PROGRAM = f"{PROGRAM_FOLDER}/paceline-api", "/opt/paceline/bin/paceline-api"
+HOLD_API = f'[ "$(readlink /{API_LINK})" != {API_PROGRAM} ] || rm /{API_LINK}'
+RELEASE_API = f"""\
+[ -e /{API_LINK} ] || ! grep -qsF '"{API_LINK}"' /{MANIFEST} || ln -sf {API_PROGRAM} /{API_LINK}"""
 
 BEFORE_REMOVAL = f"""\
 {REFUSE_IF_RUNNING}
@@ -142,24 +154,33 @@ rm -rf /opt/paceline/libraries /opt/paceline/bin/python
 
 def deb_scripts(version: str) -> dict[str, str]:
     """Return the maintainer scripts of the .deb with this version, by name."""
+    is_downgrade = f'[ "$1" = upgrade ] && dpkg --compare-versions "$2" lt {version}'
     texts = {
         "preinst": f'[ "$1" = upgrade ] || exit 0\n{REFUSE_IF_RUNNING}\n{REMOVE_COMPILED}',
         "postinst": f"""\
 case $1 in
     configure) ;;
     # The files of this package are back, and may have lost their compiled modules.
-    abort-upgrade) [ ! -e /opt/paceline/bin/python ] ||
-        /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true; exit 0 ;;
+    abort-upgrade)
+        [ ! -e /opt/paceline/bin/python ] ||
+            /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true
+        {RELEASE_API}
+        exit 0 ;;
     *) exit 0 ;;
 esac
 {COMPILE}
 {SET_UP}""",
-        "prerm": f'[ "$1" = remove ] || exit 0\n{BEFORE_REMOVAL}',
+        "prerm": f"""\
+if [ "$1" = remove ]; then
+{BEFORE_REMOVAL}
+elif {is_downgrade}; then
+{HOLD_API}
+fi""",
         "postrm": f"""\
 {UNDO}
 if [ "$1" = remove ]; then
 {AFTER_REMOVAL}
-elif [ "$1" = upgrade ] && dpkg --compare-versions "$2" lt {version}; then
+elif {is_downgrade}; then
 # The first release does not look for a running remote node. If this fails, dpkg rolls back.
 {REFUSE_IF_RUNNING}
 {REMOVE_COMPILED}

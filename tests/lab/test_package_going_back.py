@@ -32,6 +32,17 @@ dpkg-divert --list
 """
 """All that an installation changes outside the files that its package owns."""
 STANDS_STILL = "[Service]\nType=simple\nWatchdogSec=0\nExecStart=\nExecStart=/bin/sleep infinity"
+WRITE_COMPILED = """
+import contextlib, itertools, os
+for number in itertools.count():
+    for package in ("paceline", "paceline/lab"):
+        cache = f"/opt/paceline/libraries/{package}/__pycache__"
+        with contextlib.suppress(OSError):
+            os.mkdir(cache)
+        with contextlib.suppress(OSError):
+            open(f"{cache}/{number % 2000}.pyc", "w").close()
+"""
+"""What Python does when it imports a module that is not compiled, without a pause."""
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +75,7 @@ def node(machine: SystemdNode) -> Iterator[SystemdNode]:
 
 def done(node: SystemdNode, line: str) -> str:
     result = node.run(line)
-    assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
+    assert result.returncode == 0, f"{line}: {result.stderr!r}\n{result.stdout}"
     assert "not set up" not in result.stderr, result.stderr
     return result.stdout
 
@@ -127,12 +138,43 @@ def test_going_back_gives_the_node_that_the_old_package_made(
 def test_api_service_outlasts_a_slow_downgrade(node: SystemdNode, package: Path) -> None:
     done(node, dpkg("--install", package))
     done(node, "systemctl reset-failed; systemctl enable --now paceline-api")
+    # dpkg runs this script while the files of both releases are there.
+    done(node, f"sed -i '1a sleep {3 * SETTLE_S}' /var/lib/dpkg/info/paceline.postrm")
     done(node, dpkg("--unpack", old_package(SECOND)))
-    done(node, f"sleep {3 * SETTLE_S}")
+    done(node, f"sleep {2 * SETTLE_S}")
     done(node, dpkg("--configure", "paceline"))
+    state = node.run("systemctl is-active paceline-api").stdout
+    log = node.run("journalctl --unit paceline-api --lines 30").stdout
+    done(node, dpkg("--purge", "paceline"))
+    assert state == "active\n", log
+
+
+def test_upgrade_starts_an_api_service_that_gave_up(node: SystemdNode, package: Path) -> None:
+    done(node, dpkg("--install", package))
+    done(node, "systemctl reset-failed; systemctl enable --now paceline-api")
+    done(node, "rm /usr/local/sbin/paceline-api; systemctl kill --signal KILL paceline-api")
+    gave_up = "journalctl --unit paceline-api --lines 5 | grep -q 'repeated too quickly'"
+    done(node, f"until {gave_up} && systemctl is-failed paceline-api; do sleep 0.2; done")
+    done(node, dpkg("--install", package))
     state = node.run("systemctl is-active paceline-api").stdout
     done(node, dpkg("--purge", "paceline"))
     assert state == "active\n"
+
+
+def test_programs_that_write_compiled_modules_do_not_fail_dpkg(
+    node: SystemdNode, package: Path
+) -> None:
+    done(node, dpkg("--install", package, lab_package(package)))
+    done(node, f"systemd-run --unit writer python3 -c '{WRITE_COMPILED}'")
+    try:
+        done(node, dpkg("--remove", "paceline-lab"))
+        done(node, dpkg("--unpack", package))
+        done(node, dpkg("--unpack", old_package(SECOND)))
+        done(node, "systemctl is-active writer")
+    finally:
+        done(node, "systemctl stop writer")
+    done(node, dpkg("--configure", "paceline"))
+    done(node, dpkg("--purge", "paceline"))
 
 
 def test_going_back_on_a_running_node_is_refused_and_changes_nothing(

@@ -20,7 +20,7 @@ def upgrade(commit: str, *options: str, capsys: pytest.CaptureFixture[str]) -> s
     status = main(["upgrade", "--from", commit, *options, "--name", f"up-{os.getpid()}"])
     output = capsys.readouterr().out
     print(output)
-    assert status == 0, " / ".join(output.splitlines()[-4:])
+    assert status == 0, [line for line in output.splitlines() if line.startswith("Failed")]
     return output
 
 
