@@ -39,6 +39,8 @@ def test_report_holds_the_configuration_and_the_log(tmp_path: Path) -> None:
         assert "Traceback" not in said
         assert "ERROR" not in said
         run("tar -C /tmp -xf /tmp/seen.tar.*")
-        assert "primitive till Dummy" in run("cat /tmp/seen/worker1/cib.txt")
+        # Not cib.txt: crmsh writes it only if its parallel job for cib.xml happens to be first.
+        shown = run("CIB_file=/tmp/seen/worker1/cib.xml crm configure show")
+        assert "primitive till Dummy" in shown
         assert "cluster_name: shop" in run("cat /tmp/seen/worker1/corosync.conf")
         assert "start till" in run("cat /tmp/seen/worker1/paceline.log")
