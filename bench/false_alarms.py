@@ -20,7 +20,7 @@ from numbers_given import positive
 from origin import Origin, origin_now
 
 from paceline.model.corosync_conf import parse_corosync_conf, render_corosync_conf
-from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, read_timers, with_step
+from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, as_tuned, read_timers, with_step
 
 if TYPE_CHECKING:
     from paceline.lab.lab import Member
@@ -93,11 +93,12 @@ def _set_up(pair: "tuple[Member, ...]", step: Step | None) -> str:
     first.shell(f"pcs host auth {names} -u hacluster -p {PASSWORD}").check()
     first.shell(f"pcs cluster setup of-{first.name} {names}").check()
     conf = parse_corosync_conf(first.read_text(CONF).replace("sched_rr: no", "sched_rr: yes"))
-    conf = conf if step is None else with_step(conf, step)
+    # Without the mark of `tune`, disabling fencing would restore Corosync's default timers.
+    conf = conf if step is None else as_tuned(with_step(conf, step))
     for node in pair:
         node.write_text(CONF, render_corosync_conf(conf))
     first.shell("pcs cluster start --all --wait && pcs property set stonith-enabled=false").check()
-    timers = read_timers(conf)
+    timers = read_timers(parse_corosync_conf(first.read_text(CONF)))
     return f"{timers.token_ms} + {timers.consensus_ms}"
 
 
