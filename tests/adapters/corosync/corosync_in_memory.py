@@ -3,6 +3,7 @@
 It has what `connection.Connection` has, and tells what Corosync tells, one thing a dispatch.
 """
 
+import asyncio
 import os
 import threading
 from collections import deque
@@ -32,6 +33,7 @@ def node_list(*names: str) -> NodeList:
         votes=tuple((node_id, 1) for node_id in ids),
         device_votes=0,
         is_two_node=len(names) == 2,
+        token_ms=1234,
     )
 
 
@@ -47,6 +49,10 @@ class CorosyncInMemory:
         self.is_away = False
         self.is_busy = False
         """It answers "try again" to whoever sends."""
+        self.answering = threading.Event()
+        """Requests block while this is cleared."""
+        self.answering.set()
+        self.answered: list[str] = []
         self.votes: Votes | None = VOTES
         self.joined: list[MemoryConnection] = []
         self.attempts = self.rings = 0
@@ -93,7 +99,7 @@ class CorosyncInMemory:
 
 
 class MemoryConnection:
-    """One member's connection; it is its own `cpg`, `votequorum` and `cmap`.
+    """One member's connection; it is its own `cpg`, `votequorum`, `cmap` and `veto`.
 
     `waiting` is what comes with the next dispatches, unless it `is_held` back.
     """
@@ -102,7 +108,7 @@ class MemoryConnection:
         self, corosync: CorosyncInMemory, node_id: NodeId, callbacks: ConnectionCallbacks
     ) -> None:
         """Belong to the member of this node."""
-        self.cpg = self.votequorum = self.cmap = self
+        self.cpg = self.votequorum = self.cmap = self.veto = self
         self.node_id, self.address = node_id, MemberAddress(node_id=node_id, pid=10)
         self.callbacks, self.node_list = callbacks, corosync.nodes
         self.is_broken = self.is_closed = self.is_held = False
@@ -144,18 +150,33 @@ class MemoryConnection:
             each.tell(partial(each.callbacks.cpg.deliver, self.address, frame))
         return True
 
+    def is_paused(self) -> bool:
+        return self._corosync.is_busy
+
     def find_votes(self, _node_id: NodeId) -> Votes | None:
+        self._wait_for_answer("votes")
         return self._corosync.votes
 
-    def find(self, key: str) -> int:
-        assert key == "runtime.config.totem.token"
-        return 1234
+    def set_text(self, key: str, _value: str) -> None:
+        self._wait_for_answer(key)
+
+    def refuse(self) -> None:
+        self._wait_for_answer("veto")
 
     def read_nodes(self) -> NodeList:
+        self._wait_for_answer("nodes")
         return self._corosync.nodes
 
     def is_reloading(self) -> bool:
+        self._wait_for_answer("reloading")
         return self._corosync.is_reloading
+
+    def _wait_for_answer(self, request: str) -> None:
+        assert asyncio._get_running_loop() is None, "a request blocks the loop"
+        assert self._corosync.answering.wait(60)
+        if self.is_broken:
+            raise CorosyncError(request, Result.LIBRARY)
+        self._corosync.answered.append(request)
 
     def leave(self) -> None:
         if self in self._corosync.joined:

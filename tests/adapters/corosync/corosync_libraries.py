@@ -1,6 +1,7 @@
 """Corosync's C libraries as Python functions: they fill in what their callers point to."""
 
 import ctypes
+import os
 from collections import deque
 from collections.abc import Callable
 from typing import Any
@@ -8,6 +9,8 @@ from typing import Any
 from paceline.adapters.corosync.library import Result
 
 TRY_AGAIN, NO_SECTIONS = 6, 27
+DESCRIPTOR = os.eventfd(0)
+"""Always writable and never readable, like the socket of an idle Corosync."""
 
 
 class CorosyncLibraries:
@@ -30,7 +33,7 @@ class CorosyncLibraries:
     def __call__(self, _soname: str) -> "CorosyncLibraries":
         return self
 
-    def declare(self, name: str, *_argtypes: Any) -> Callable[..., int]:
+    def declare(self, name: str, *_argtypes: Any, returns: Any = None) -> Callable[..., int]:
         """Return the function."""
         action = getattr(self, f"_{name.partition('_')[2]}", lambda *_given: None)
 
@@ -46,7 +49,7 @@ class CorosyncLibraries:
         self.finalized += 1
 
     def _fd_get(self, _handle: object, number: Any) -> None:
-        number._obj.value = 7
+        number._obj.value = DESCRIPTOR
 
     def _local_get(self, _handle: object, number: Any) -> None:
         number._obj.value = 3
@@ -88,11 +91,6 @@ class CorosyncLibraries:
 
     def _cfg_initialize(self, _handle: object, callbacks: Any) -> None:
         self.model = callbacks and callbacks._obj
-
-    def _cfg_node_status_get(self, _handle: object, _node: int, _version: int, status: Any) -> None:
-        status._obj.reachable = 1
-        link = status._obj.links[1]
-        link.enabled, link.mtu, link.source, link.destination = 1, 1397, b"here", b"there"
 
     def _cfg_dispatch(self, handle: object, how: int) -> int | None:
         return self._dispatch(handle, how)

@@ -148,6 +148,8 @@ class Node:
     def close(self) -> None:
         """End everything in the node."""
         os.kill(self.pid, signal.SIGKILL)
+        if self._corosync is not None:  # nsenter suspends itself when its child is suspended.
+            self._corosync.send_signal(signal.SIGCONT)
         self._holder.wait()
         for process in (self._corosync, self.program):
             if process is not None:

@@ -36,6 +36,7 @@ def test_nodes_quorum_and_ring_are_told_at_the_start(pair: Nodes) -> None:
         assert "is_two_node=True" in quorum
 
 
+@pytest.mark.smoke
 def test_both_see_one_order_when_both_send(pair: Nodes) -> None:
     count = 3000
     starts = [len(node.entries()) for node in pair.nodes]
@@ -54,6 +55,7 @@ def test_both_see_one_order_when_both_send(pair: Nodes) -> None:
         assert own == [f"{number}:x{i}" for i in range(count)]
 
 
+@pytest.mark.smoke
 def test_corosync_runs_on_when_a_person_asks_it_to_stop(pair: Nodes) -> None:
     first, second = pair.nodes
     asked = subprocess.run(first.enter("corosync-cfgtool", "-H"), capture_output=True, check=False)
@@ -145,6 +147,7 @@ def test_engine_comes_back_when_corosync_was_killed(pair: Nodes) -> None:
     pair.wait(lambda: "2:back again" in first.entries())
 
 
+@pytest.mark.smoke
 def test_changed_node_list_is_told_after_a_reload(pair: Nodes) -> None:
     for node in pair.nodes:
         path = node.folder / "etc" / "corosync.conf"

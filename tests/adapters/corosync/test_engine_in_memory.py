@@ -227,10 +227,11 @@ def test_quorum_is_told_with_the_votes_that_count(play: Play) -> None:
         await until(lambda: len(member.told(QuorumChanged)) == 1)
         corosync.votes = None
         first.tell(lambda: first.callbacks.quorum(False, RING))
-        await until(lambda: len(member.told(QuorumChanged)) == 2)
+        await until(lambda: len(member.told(QuorumChanged)) == 3)
         known = {"ring_id": RING, "votes": ((1, 1), (2, 1)), "is_two_node": True}
         assert member.told(QuorumChanged) == [
             QuorumChanged(is_quorate=True, quorum_votes=2, device_votes=3, **known),  # type: ignore[arg-type]
+            QuorumChanged(is_quorate=False, quorum_votes=2, device_votes=3, **known),
             QuorumChanged(is_quorate=False, quorum_votes=0, device_votes=0, **known),  # type: ignore[arg-type]
         ]
 
@@ -242,8 +243,10 @@ def test_node_list_is_told_when_it_has_changed_and_was_read_whole(play: Play) ->
         first = corosync.joined[0]
 
         async def change() -> None:
+            reports = len(member.told(QuorumChanged))
             first.tell(lambda: first.callbacks.nodes("nodelist.node.2.name"))
-            await until(lambda: not first.has_waiting())
+            first.tell(lambda: first.callbacks.quorum(True, RING))  # Answers come in order.
+            await until(lambda: len(member.told(QuorumChanged)) > reports)
 
         await change()
         corosync.nodes, corosync.is_reloading = node_list("node1", "node2", "node3"), True
@@ -263,9 +266,81 @@ def test_vote_of_a_removed_node_stops_counting_without_a_report_on_quorum(play: 
         first.tell(lambda: first.callbacks.quorum(True, RING))
         corosync.nodes = node_list("node1")
         first.tell(lambda: first.callbacks.nodes("nodelist.node.1.name"))
-        await until(lambda: len(member.told(NodesConfigured)) == 2)
+        await until(lambda: len(member.told(QuorumChanged)) == 2)
         told = [(each.is_quorate, each.ring_id, each.votes) for each in member.told(QuorumChanged)]
         assert told == [(True, RING, ((1, 1), (2, 1))), (True, RING, ((1, 1),))]
+
+    play(story)
+
+
+def test_entries_are_delivered_while_corosync_answers_no_request(play):
+    async def story(corosync, member):
+        first = corosync.joined[0]
+        corosync.answering.clear()
+        assert member.engine.hurry()
+        first.tell(lambda: first.callbacks.quorum(True, RING))
+        first.tell(lambda: first.callbacks.nodes("nodelist.node.1.name"))
+        first.tell(first.callbacks.shutdown)
+        member.engine.send(b"meanwhile")
+        await until(lambda: member.entries() == [b"meanwhile"])
+        assert member.engine.token_ms() == 1234
+        corosync.answering.set()
+        await until(lambda: "veto" in corosync.answered)
+        assert corosync.answered == ["runtime.force_gather", "votes", "reloading", "nodes", "veto"]
+
+    play(story)
+
+
+def test_lost_quorum_is_reported_at_once_and_no_late_answer_restores_it(play):
+    async def story(corosync, member):
+        corosync.form_ring()
+        await until(lambda: len(member.told(QuorumChanged)) == 1)
+        corosync.answering.clear()
+        corosync.form_ring()
+        corosync.form_ring(is_quorate=False)
+        await until(lambda: len(member.told(QuorumChanged)) == 2)
+        corosync.answering.set()
+        await until(lambda: len(member.told(QuorumChanged)) >= 3)
+        assert [each.is_quorate for each in member.told(QuorumChanged)] == [True, False, False]
+
+    play(story)
+
+
+def test_request_to_a_corosync_that_dies_loses_the_connection_once(play):
+    async def story(corosync, member):
+        first = corosync.joined[0]
+        corosync.answering.clear()
+        corosync.form_ring()
+        corosync.form_ring()
+        await until(lambda: not first.has_waiting())
+        first.is_broken = True
+        corosync.joined.clear()
+        corosync.answering.set()
+        await until(lambda: len(member.told(EngineConnected)) == 2)
+        assert (member.told(QuorumChanged), member.told(EngineLost)) == ([], [EngineLost()])
+
+    play(story)
+
+
+def test_corosync_that_forms_a_membership_is_not_asked_for_another(play):
+    async def story(corosync, member):
+        corosync.is_busy = True
+        assert not member.engine.hurry()
+
+    play(story)
+
+
+def test_closing_returns_although_corosync_does_not_answer(play, monkeypatch):
+    monkeypatch.setattr(engine_module, "LEAVE_SECONDS_MAX", 0.01)
+
+    async def story(corosync, member):
+        first = corosync.joined[0]
+        corosync.answering.clear()
+        member.engine.hurry()
+        member.engine.close()
+        assert not first.is_closed, "a request still uses it"
+        corosync.answering.set()
+        await until(lambda: first.is_closed)
 
     play(story)
 

@@ -6,9 +6,9 @@ import struct
 import threading
 
 import pytest
-from corosync_libraries import TRY_AGAIN, CorosyncLibraries
+from corosync_libraries import DESCRIPTOR, TRY_AGAIN, CorosyncLibraries
 
-from paceline.adapters.corosync import cfg, cmap, cpg, quorum, shutdown, votequorum
+from paceline.adapters.corosync import cmap, cpg, quorum, shutdown, votequorum
 from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.connection import Connection, ConnectionCallbacks
 from paceline.adapters.corosync.cpg import Cpg, CpgCallbacks
@@ -16,7 +16,7 @@ from paceline.adapters.corosync.library import CorosyncError, Library, Result, R
 from paceline.adapters.corosync.quorum import Quorum
 from paceline.adapters.corosync.shutdown import ShutdownVeto
 from paceline.adapters.corosync.votequorum import VoteQuorum
-from paceline.model.errors import UnreachableError
+from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId
 from paceline.replica.events import Departure, MemberAddress, RingId
 
@@ -25,7 +25,7 @@ from paceline.replica.events import Departure, MemberAddress, RingId
 def libraries(monkeypatch: pytest.MonkeyPatch) -> CorosyncLibraries:
     """Return libraries that are made up, in the place of the real ones."""
     libraries = CorosyncLibraries()
-    for module in (cfg, cmap, cpg, quorum, shutdown, votequorum):
+    for module in (cmap, cpg, quorum, shutdown, votequorum):
         monkeypatch.setattr(module, "Library", libraries)
     return libraries
 
@@ -51,7 +51,7 @@ def test_value_is_read_as_its_type_says(libraries: CorosyncLibraries) -> None:
         "b.broken": (6, b"\x01"),
     }
     table = Cmap()
-    assert table.fileno() == 7
+    assert table.fileno() == DESCRIPTOR
     assert [table.find(f"a.{name}") for name in ("number", "large", "text", "none")] == [
         7, 1 << 40, "words", None,
     ]  # fmt: skip
@@ -113,6 +113,20 @@ def test_changed_key_is_told_from_inside_a_dispatch(libraries: CorosyncLibraries
     assert not table.dispatch_one()
 
 
+@pytest.mark.parametrize("prefix", ["", "quorum.", "runtime."])
+def test_keys_that_corosync_resets_cannot_be_tracked(libraries, prefix):
+    with pytest.raises(InvariantError, match="can crash"):
+        Cmap().track(prefix, print, is_prefix=True)
+    assert libraries.calls == []
+
+
+def test_handle_is_released_if_corosync_dies_while_it_is_opened(libraries):
+    libraries.answers["qb_ipcc_connect"] = None
+    with pytest.raises(CorosyncError, match="not running"):
+        Cmap()
+    assert libraries.finalized == 1
+
+
 # The group
 
 
@@ -131,7 +145,7 @@ class Heard:
 def test_message_group_and_ring_are_told_as_they_are(libraries: CorosyncLibraries) -> None:
     heard = Heard()
     group = Cpg(heard.callbacks)
-    assert (group.fileno(), group.local_node_id()) == (7, 3)
+    assert (group.fileno(), group.local_node_id()) == (DESCRIPTOR, 3)
     name = ctypes.pointer(cpg._Name(1, b"g"))
     addresses = cpg._Address * 3
     members = addresses((2, 20, 0), (1, 10, 0))
@@ -217,7 +231,7 @@ def test_quorum_is_told_with_its_ring(libraries: CorosyncLibraries) -> None:
     told: list[object] = []
     connection = Quorum(lambda *about: told.append(about), lambda *about: told.append(about))
     assert libraries.calls == [("track", 3)], "what is now, and what changes"
-    assert connection.fileno() == 7
+    assert connection.fileno() == DESCRIPTOR
     ids = (ctypes.c_uint32 * 2)(2, 1)
     ring, model = RingIdStructure(1, 8), libraries.model
     libraries.waiting.extend((
@@ -243,11 +257,12 @@ def test_connection_that_cannot_track_is_let_go(libraries: CorosyncLibraries) ->
 def test_corosync_is_told_no_when_it_asks_whether_it_may_stop(
     libraries: CorosyncLibraries,
 ) -> None:
-    connection = ShutdownVeto()
+    connection = ShutdownVeto(lambda: libraries.calls.append("asked"))
     assert not connection.dispatch_one()
     libraries.waiting.append(lambda: libraries.model.shutdown(1, 0))
     assert connection.dispatch_one()
-    assert libraries.calls == [("may stop", 0)]
+    connection.refuse()
+    assert libraries.calls == ["asked", ("may stop", 0)]
     libraries.answers["corosync_cfg_dispatch"] = Result.LIBRARY
     with pytest.raises(CorosyncError, match="corosync_cfg_dispatch"):
         connection.dispatch_one()
@@ -291,26 +306,6 @@ def test_unknown_node_has_no_votes_and_a_lost_corosync_is_an_error(
         connection.find_votes(NodeId(1))
 
 
-# Links
-
-
-def test_links_that_are_enabled_are_told_and_an_error_is_no_dead_link(
-    libraries: CorosyncLibraries,
-) -> None:
-    asking, node = cfg.Cfg(), NodeId(2)
-    link = cfg.LinkStatus(
-        number=1, is_connected=False, mtu=1397, source="here", destination="there"
-    )
-    assert asking.find_links(node) == cfg.NodeLinks(node_id=node, is_reachable=True, links=(link,))
-    libraries.answers["corosync_cfg_node_status_get"] = Result.NOT_EXIST
-    assert asking.find_links(node) is None
-    libraries.answers["corosync_cfg_node_status_get"] = Result.LIBRARY
-    with pytest.raises(CorosyncError):
-        asking.find_links(node)
-    asking.close()
-    assert libraries.finalized == 1
-
-
 # All of them as one connection
 
 HANDLES = 5
@@ -318,7 +313,7 @@ HANDLES = 5
 
 def connect(stopping: threading.Event | None = None) -> Connection:
     told = CpgCallbacks(deliver=print, group=print, ring=print)
-    callbacks = ConnectionCallbacks(cpg=told, quorum=print, nodes=print)
+    callbacks = ConnectionCallbacks(cpg=told, quorum=print, nodes=print, shutdown=print)
     return Connection("group", callbacks, stopping or threading.Event())
 
 

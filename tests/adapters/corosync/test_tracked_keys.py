@@ -12,6 +12,7 @@ from paceline.adapters.programs.quorumtool import CANCEL_KEY
 
 pytestmark = [
     pytest.mark.real_corosync,
+    pytest.mark.smoke,
     pytest.mark.skipif(not can_run(), reason="needs root, corosync and bwrap"),
 ]
 # glibc then overwrites freed memory at once, which turns a rare crash into a certain one.

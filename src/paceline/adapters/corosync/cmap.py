@@ -4,20 +4,30 @@ import ctypes
 import struct
 from collections.abc import Callable
 
+from paceline.adapters.corosync.client import CallbackClient
 from paceline.adapters.corosync.library import (
-    Connection,
     CorosyncError,
     Handle,
     Library,
     Result,
     check_result,
 )
+from paceline.model.errors import check
 
 CmapValue = int | float | str | bytes
 KEY_BYTES_MAX = 255
 VALUE_BYTES_MAX = 65536
 KEYS_MAX = 100_000
 """More keys than any cluster has; an iteration that goes on longer is ended with an error."""
+_SELF_RESETTING_KEYS = (
+    "quorum.cancel_wait_for_all",
+    "runtime.force_gather",
+    "resources.watchdog_timeout",
+)
+"""Corosync 3.1.7 can crash if one of these is set while a client tracks it.
+
+It resets the key while it announces the change, and then sends the freed value to that client.
+"""
 _TRACK_ADD_DELETE_MODIFY = 4 | 1 | 2
 _TRACK_PREFIX = 8
 _TYPE_STRING = 11
@@ -41,7 +51,7 @@ _NotifyCallback = ctypes.CFUNCTYPE(
 )  # fmt: skip
 
 
-class Cmap(Connection):
+class Cmap(CallbackClient):
     """One connection to the configuration map, or with `is_statistics` to the map of figures."""
 
     def __init__(self, *, is_statistics: bool = False) -> None:
@@ -51,26 +61,26 @@ class Cmap(Connection):
         size = ctypes.POINTER(ctypes.c_size_t)
         integer = ctypes.POINTER(ctypes.c_int)
         initialize = library.declare("cmap_initialize_map", ctypes.POINTER(Handle), ctypes.c_int)
-        self._get = library.declare(
+        self._get = self._declare_request(
             "cmap_get", Handle, ctypes.c_char_p, ctypes.c_void_p, size, integer
         )
-        self._set = library.declare(
+        self._set = self._declare_request(
             "cmap_set", Handle, ctypes.c_char_p, ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int
         )
-        self._iter_init = library.declare(
+        self._iter_init = self._declare_request(
             "cmap_iter_init", Handle, ctypes.c_char_p, ctypes.POINTER(Handle)
         )
-        self._iter_next = library.declare(
+        self._iter_next = self._declare_request(
             "cmap_iter_next", Handle, Handle, ctypes.c_char_p, size, integer
         )
-        self._iter_finalize = library.declare("cmap_iter_finalize", Handle, Handle)
-        self._track_add = library.declare(
+        self._iter_finalize = self._declare_request("cmap_iter_finalize", Handle, Handle)
+        self._track_add = self._declare_request(
             "cmap_track_add", Handle, ctypes.c_char_p, ctypes.c_int32, _NotifyCallback,
             ctypes.c_void_p, ctypes.POINTER(Handle),
         )  # fmt: skip
         # The library keeps pointers to these for as long as the handle lives.
         self._trackers: list[object] = []
-        check_result(
+        self._finish_opening(
             "cmap_initialize_map", initialize(ctypes.byref(self._handle), int(is_statistics))
         )
 
@@ -146,6 +156,8 @@ class Cmap(Connection):
 
         It is called from inside `dispatch_one` only. Raises CorosyncError.
         """
+        is_safe = not any(each.startswith(key) for each in _SELF_RESETTING_KEYS)
+        check(is_safe, "tracking a key that Corosync resets can crash it")
 
         def notify(_handle: int, _tracker: int, _event: int, name: bytes, *_values: object) -> None:
             self._guard.run(lambda: on_change(name.decode(errors="replace")))

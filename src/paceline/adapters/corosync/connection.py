@@ -6,6 +6,7 @@ import threading
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from paceline.adapters.corosync.client import Client
 from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.cpg import Cpg, CpgCallbacks
 from paceline.adapters.corosync.library import CorosyncError, Result
@@ -34,10 +35,11 @@ class ConnectionCallbacks:
     cpg: CpgCallbacks
     quorum: Callable[[bool, RingId], None]
     nodes: Callable[[str], None]
+    shutdown: Callable[[], None]
 
 
 class Connection:
-    """The open libraries; made in a thread (it waits for Corosync), then used by the loop only."""
+    """The open libraries; the loop dispatches and multicasts, and one thread does all the rest."""
 
     def __init__(
         self, group: str, callbacks: ConnectionCallbacks, stopping: threading.Event
@@ -46,7 +48,7 @@ class Connection:
 
         Raises UnreachableError (CorosyncError); then nothing is left open.
         """
-        self._opened: list[Cpg | Quorum | VoteQuorum | Cmap | ShutdownVeto] = []
+        self._opened: list[Client] = []
         self._group = group
         self._is_joined = False
         try:
@@ -56,7 +58,7 @@ class Connection:
             self._opened.append(self.votequorum)
             self.quorum = Quorum(callbacks.quorum, lambda _ring, _nodes: None)
             self._opened.append(self.quorum)
-            self.veto = ShutdownVeto()
+            self.veto = ShutdownVeto(callbacks.shutdown)
             self._opened.append(self.veto)
             self.cpg = Cpg(callbacks.cpg)
             self._opened.append(self.cpg)

@@ -1,16 +1,18 @@
 """libcpg: the closed process group, model 1 (deliver, change of the group, totem's ring)."""
 
 import ctypes
+import select
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from paceline.adapters.corosync.client import CallbackClient
 from paceline.adapters.corosync.library import (
-    Connection,
     CorosyncError,
     Handle,
     Library,
     Result,
     RingIdStructure,
+    Vector,
     check_result,
 )
 from paceline.model.identifiers import NodeId
@@ -35,10 +37,6 @@ class _Address(ctypes.Structure):
 
 class _Name(ctypes.Structure):
     _fields_ = (("length", ctypes.c_uint32), ("value", ctypes.c_char * NAME_BYTES_MAX))
-
-
-class _Vector(ctypes.Structure):
-    _fields_ = (("base", ctypes.c_char_p), ("length", ctypes.c_size_t))
 
 
 _Addresses = ctypes.POINTER(_Address)
@@ -82,7 +80,7 @@ class CpgCallbacks:
     ring: Callable[[RingId, tuple[NodeId, ...]], None]
 
 
-class Cpg(Connection):
+class Cpg(CallbackClient):
     """One connection and one group. After a CorosyncError with code LIBRARY it is of no use."""
 
     def __init__(self, callbacks: CpgCallbacks) -> None:
@@ -94,12 +92,14 @@ class Cpg(Connection):
             "cpg_model_initialize", ctypes.POINTER(Handle), ctypes.c_int,
             ctypes.POINTER(_ModelV1), ctypes.c_void_p,
         )  # fmt: skip
-        self._join = library.declare("cpg_join", Handle, name)
-        self._leave = library.declare("cpg_leave", Handle, name)
+        self._join = self._declare_request("cpg_join", Handle, name)
+        self._leave = self._declare_request("cpg_leave", Handle, name)
         self._mcast = library.declare(
-            "cpg_mcast_joined", Handle, ctypes.c_int, ctypes.POINTER(_Vector), ctypes.c_uint
+            "cpg_mcast_joined", Handle, ctypes.c_int, ctypes.POINTER(Vector), ctypes.c_uint
         )
-        self._local_get = library.declare("cpg_local_get", Handle, ctypes.POINTER(ctypes.c_uint))
+        self._local_get = self._declare_request(
+            "cpg_local_get", Handle, ctypes.POINTER(ctypes.c_uint)
+        )
         self._callbacks = callbacks
         # The library keeps pointers to these for as long as the handle lives.
         self._deliver_pointer = _DeliverCallback(self._on_deliver)
@@ -109,10 +109,17 @@ class Cpg(Connection):
             _MODEL_V1, self._deliver_pointer, self._group_pointer, self._ring_pointer,
             _DELIVER_INITIAL_RING,
         )  # fmt: skip
-        check_result(
+        self._finish_opening(
             "cpg_model_initialize",
             initialize(ctypes.byref(self._handle), _MODEL_V1, ctypes.byref(self._model), None),
         )
+        self._writable = select.poll()
+        self._writable.register(self.fileno(), select.POLLOUT)
+
+    def close(self) -> None:
+        """Release the handle. Only in this library is that a request to Corosync."""
+        self._flow.wait_for_reading()
+        super().close()
 
     def local_node_id(self) -> NodeId:
         """Return this node's id."""
@@ -134,7 +141,10 @@ class Cpg(Connection):
 
     def multicast(self, frame: bytes) -> bool:
         """Send to the group, in agreed order; False where Corosync asks to try again."""
-        vector = _Vector(frame, len(frame))
+        # libqb spins on a full socket, and a stalled Corosync lets a few hundred frames fill it.
+        if not self._writable.poll(0):
+            return False
+        vector = Vector(frame, len(frame))
         result = self._mcast(self._handle, _TYPE_AGREED, ctypes.byref(vector), 1)
         if result == Result.TRY_AGAIN:
             return False

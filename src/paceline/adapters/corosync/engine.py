@@ -1,13 +1,14 @@
 """The engine: Corosync on an asyncio loop, as `ports.engine.Engine` wants it."""
 
 import asyncio
+import contextlib
 import functools
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
+from typing import TypeVar
 
-from paceline.adapters.corosync.cfg import Cfg, NodeLinks
 from paceline.adapters.corosync.checksum_choice import ChecksumChoice
 from paceline.adapters.corosync.connection import Connection, ConnectionCallbacks
 from paceline.adapters.corosync.cpg import CpgCallbacks
@@ -15,6 +16,7 @@ from paceline.adapters.corosync.framing import PackedEntry, Reassembler, unpack
 from paceline.adapters.corosync.library import CorosyncError
 from paceline.adapters.corosync.nodelist import NodeList
 from paceline.adapters.corosync.sending import SendQueue
+from paceline.adapters.corosync.votequorum import Votes
 from paceline.adapters.thread_pool import start_threads
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
@@ -42,8 +44,9 @@ UNPACK_IN_LOOP_BYTES_MAX = 256 * 1024
 LEAVE_SECONDS_MAX = 2.0
 
 NOT_TRIED = "not connected yet"
-TOKEN_KEY = "runtime.config.totem.token"
 GATHER_KEY = "runtime.force_gather"
+
+AnswerT = TypeVar("AnswerT")
 
 
 class CorosyncEngine:
@@ -52,8 +55,8 @@ class CorosyncEngine:
     starting --connected--> joined --library error--> lost --connected--> joined ...
     any --close--> closed
 
-    All methods and the handler run in the loop's thread; opening a connection (which may wait for
-    Corosync) and packing large entries run in one thread beside it.
+    All methods and the handler run in the loop's thread, and only `close` waits for Corosync. One
+    thread opens the connection, makes all requests and closes it. Others pack large entries.
     """
 
     def __init__(
@@ -76,6 +79,7 @@ class CorosyncEngine:
         self._on_blocked = on_blocked
         self._on_reloaded = on_reloaded
         self._threads = start_threads("corosync", 2)
+        self._requests = start_threads("corosync-requests")
         self._stopping = threading.Event()
         self._connection: Connection | None = None
         self._queue: SendQueue | None = None
@@ -85,6 +89,7 @@ class CorosyncEngine:
         self._waiting: deque[EngineEvent | asyncio.Future[EngineEvent | None]] = deque()
         self._node_list: NodeList | None = None
         self._last_quorum: tuple[bool, RingId] | None = None
+        self._votes: Votes | None = None
         self._last_error = NOT_TRIED
         self.dropped_entries = 0
 
@@ -134,35 +139,20 @@ class CorosyncEngine:
         return 0 if self._node_list is None else self._node_list.ring_ms
 
     def token_ms(self) -> int:
-        """Return the time limit of Corosync's token, as it has it now; 0 while it is away."""
-        if self._connection is None:
+        """Return Corosync's token timeout; 0 while Corosync is unreachable."""
+        if self._connection is None or self._node_list is None:
             return 0
-        return int(self._connection.cmap.find(TOKEN_KEY) or 0)
+        return self._node_list.token_ms
 
     def hurry(self) -> bool:
-        """Have Corosync ask now who is there, as if its token were lost; say whether it does.
+        """Ask Corosync to form a new membership now, as if its token were lost.
 
-        Source: cmap_keys(7).
+        Returns False if it is unreachable or is forming one already. Source: cmap_keys(7).
         """
-        if self._connection is None:
+        if self._connection is None or self._connection.cmap.is_paused():
             return False
-        try:
-            self._connection.cmap.set_text(GATHER_KEY, "yes")
-        except CorosyncError:
-            return False  # It forms a ring already.
+        self._request(_force_gather)
         return True
-
-    def links(self) -> tuple[NodeLinks, ...]:
-        """Return the links to each configured node, as libcfg sees them now.
-
-        Raises UnreachableError. Opens a connection of its own: for people, not for each turn.
-        """
-        cfg = Cfg()
-        try:
-            found = (cfg.find_links(node_id) for node_id, _ in self.nodes().nodes)
-            return tuple(links for links in found if links is not None)
-        finally:
-            cfg.close()
 
     def is_drained(self) -> bool:
         """Say whether all that Corosync had for us was handed on."""
@@ -183,12 +173,14 @@ class CorosyncEngine:
         }
 
     def close(self) -> None:
-        """Leave the group and let the connection go; may wait for Corosync's short answer."""
+        """Leave the group and disconnect, waiting `LEAVE_SECONDS_MAX` at most."""
         self._stopping.set()
         connection = self._detach()
         if connection is not None:
-            leaving = self._threads.submit(_leave_and_close, connection)
-            leaving.exception(timeout=LEAVE_SECONDS_MAX)
+            leaving = self._requests.submit(_leave_and_close, connection)
+            with contextlib.suppress(TimeoutError):
+                leaving.exception(timeout=LEAVE_SECONDS_MAX)
+        self._requests.shutdown(wait=False)
         self._threads.shutdown(wait=False, cancel_futures=True)
 
     # Connecting and losing.
@@ -199,10 +191,11 @@ class CorosyncEngine:
         callbacks = ConnectionCallbacks(
             cpg=CpgCallbacks(deliver=self._on_frame, group=self._on_group, ring=self._on_ring),
             quorum=self._on_quorum,
-            nodes=self._on_node_key,
+            nodes=lambda _key: self._request(_find_node_list, self._on_node_list),
+            shutdown=lambda: self._request(lambda connection: connection.veto.refuse()),
         )
         opening = self._loop.run_in_executor(
-            self._threads, Connection, self._group, callbacks, self._stopping
+            self._requests, Connection, self._group, callbacks, self._stopping
         )
         opening.add_done_callback(self._on_opened)
 
@@ -224,7 +217,7 @@ class CorosyncEngine:
     def _attach(self, connection: Connection) -> None:
         self._connection = connection
         self._node_list = connection.node_list
-        self._last_quorum = None
+        self._last_quorum = self._votes = None
         self._reassembler.forget_all()
         self._checksums = ChecksumChoice()
         self._queue = SendQueue(
@@ -262,7 +255,7 @@ class CorosyncEngine:
         if connection is None:
             return
         self._last_error = str(error)
-        closing = self._loop.run_in_executor(self._threads, connection.close)
+        closing = self._loop.run_in_executor(self._requests, connection.close)
         closing.add_done_callback(lambda _done: self._connect())
         self._handler(EngineLost())
 
@@ -350,13 +343,47 @@ class CorosyncEngine:
     def _on_ring(self, ring_id: RingId, node_ids: tuple[NodeId, ...]) -> None:
         self._waiting.append(RingChanged(ring_id=ring_id, node_ids=node_ids))
 
+    def _is_own(self, sender: MemberAddress) -> bool:
+        return self._connection is not None and sender == self._connection.address
+
+    # Quorum and the node list. They have no place in the group's order, and wait for no entry.
+
+    def _request(
+        self,
+        ask: Callable[[Connection], AnswerT],
+        on_answer: Callable[[AnswerT], None] = lambda _answer: None,
+    ) -> None:
+        """Ask Corosync in the thread. Answers come in order, unless the connection is lost."""
+        connection = self._connection
+        if connection is None:
+            return
+
+        def answered(done: "asyncio.Future[AnswerT]") -> None:
+            error = done.exception()
+            if self._connection is not connection:
+                return
+            if isinstance(error, CorosyncError):
+                self._lose(error)
+            else:
+                on_answer(done.result())
+
+        self._loop.run_in_executor(self._requests, ask, connection).add_done_callback(answered)
+
     def _on_quorum(self, is_quorate: bool, ring_id: RingId) -> None:
-        connection, node_list = self._connection, self._node_list
-        if connection is None or node_list is None:
-            raise InvariantError("a library is dispatched only while it is attached")
+        was_quorate = self._last_quorum is not None and self._last_quorum[0]
         self._last_quorum = is_quorate, ring_id
-        votes = connection.votequorum.find_votes(connection.node_id)
-        # Quorum has no place in the group's order: it does not wait for entries being unpacked.
+        if was_quorate and not is_quorate:
+            # Nothing may start from this moment, so the loss does not wait for the new count.
+            self._report_quorum(is_quorate, ring_id, self._votes)
+        self._request(_find_votes, functools.partial(self._report_quorum, is_quorate, ring_id))
+
+    def _report_quorum(self, is_quorate: bool, ring_id: RingId, votes: Votes | None) -> None:
+        if (is_quorate, ring_id) != self._last_quorum:
+            return  # A newer report has overtaken this one.
+        node_list = self._node_list
+        if node_list is None:
+            raise InvariantError("a connection has a node list")
+        self._votes = votes
         self._handler(
             QuorumChanged(
                 ring_id=ring_id,
@@ -368,12 +395,8 @@ class CorosyncEngine:
             )
         )
 
-    def _on_node_key(self, _key: str) -> None:
-        connection = self._connection
-        if connection is None or connection.is_reloading():
-            return
-        node_list = connection.read_nodes()
-        if node_list == self._node_list:
+    def _on_node_list(self, node_list: NodeList | None) -> None:
+        if node_list is None or node_list == self._node_list:
             return
         is_new = self._node_list is None or node_list.configured != self._node_list.configured
         voters = dict(self._node_list.votes) if self._node_list is not None else {}
@@ -386,13 +409,23 @@ class CorosyncEngine:
             self._on_quorum(*self._last_quorum)
         self._on_reloaded()
 
-    def _is_own(self, sender: MemberAddress) -> bool:
-        return self._connection is not None and sender == self._connection.address
-
 
 def _unpack(sender: MemberAddress, entry: PackedEntry) -> EngineEvent | None:
     payload = unpack(entry)
     return None if payload is None else Delivered(sender=sender, payload=payload)
+
+
+def _find_votes(connection: Connection) -> Votes | None:
+    return connection.votequorum.find_votes(connection.node_id)
+
+
+def _find_node_list(connection: Connection) -> NodeList | None:
+    return None if connection.is_reloading() else connection.read_nodes()
+
+
+def _force_gather(connection: Connection) -> None:
+    with contextlib.suppress(CorosyncError):  # The token timeout has the same effect, later.
+        connection.cmap.set_text(GATHER_KEY, "yes")
 
 
 def _leave_and_close(connection: Connection) -> None:

@@ -59,6 +59,12 @@ class RingIdStructure(ctypes.Structure):
     _fields_ = (("node_id", ctypes.c_uint32), ("sequence", ctypes.c_uint64))
 
 
+class Vector(ctypes.Structure):
+    """A `struct iovec`: one part of a message."""
+
+    _fields_ = (("base", ctypes.c_char_p), ("length", ctypes.c_size_t))
+
+
 class Library:
     """One shared library; functions are declared before they are called."""
 
@@ -69,11 +75,11 @@ class Library:
         except OSError as error:
             raise UnreachableError(f"{soname} is not installed (package corosync)") from error
 
-    def declare(self, name: str, *argtypes: Any) -> Callable[..., int]:
-        """Return the function `name`, which takes `argtypes` and returns a result code."""
+    def declare(self, name: str, *argtypes: Any, returns: Any = ctypes.c_int) -> Callable[..., int]:
+        """Return the function `name`, which takes `argtypes`; most return a result code."""
         function = getattr(self._library, name)
         function.argtypes = argtypes
-        function.restype = ctypes.c_int
+        function.restype = returns
         return function  # type: ignore[no-any-return]  # ctypes functions have no types of their own
 
 
@@ -105,39 +111,3 @@ class CallbackGuard:
         kept, self._kept = self._kept, None
         if kept is not None:
             raise kept
-
-
-class Connection:
-    """A connection that tells by callbacks: it is watched by its file descriptor and dispatched.
-
-    After a CorosyncError with code LIBRARY it is of no use.
-    """
-
-    def __init__(self, library: Library, service: str) -> None:
-        """Begin without a handle; `service` begins the names of the library's functions (`cpg`)."""
-        self._service = service
-        self._finalize = library.declare(f"{service}_finalize", Handle)
-        self._fd_get = library.declare(f"{service}_fd_get", Handle, ctypes.POINTER(ctypes.c_int))
-        self._dispatch = library.declare(f"{service}_dispatch", Handle, ctypes.c_int)
-        self._guard = CallbackGuard()
-        self._handle = Handle(0)
-
-    def fileno(self) -> int:
-        """Return the file descriptor that is readable when there is something to dispatch."""
-        fd = ctypes.c_int(-1)
-        check_result(f"{self._service}_fd_get", self._fd_get(self._handle, ctypes.byref(fd)))
-        return fd.value
-
-    def dispatch_one(self) -> bool:
-        """Handle one thing that came; False where there was none. Raises what a callback raised."""
-        result = self._dispatch(self._handle, DISPATCH_ONE_NONBLOCKING)
-        self._guard.raise_kept()
-        if result in (Result.TRY_AGAIN, Result.TIMEOUT):
-            return False
-        if result != Result.OK:
-            raise CorosyncError(f"{self._service}_dispatch", result)
-        return True
-
-    def close(self) -> None:
-        """Let the handle go; on a dead one nothing happens."""
-        self._finalize(self._handle)

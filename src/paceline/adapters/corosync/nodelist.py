@@ -36,6 +36,7 @@ class NodeList:
     votes: tuple[tuple[NodeId, int], ...]
     device_votes: int
     is_two_node: bool
+    token_ms: int = 0
     notice_ms: int = 0
     """How long Corosync takes to give a silent node up: its limits token and consensus."""
     ring_ms: int = 0
@@ -78,6 +79,7 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
         votes=tuple(sorted(votes.items())),
         device_votes=_number(cmap.find("quorum.device.votes")),
         is_two_node=_number(cmap.find("quorum.two_node")) == 1,
+        token_ms=token_ms,
         notice_ms=token_ms + consensus_ms,
         ring_ms=ring_ms(
             token_ms,

@@ -3,10 +3,10 @@
 import ctypes
 from collections.abc import Callable
 
+from paceline.adapters.corosync.client import CallbackClient
 from paceline.adapters.corosync.library import (
     TRACK_CHANGES,
     TRACK_CURRENT,
-    Connection,
     Handle,
     Library,
     Result,
@@ -35,7 +35,7 @@ class _ModelV1(ctypes.Structure):
     )
 
 
-class Quorum(Connection):
+class Quorum(CallbackClient):
     """One connection that tracks quorum and membership from its first dispatch on."""
 
     def __init__(
@@ -53,7 +53,7 @@ class Quorum(Connection):
             "quorum_model_initialize", ctypes.POINTER(Handle), ctypes.c_int,
             ctypes.POINTER(_ModelV1), ctypes.POINTER(ctypes.c_uint32), ctypes.c_void_p,
         )  # fmt: skip
-        trackstart = library.declare("quorum_trackstart", Handle, ctypes.c_uint)
+        trackstart = self._declare_request("quorum_trackstart", Handle, ctypes.c_uint)
         self._tell_quorum = on_quorum
         self._tell_nodelist = on_nodelist
         # The library keeps pointers to these for as long as the handle lives.
@@ -65,7 +65,7 @@ class Quorum(Connection):
             ctypes.byref(self._handle), _MODEL_V1, ctypes.byref(self._model),
             ctypes.byref(quorum_type), None,
         )  # fmt: skip
-        check_result("quorum_model_initialize", result)
+        self._finish_opening("quorum_model_initialize", result)
         result = trackstart(self._handle, TRACK_CURRENT | TRACK_CHANGES)
         if result != Result.OK:
             self.close()

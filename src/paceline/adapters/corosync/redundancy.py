@@ -12,11 +12,7 @@ from paceline.model.identifiers import NodeId
 from paceline.model.node_report import Link, QuorumDevice
 
 _TRACKED = ("nodelist.", "quorum.device.", "totem.", "runtime.members.")
-"""The prefixes of all keys whose change `has_changed` reports.
-
-Never track `quorum.cancel_wait_for_all` or `runtime.force_gather`. Corosync resets them while it
-announces the change, then sends the freed value to the trackers, and can crash (seen in 3.1.7).
-"""
+"""The prefixes of all keys whose change `has_changed` reports."""
 
 
 class Redundancy:

@@ -14,6 +14,7 @@ from concurrent.futures import Executor as ThreadPool
 from dataclasses import dataclass
 from functools import partial
 
+from paceline.adapters.corosync.flow_control import retry_seconds
 from paceline.adapters.corosync.framing import PackedEntry, pack
 from paceline.ports.engine import ENTRY_BYTES_MAX
 
@@ -21,8 +22,6 @@ QUEUE_ENTRIES_MAX = 10_000
 QUEUE_BYTES_MAX = 2 * ENTRY_BYTES_MAX
 PACK_IN_LOOP_BYTES_MAX = 256 * 1024
 """Packing this much takes about a millisecond; more is packed in a thread."""
-RETRY_SECONDS = 0.001
-BLOCKED_RETRY_SECONDS = 0.05
 BLOCKED_SECONDS_MIN = 15.0
 """A new ring is ready for messages well within this; Corosync that is not may never be."""
 TURN_SECONDS_MAX = 0.005
@@ -154,7 +153,7 @@ class SendQueue:
         elif not self._is_blocked and now - self._refused_since >= BLOCKED_SECONDS_MIN:
             self._is_blocked = True
             self._on_blocked(True)
-        return BLOCKED_RETRY_SECONDS if self._is_blocked else RETRY_SECONDS
+        return retry_seconds(now - self._refused_since)
 
     def _taken_again(self) -> None:
         self._refused_since = None

@@ -4,9 +4,10 @@
 """
 
 import ctypes
+from collections.abc import Callable
 
+from paceline.adapters.corosync.client import CallbackClient
 from paceline.adapters.corosync.library import (
-    Connection,
     Handle,
     Library,
     Result,
@@ -21,30 +22,31 @@ class _Callbacks(ctypes.Structure):
     _fields_ = (("shutdown", _ShutdownCallback),)
 
 
-class ShutdownVeto(Connection):
-    """One connection that says no whenever somebody wants Corosync to stop."""
+class ShutdownVeto(CallbackClient):
+    """One connection that Corosync asks whenever somebody wants it to stop."""
 
-    def __init__(self) -> None:
-        """Connect, and want to be asked. Raises CorosyncError."""
+    def __init__(self, on_asked: Callable[[], None]) -> None:
+        """Connect; `on_asked` is called from inside `dispatch_one` only. Raises CorosyncError."""
         library = Library("libcfg.so.7")
         super().__init__(library, "corosync_cfg")
         initialize = library.declare(
             "corosync_cfg_initialize", ctypes.POINTER(Handle), ctypes.POINTER(_Callbacks)
         )
-        trackstart = library.declare("corosync_cfg_trackstart", Handle, ctypes.c_uint8)
-        self._reply = library.declare("corosync_cfg_replyto_shutdown", Handle, ctypes.c_int)
+        trackstart = self._declare_request("corosync_cfg_trackstart", Handle, ctypes.c_uint8)
+        self._reply = self._declare_request("corosync_cfg_replyto_shutdown", Handle, ctypes.c_int)
+        self._on_asked = on_asked
         # The library keeps a pointer to it for as long as the handle lives.
         self._callbacks = _Callbacks(_ShutdownCallback(self._on_shutdown))
         result = initialize(ctypes.byref(self._handle), ctypes.byref(self._callbacks))
-        check_result("corosync_cfg_initialize", result)
+        self._finish_opening("corosync_cfg_initialize", result)
         result = trackstart(self._handle, 0)
         if result != Result.OK:
             self.close()
         check_result("corosync_cfg_trackstart", result)
 
-    def _on_shutdown(self, handle: int, _flags: int) -> None:
-        """Say no. Where nobody asks for an opinion the answer is passed over."""
-        self._guard.run(lambda: self._say_no(handle))
+    def refuse(self) -> None:
+        """Answer no. Corosync rejects the answer if nobody waits for it any more."""
+        self._reply(self._handle, _REPLY_NO)
 
-    def _say_no(self, handle: int) -> None:
-        self._reply(handle, _REPLY_NO)
+    def _on_shutdown(self, _handle: int, _flags: int) -> None:
+        self._guard.run(self._on_asked)

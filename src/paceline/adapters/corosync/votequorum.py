@@ -3,6 +3,7 @@
 import ctypes
 from dataclasses import dataclass
 
+from paceline.adapters.corosync.client import Client
 from paceline.adapters.corosync.library import Handle, Library, Result, check_result
 from paceline.model.identifiers import NodeId
 from paceline.model.votes import daemon_votes_needed
@@ -59,21 +60,20 @@ class Votes:
         )
 
 
-class VoteQuorum:
+class VoteQuorum(Client):
     """One connection; each question is one short round trip to the local Corosync."""
 
     def __init__(self) -> None:
         """Connect. Raises CorosyncError."""
         library = Library("libvotequorum.so.8")
+        super().__init__(library, "votequorum")
         initialize = library.declare(
             "votequorum_initialize", ctypes.POINTER(Handle), ctypes.c_void_p
         )
-        self._finalize = library.declare("votequorum_finalize", Handle)
-        self._getinfo = library.declare(
+        self._getinfo = self._declare_request(
             "votequorum_getinfo", Handle, ctypes.c_uint, ctypes.POINTER(_Details)
         )
-        self._handle = Handle(0)
-        check_result("votequorum_initialize", initialize(ctypes.byref(self._handle), None))
+        self._finish_opening("votequorum_initialize", initialize(ctypes.byref(self._handle), None))
 
     def find_votes(self, node_id: NodeId) -> Votes | None:
         """Return what is known of the node; None where votequorum does not know it.
@@ -97,7 +97,3 @@ class VoteQuorum:
             is_device_voting=bool(details.flags & _FLAG_DEVICE_CAST_VOTE),
             breaks_ties=bool(details.flags & _FLAG_TIE_BREAKER),
         )
-
-    def close(self) -> None:
-        """Let the handle go; on a dead one nothing happens."""
-        self._finalize(self._handle)
