@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs what Paceline and its lab need from the distribution, if something is missing.
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
-# only says what is missing, `--large` installs what the tests with other people's programs need too,
+# only says what is missing, `--tests` also installs what `./dev test` needs, `--large` more programs for tests,
 # `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests.
 # `--pacemaker` and `--alternatives` install what the benchmarks compare Paceline with.
 # Several of these may be given, and are installed together.
@@ -69,9 +69,30 @@ missing_compiler() {
     [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "the launcher's headers"
 }
 
+# What `./dev test` needs (`--tests`).
+missing_tests() {
+    missing_browser
+    missing_programs
+    [ -x /lib/systemd/systemd ] || say systemd systemd "the services of some lab nodes"
+    have dbus-daemon || say dbus dbus-daemon "the daemon talks to systemd through it"
+}
+
+# The servers and fence agents that its tests on real nodes use.
+missing_programs() {
+    missing_compiler
+    have nginx || say nginx-light nginx "a web server as a resource"
+    have ipmi_sim || have dnf || say openipmi - "the BMCs of the guide's cluster"
+    have ipmitool || say ipmitool ipmitool "its fence agent calls it"
+    have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
+    have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
+    ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
+        say postgresql postgresql-server "a replicated database as a resource"
+    [ -x $agents/pgsqlms ] || have dnf || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
+}
+
 # What `./dev test --all` tries Paceline with, in the same form.
 missing_large() {
-    missing_compiler
+    missing_programs
     missing_remoted
     have crm || say crmsh crmsh "its command line, over our tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || have dnf || say pcs pcs "its command line, over our tools"
@@ -80,17 +101,9 @@ missing_large() {
     have ha_cluster_exporter || have dnf ||
         say prometheus-hacluster-exporter - "metrics of a cluster, over our tools"
     have stonith || have dnf || say cluster-glue - "Linux-HA's fence plug-ins"
-    have nginx || say nginx-light nginx "a web server as a resource"
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
-    have ipmi_sim || have dnf || say openipmi - "the BMCs of the guide's cluster"
-    have ipmitool || say ipmitool ipmitool "its fence agent calls it"
-    have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
-    have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
     have redis-server || say redis-server redis "a replicated store as a resource"
-    ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
-        say postgresql postgresql-server "a replicated database as a resource"
-    [ -x $agents/pgsqlms ] || have dnf || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
 }
 
 # What `./dev machines` and `./dev test --machines` need. Only Debian and Ubuntu have the kernel.
@@ -311,7 +324,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives | --compiler)
+               --tests | --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives | --compiler)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac

@@ -1,4 +1,4 @@
-"""Run the tests in parallel, longest first, and print the failures and the slowest tests.
+"""Run the in-process tests, then those on real nodes, and print what failed or was slow.
 
 Each job's output and the measured durations are kept in the log folder.
 """
@@ -27,10 +27,11 @@ from run_tests_plan import (
     make_jobs,
     parse_durations,
 )
+from run_tests_progress import Progress, source_digest
 
 DURATIONS = Path("tests/durations.tsv")
 PYTEST = (sys.executable, "-m", "pytest")
-LABS_PER_PROCESSOR = 2.5
+LABS_MAX = 2
 SAMPLE_S = 1.0
 LAB_START_GAP_S = 3.0
 """A lab needs most of its processor time while it boots, so labs do not start together."""
@@ -85,7 +86,7 @@ class Run:
 
     def _result(self, test: str, reports: Sequence[dict]) -> Result:
         if not reports or reports[-1]["phase"] != "teardown":
-            return Result(test=test, outcome="not run", reason="pytest ended before it finished")
+            return Result(test=test, outcome="not run")
         start, stop = reports[0]["start"], reports[-1]["stop"]
         worst = max(reports, key=lambda one: ("passed", "skipped", "failed").index(one["outcome"]))
         duration = Duration(wall_s=stop - start, cpu_s=self.meter.between(start, stop))
@@ -100,16 +101,22 @@ def main() -> int:
     began = time.time()
     shutil.rmtree(arguments.logs / "jobs", ignore_errors=True)
     (arguments.logs / "jobs").mkdir(parents=True)
-    cases, problems = collect(arguments.markers, arguments.paths, arguments.logs / "cases.jsonl")
-    if not cases:
+    markers = arguments.markers if arguments.paths else arguments.without_paths or arguments.markers
+    selected, problems = collect(markers, arguments.paths, arguments.logs / "cases.jsonl")
+    if not selected:
         print(f"{problems}No test was collected.")
         return 1
+    progress = _find_progress(arguments.logs) if arguments.remember else None
+    is_continued = not (arguments.afresh or arguments.record)
+    cases = progress.remaining(selected) if progress and is_continued else selected
+    if earlier := len(selected) - len(cases):
+        print(f"{earlier} tests have passed on this source before; --afresh runs them again")
     recorded = parse_durations(DURATIONS.read_text()) if DURATIONS.exists() else {}
     jobs = make_jobs(cases, recorded)
     print(f"{len(cases)} tests in {len(jobs)} jobs; logs in {arguments.logs}/jobs", flush=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    runs = run_jobs(jobs, arguments.logs / "jobs", labs_max=arguments.labs)
+    runs = run_jobs(jobs, arguments.logs / "jobs", labs_max=arguments.labs, progress=progress)
     results = [result for run in runs for result in run.results()]
     measured = _worth_recording(results, cases)
     (arguments.logs / "durations.tsv").write_text(format_durations(measured))
@@ -121,10 +128,11 @@ def main() -> int:
         print("\n".join(run.log.read_text(errors="replace").splitlines()[-LOG_LINES_SHOWN:]))
     if problems:
         print(f"\n===== collection =====\n{problems}")
-    print(summary(results, recorded))
+    print(summary(cases, results, recorded, progress.flaky() if progress else []))
     counts = Counter(result.outcome for result in results)
     counts["failed collection"] += bool(problems)
     counts["not run"] += len(cases) - len(results)
+    counts["passed earlier"] = earlier
     totals = ", ".join(f"{count} {outcome}" for outcome, count in sorted(counts.items()) if count)
     cpu_s = sum(run.meter.between(began, time.time()) for run in runs)
     print(f"\n{totals} in {_clock(time.time() - began)} ({_clock(cpu_s)} of processor time)")
@@ -136,14 +144,33 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("paths", nargs="*", help="folders, files or tests (default: all)")
     parser.add_argument("-m", dest="markers", default="", help="pytest's marker expression")
     parser.add_argument(
+        "--without-paths", metavar="MARKERS", help="the expression to use if no path is given"
+    )
+    parser.add_argument(
+        "--remember",
+        action="store_true",
+        help="skip the tests that have passed on this source; --everything implies it",
+    )
+    parser.add_argument("--afresh", action="store_true", help="run those tests too")
+    parser.add_argument(
         "--labs",
         type=int,
-        default=int(LABS_PER_PROCESSOR * _processors()),
+        default=LABS_MAX,
         help="the most real-node jobs at a time (default: %(default)s)",
     )
-    parser.add_argument("--record", action="store_true", help=f"update {DURATIONS}")
+    parser.add_argument(
+        "--record", action="store_true", help=f"update {DURATIONS}; implies --afresh"
+    )
     parser.add_argument("--logs", type=Path, default=Path("build/tests"), help="the log folder")
     return parser.parse_args()
+
+
+def _find_progress(logs: Path) -> Progress | None:
+    try:
+        return Progress(logs / "progress" / f"{source_digest(without=DURATIONS)}.tsv")
+    except subprocess.CalledProcessError as error:
+        print(f"This run cannot be continued later: {error.stderr.decode().strip()}")
+        return None
 
 
 def _processors() -> int:
@@ -162,7 +189,9 @@ def collect(markers: str, paths: Sequence[str], listing: Path) -> tuple[list[Cas
     return cases, done.stdout + done.stderr if done.returncode != 0 else ""
 
 
-def run_jobs(jobs: Sequence[Job], logs: Path, *, labs_max: int) -> list[Run]:
+def run_jobs(
+    jobs: Sequence[Job], logs: Path, *, labs_max: int, progress: Progress | None
+) -> list[Run]:
     """Run the jobs and print a line as each ends. After Ctrl-C, return those that were started."""
     waiting, runs, running = list(jobs), [], []
     began = time.time()
@@ -185,6 +214,7 @@ def run_jobs(jobs: Sequence[Job], logs: Path, *, labs_max: int) -> list[Run]:
             time.sleep(SAMPLE_S)
             for run in [run for run in running if run.has_ended()]:
                 running.remove(run)
+                _remember(run, progress)
                 verdict = "ok" if run.process.returncode == 0 else f"FAILED, see {run.log}"
                 print(
                     f"{_clock(time.time() - began):>6} [{len(runs) - len(running)}/{len(jobs)}]"
@@ -194,7 +224,16 @@ def run_jobs(jobs: Sequence[Job], logs: Path, *, labs_max: int) -> list[Run]:
                 )
     except KeyboardInterrupt:
         stop(running)
+        for run in running:
+            _remember(run, progress)
     return runs
+
+
+def _remember(run: Run, progress: Progress | None) -> None:
+    outcomes = {result.test: result.outcome for result in run.results()}
+    has_crashed_at_exit = run.process.returncode != 0 and set(outcomes.values()) == {"passed"}
+    if progress is not None and not has_crashed_at_exit:
+        progress.add(outcomes)
 
 
 def stop(running: Sequence[Run]) -> None:
@@ -233,7 +272,12 @@ def _updated(
     return {**kept, **measured}
 
 
-def summary(results: Sequence[Result], recorded: Mapping[str, Duration]) -> str:
+def summary(
+    cases: Sequence[Case],
+    results: Sequence[Result],
+    recorded: Mapping[str, Duration],
+    flaky: Sequence[str],
+) -> str:
     """Return the slowest tests, those that became slow, and all that did not pass."""
     timed = [(result.test, result.duration) for result in results if result.duration is not None]
     timed.sort(key=lambda pair: -pair[1].wall_s)
@@ -245,16 +289,31 @@ def summary(results: Sequence[Result], recorded: Mapping[str, Duration]) -> str:
     sections = {
         "Slowest tests (seconds, processor seconds)": [_row(*one) for one in timed[:SLOWEST_SHOWN]],
         f"New, or twice as slow as in {DURATIONS}": [_row(*one) for one in slower[:SLOWEST_SHOWN]],
+        "Flaky: failed on this source, and passed later": [f"  {test}" for test in flaky],
+        "Not run": _not_run(cases, results),
         **{
             outcome.capitalize(): [
                 f"  {result.test}: {result.reason}"
                 for result in results
                 if result.outcome == outcome
             ]
-            for outcome in ("skipped", "not run", "failed")
+            for outcome in ("skipped", "failed")
         },
     }
     return "\n".join(f"\n{title}:\n" + "\n".join(rows) for title, rows in sections.items() if rows)
+
+
+def _not_run(cases: Sequence[Case], results: Sequence[Result]) -> list[str]:
+    """Return a row for each file with tests that have no outcome, which names the first."""
+    ended = {result.test for result in results if result.outcome != "not run"}
+    files: dict[str, list[str]] = {}
+    for case in cases:
+        if case.id not in ended:
+            files.setdefault(case.file, []).append(case.id)
+    return [
+        f"  {first} and {len(more)} more" if more else f"  {first}"
+        for first, *more in files.values()
+    ]
 
 
 def _row(test: str, duration: Duration) -> str:

@@ -1,7 +1,8 @@
 """Divide the tests into jobs, and decide which jobs run at the same time.
 
-A job is one pytest process. Tests on real nodes mostly wait for timers, so many of them fit on one
-processor. The recorded durations say how long each job takes and how much processor time it needs.
+A job is one pytest process. Tests on real nodes depend on the wall clock, so they run after the
+others, on quiet processors. The recorded durations say how long each job takes and how much
+processor time it needs.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -48,6 +49,11 @@ class Case:
         return self.id.partition("::")[0]
 
     @property
+    def unit(self) -> str:
+        """The same for tests that must run together: they may build on each other."""
+        return self.file if self.shares_fixture else self.id
+
+    @property
     def is_real(self) -> bool:
         """Say whether it starts real nodes or real services."""
         return bool(self.markers & REAL_NODE_MARKERS)
@@ -68,7 +74,7 @@ class Job:
 def make_jobs(cases: Iterable[Case], durations: Mapping[str, Duration]) -> list[Job]:
     """Return the jobs: real-node tests by file, the others by top folder.
 
-    Those with machines come first, so that the other tests fill their gaps; then the longest.
+    In-process tests come first, then plain nodes, then machines; of each the longest first.
     """
     groups: dict[str, list[Case]] = {}
     for case in cases:
@@ -80,14 +86,14 @@ def make_jobs(cases: Iterable[Case], durations: Mapping[str, Duration]) -> list[
         for number, part in enumerate(parts, start=1):
             label = f"{name} ({number} of {len(parts)})" if len(parts) > 1 else name
             jobs.append(_job(label, part, durations))
-    return sorted(jobs, key=lambda job: (not job.has_machines, -job.wall_s, job.name))
+    return sorted(jobs, key=lambda job: (job.is_real, job.has_machines, -job.wall_s, job.name))
 
 
 def _split(group: Sequence[Case], durations: Mapping[str, Duration]) -> list[list[Case]]:
     """Cut a long group into parts of similar length; tests that share a fixture stay together."""
     units: dict[str, list[Case]] = {}
     for case in group:
-        units.setdefault(case.file if case.shares_fixture else case.id, []).append(case)
+        units.setdefault(case.unit, []).append(case)
     total_s = _total(group, durations).wall_s
     part_s = total_s / (total_s // SPLIT_ABOVE_S + 1)
     parts: dict[int, list[Case]] = {}
@@ -131,17 +137,14 @@ def find_next(
 ) -> Job | None:
     """Return the first waiting job that may start now.
 
-    Real-node jobs start while their loads fit on the processors. The others use what is
-    left: one for two processors while there are labs, then one for each processor.
+    In-process jobs get a processor each. When the last has ended, real-node jobs start while their
+    loads fit on the processors.
     """
-    labs = [job for job in running if job.is_real]
-    room = processors * LOAD_PER_PROCESSOR - sum(job.load for job in labs)
-    pure_max = max(1, processors // 2) if labs or any(j.is_real for j in waiting) else processors
+    if not all(job.is_real for job in (*waiting, *running)):
+        return next((job for job in waiting if not job.is_real and len(running) < processors), None)
+    room = processors * LOAD_PER_PROCESSOR - sum(job.load for job in running)
     for job in waiting:
-        if not job.is_real:
-            if len(running) - len(labs) < pure_max:
-                return job
-        elif not labs or (len(labs) < labs_max and job.load <= room):
+        if not running or (len(running) < labs_max and job.load <= room):
             return job
     return None
 

@@ -19,7 +19,7 @@ def need_lab() -> None:
         pytest.skip(str(error))
 
 
-def wait_until(is_so: Callable[[], bool], what: str, *, seconds: float = 15.0) -> None:
+def wait_until(is_so: Callable[[], bool], what: str, *, seconds: float = 60.0) -> None:
     """Look again and again until it is so; fail with what was waited for."""
     deadline = time.monotonic() + seconds
     while not is_so():

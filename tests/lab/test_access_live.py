@@ -56,6 +56,7 @@ def _refused(node: Member, user: str, line: str) -> str:
     return done.out
 
 
+@pytest.mark.smoke
 def test_write_with_a_guarded_effect_is_refused_by_every_tool(node: Member) -> None:
     for user, line in (
         ("al", "pcs alert create path=/bin/true options LD_DEBUG=files"),
@@ -68,6 +69,7 @@ def test_write_with_a_guarded_effect_is_refused_by_every_tool(node: Member) -> N
         assert "needs write on everything" in _refused(node, user, line)
 
 
+@pytest.mark.smoke
 def test_ordinary_delegation_works(node: Member) -> None:
     run(node, _as("nd", "pcs node standby worker2"))
     run(node, _as("nd", "pcs node unstandby worker2"))
@@ -94,6 +96,7 @@ def test_denials_in_the_status_hold(node: Member) -> None:
         assert "worker1" in said, line
 
 
+@pytest.mark.smoke
 def test_root_acts_with_the_permissions_of_a_named_user(node: Member) -> None:
     for line in ("crm_attribute -n batch-limit -v 3", "attrd_updater -n tried -U 1"):
         assert run(node, f"CIB_user=aud {line} 2>/dev/null; echo $?").strip() == "4"

@@ -116,6 +116,7 @@ def daemon_pid(node: Member) -> str:
     return node.shell("pgrep -o -f bin/paceline-daemon").out.strip()
 
 
+@pytest.mark.smoke
 def test_services_run_on_and_nobody_is_lost_when_the_daemon_is_killed(lab: Lab) -> None:
     owner = owners(lab)[0]
     node = lab.node(owner)
@@ -132,6 +133,7 @@ def test_services_run_on_and_nobody_is_lost_when_the_daemon_is_killed(lab: Lab) 
     assert "OFFLINE" not in status(lab, owner)
 
 
+@pytest.mark.smoke
 def test_the_other_node_takes_over_when_corosync_is_killed(lab: Lab) -> None:
     owner = owners(lab)[0]
     other = "worker2" if owner == "worker1" else "worker1"
@@ -152,6 +154,7 @@ def test_services_stop_when_the_daemon_comes_back_and_corosync_does_not(lab: Lab
     settle(lab)
 
 
+@pytest.mark.smoke
 def test_nothing_starts_before_both_were_seen_when_nodes_start_apart(lab: Lab) -> None:
     pcs(lab, "worker1", "cluster stop --all")
     assert owners(lab) == []
@@ -192,6 +195,7 @@ def test_resource_is_stopped_when_it_is_cut_out_of_the_configuration(lab: Lab) -
     settle(lab)
 
 
+@pytest.mark.smoke
 def test_one_owner_is_left_when_a_cut_without_fencing_is_healed(lab: Lab) -> None:
     lab.cut("worker1", "worker2")
     wait_until(
@@ -330,6 +334,7 @@ def test_all_goes_on_when_a_stranger_talks_on_the_ring(lab: Lab) -> None:
     assert owners(lab) == [owner]
 
 
+@pytest.mark.smoke
 def test_the_cluster_stays_whole_when_one_link_is_cut(lab: Lab) -> None:
     owner = owners(lab)[0]
     lab.cut("worker1", "worker2", device="ens37")
@@ -379,6 +384,7 @@ def fenced(lab: Lab, seen: int) -> list[str]:
     return [entry.plug for entry in lab.ledger()[seen:] if entry.is_done]
 
 
+@pytest.mark.smoke
 def test_a_cut_node_is_fenced_before_its_address_is_taken_when_fencing_is_on(lab: Lab) -> None:
     with fencing_on(lab):
         booted = dict(lab.state.boots)
@@ -391,6 +397,7 @@ def test_a_cut_node_is_fenced_before_its_address_is_taken_when_fencing_is_on(lab
             assert dict(lab.state.boots)[name] > booted[name]
 
 
+@pytest.mark.smoke
 def test_nothing_of_a_lost_node_is_recovered_before_its_power_switch_answers(lab: Lab) -> None:
     with fencing_on(lab):
         owner = owners(lab)[0]
@@ -425,6 +432,7 @@ def runs(node: Member, resource: str) -> bool:
     return node.shell(f"test -e /run/witness/{resource}").is_ok
 
 
+@pytest.mark.smoke
 def test_node_is_fenced_when_a_service_does_not_stop_there(lab: Lab) -> None:
     with fencing_on(lab):
         seen = len(lab.ledger())
@@ -461,6 +469,7 @@ def test_service_is_blocked_and_shown_when_it_does_not_stop_without_fencing(lab:
     settle(lab)
 
 
+@pytest.mark.smoke
 def test_change_is_taken_with_a_warning_that_names_the_disk_when_one_is_full(lab: Lab) -> None:
     lab.fill("worker1")
     try:

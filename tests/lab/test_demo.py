@@ -10,6 +10,7 @@ from paceline.lab.demo.main import main
 pytestmark = pytest.mark.lab
 
 
+@pytest.mark.smoke
 def test_every_step_of_the_walk_through_holds(capfd: pytest.CaptureFixture[str]) -> None:
     need_lab()
     status = main(["--down", "--name", f"demo-{os.getpid()}"])

@@ -83,6 +83,7 @@ def test_closed_port_is_named_with_the_command_that_opens_it(hosts: Lab, protoco
     assert [remains(node) for node in hosts.nodes[:2]] == ["", ""]
 
 
+@pytest.mark.smoke
 def test_questions_on_a_terminal_make_a_cluster_and_show_no_password(hosts: Lab) -> None:
     run(hosts.nodes[0], "pcs host deauth")
     dialogue = (
@@ -108,6 +109,7 @@ def test_questions_on_a_terminal_make_a_cluster_and_show_no_password(hosts: Lab)
     assert not [entry for entry in hosts.ledger() if entry.verb == "off"]
 
 
+@pytest.mark.smoke
 def test_interrupted_run_continues_with_the_fencing_test(hosts: Lab) -> None:
     said = init(hosts, "paceline init worker1 worker2 --test-fencing")
     assert [line for line in said.splitlines() if line.startswith("+ ")] == [

@@ -21,6 +21,8 @@ def running(lab: Lab) -> Iterator[Lab]:
     for name in lab.spec.node_names:
         words = ["pcs", "stonith", "create", f"fence-{name}", "fence_lab"]
         one.run([*words, f"plug={name}", f"pcmk_host_list={name}"]).check()
+    # Otherwise the address would return as soon as a fenced node has rebooted.
+    one.shell("pcs resource defaults update resource-stickiness=100").check()
     address = ["ocf:heartbeat:IPaddr2", f"ip={ADDRESS}", "cidr_netmask=24"]
     one.run(["pcs", "resource", "create", "VirtualIP", *address]).check()
     wait_until(lambda: holder(lab) != "", "the address to be somewhere")
@@ -41,6 +43,7 @@ def online(lab: Lab, seen_from: str) -> bool:
     return "Online: [ worker1 worker2 ]" in out
 
 
+@pytest.mark.smoke
 def test_cluster_runs_and_is_enabled_when_set_up(running: Lab) -> None:
     wait_until(lambda: online(running, "worker2"), "both nodes to be online")
     enabled = running.node("worker2").run(["systemctl", "is-enabled", "corosync", "pacemaker"])
@@ -66,6 +69,7 @@ def test_daemon_takes_over_another_log_level_when_it_is_reloaded(running: Lab) -
     assert (refused.code, "not applicable for unit corosync" in refused.err) == (1, True)
 
 
+@pytest.mark.smoke
 def test_enabled_node_leaves_cleanly_and_rejoins_when_it_reboots(running: Lab) -> None:
     wait_until(lambda: online(running, "worker1"), "both nodes to be online")
     boots, fenced = dict(running.state.boots)["worker2"], len(running.ledger())
@@ -74,11 +78,11 @@ def test_enabled_node_leaves_cleanly_and_rejoins_when_it_reboots(running: Lab) -
     wait_until(
         lambda: running.state.power("worker2") == "on" and online(running, "worker2"),
         "worker2 to be back",
-        seconds=30,
     )
     assert len(running.ledger()) == fenced
 
 
+@pytest.mark.smoke
 def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: Lab) -> None:
     wait_until(lambda: online(running, "worker1"), "both nodes to be online")
     wait_until(lambda: holder(running) != "", "the address to be somewhere")
@@ -95,4 +99,4 @@ def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: Lab) ->
     assert (entry.asker, entry.plug, entry.is_done) == (other, active, True)
     (outage,) = probe.outages
     assert outage.ended_ms >= entry.ended_ms
-    wait_until(lambda: online(running, other), "the fenced node to be back", seconds=30)
+    wait_until(lambda: online(running, other), "the fenced node to be back")

@@ -89,6 +89,7 @@ def test_a_refused_node_gets_nothing(lab: Lab, words: str, why: str) -> None:
     assert run(lab.node(FAR), "ls /etc/pacemaker") == ""
 
 
+@pytest.mark.smoke
 def test_an_added_node_runs_promotes_and_notifies(lab: Lab) -> None:
     _do(lab, f"pcs cluster node add-remote {FAR} op monitor interval=30s timeout=20s --wait")
     operations = "op monitor interval=1s start timeout=200s"

@@ -98,6 +98,7 @@ def test_nginx_is_taken_over_and_its_check_sees_what_the_monitor_cannot(nodes: N
     fail_over_and_remove(holder, other)
 
 
+@pytest.mark.smoke
 def test_apache_gets_its_status_page_and_fails_over(nodes: Nodes) -> None:
     holder, other = add(nodes, "web --server apache")
     assert "Apache Server Status" not in run(other, f"{FETCH}server-status")
@@ -112,6 +113,7 @@ def test_haproxy_fails_over(nodes: Nodes) -> None:
     fail_over_and_remove(*add(nodes, "web --server haproxy"))
 
 
+@pytest.mark.smoke
 def test_unit_fails_over(nodes: Nodes) -> None:
     run(nodes[1], "systemctl enable --now pages")
     fail_over_and_remove(*add(nodes, "unit --unit pages --port 80"))

@@ -1,7 +1,7 @@
 """The first screen of `paceline overview` names each trouble's impact and cause, and its cure.
 
 The troubles are in `troubles.py`. They share one cluster of three nodes with IPMI fencing.
-CI runs a few. All take about 15 minutes: `./dev test --everything tests/lab/test_troubles.py`.
+`--long` runs a few. All take 15 minutes: `./dev test --everything tests/lab/test_troubles.py`.
 """
 
 import json

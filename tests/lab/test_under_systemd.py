@@ -41,6 +41,7 @@ def test_the_node_service_starts_under_its_own_name_and_its_alias(node: SystemdN
     assert node.run("systemctl is-enabled paceline-api.service").stdout == "enabled\n"
 
 
+@pytest.mark.smoke
 def test_pcs_makes_starts_and_enables_a_cluster_through_systemd(node: SystemdNode) -> None:
     node.run("echo hacluster:secret | chpasswd")
     node.run("systemctl enable --now paceline-api.service")
@@ -55,6 +56,7 @@ def test_pcs_makes_starts_and_enables_a_cluster_through_systemd(node: SystemdNod
     )
 
 
+@pytest.mark.smoke
 def test_a_systemd_unit_is_a_resource(node: SystemdNode) -> None:
     node.run(
         "printf '[Service]\\nExecStart=/bin/sleep infinity\\n' "
@@ -67,6 +69,7 @@ def test_a_systemd_unit_is_a_resource(node: SystemdNode) -> None:
     assert node.run("systemctl is-active lab-sleep.service").stdout == "active\n"
 
 
+@pytest.mark.smoke
 def test_services_are_adopted_when_systemd_restarts_the_killed_daemon(node: SystemdNode) -> None:
     show = "systemctl show -p MainPID --value "
     before = node.run(show + "paceline.service").stdout
@@ -80,6 +83,7 @@ def test_services_are_adopted_when_systemd_restarts_the_killed_daemon(node: Syst
     assert node.run(show + "lab-sleep.service").stdout == sleeper
 
 
+@pytest.mark.smoke
 def test_the_unit_stops_cleanly_and_what_was_installed_goes(node: SystemdNode) -> None:
     stopped = node.run("paceline cluster stop --force")
     assert stopped.returncode == 0, stopped.stdout + stopped.stderr

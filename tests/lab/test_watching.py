@@ -99,6 +99,7 @@ def forget_fencing(lab: Lab, page: Browser) -> None:
     page.sees("#verdict", WELL)
 
 
+@pytest.mark.smoke
 def test_page_shows_what_runs_where_and_moves_it(shop: Lab, page: Browser) -> None:
     page.sees(column("worker2"), "Shop.*Address.*started.*Web.*started")
     page.sees("#inactive", "Backup.*disabled")
@@ -109,6 +110,7 @@ def test_page_shows_what_runs_where_and_moves_it(shop: Lab, page: Browser) -> No
     assert "by hacluster" in run(shop, "pcs status")
 
 
+@pytest.mark.smoke
 def test_top_follows_the_cluster_and_acts_without_colour(shop: Lab) -> None:
     with closing(Terminal(shop.nodes[0], "paceline top", "vt100")) as top:
         top.sees(rf"\+ lab: {WELL}.*worker1 online +\+ worker2 online.*Backup disabled")

@@ -34,7 +34,7 @@ def test_forecasts_hold_and_nearly_all_are_compared() -> None:
     assert counts["headlines checked"] >= 20, counts
 
 
-@pytest.mark.long
+@pytest.mark.seeds
 @pytest.mark.parametrize("seed", REGRESSIONS)
 def test_seed_that_found_a_wrong_forecast_passes(seed: int) -> None:
     assert not violations(str(seed))

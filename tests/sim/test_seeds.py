@@ -21,7 +21,7 @@ def check_held(seed: int, options: RunOptions) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("first", range(1, SEEDS, CHUNK))
+@pytest.mark.parametrize("first", sampled(range(1, SEEDS, CHUNK), one_in=15, mark=pytest.mark.long))
 def test_every_promise_holds_when_seeds_are_run(first: int) -> None:
     for seed in range(first, first + CHUNK):
         check_held(seed, RunOptions())

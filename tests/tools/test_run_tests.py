@@ -18,6 +18,7 @@ from run_tests_plan import (
     make_jobs,
     parse_durations,
 )
+from run_tests_progress import Progress
 
 ROOT = Path(__file__).parents[2]
 LAB = frozenset({"lab"})
@@ -35,14 +36,14 @@ def job(name: str, load: float, *, is_real: bool = True) -> Job:
     return Job(name=name, tests=(), is_real=is_real, wall_s=1, load=load)
 
 
-def test_longest_job_is_first_and_has_the_recorded_load() -> None:
+def test_longest_lab_follows_the_in_process_tests_and_has_the_recorded_load() -> None:
     short, long = lab_cases("tests/lab/test_a.py", 3), lab_cases("tests/lab/test_b.py", 2)
     pure = [Case(id="tests/lab/test_a.py::test_x"), Case(id="tests/lab/deep/test_c.py::test_y")]
     jobs = make_jobs([*short, *pure, *long], each_takes(short, 2) | each_takes(long, 40, 10))
     assert [(each.name, len(each.tests), each.load) for each in jobs] == [
+        ("tests/lab/", 2, 1.0),
         ("tests/lab/test_b.py", 2, 0.25),
         ("tests/lab/test_a.py", 3, 0.5),
-        ("tests/lab/", 2, 1.0),
     ]
 
 
@@ -80,10 +81,13 @@ def test_lab_that_never_fits_runs_alone() -> None:
     assert find_next([huge], [], processors=1, labs_max=3) == huge
 
 
-def test_pure_jobs_use_every_processor_only_when_no_lab_is_left() -> None:
-    first, second = job("first", 1.0, is_real=False), job("second", 1.0, is_real=False)
-    assert find_next([second], [first, job("lab", 0.1)], processors=2, labs_max=6) is None
-    assert find_next([second], [first], processors=2, labs_max=6) == second
+def test_no_lab_starts_before_the_last_in_process_job_has_ended() -> None:
+    first, second = job("first", 0.1, is_real=False), job("second", 0.1, is_real=False)
+    lab = job("lab", 0.1)
+    assert find_next([lab, second], [first], processors=2, labs_max=2) == second
+    assert find_next([lab, second], [first], processors=1, labs_max=2) is None
+    assert find_next([lab], [first], processors=8, labs_max=2) is None
+    assert find_next([lab], [], processors=2, labs_max=2) == lab
 
 
 def test_durations_are_read_as_they_were_written() -> None:
@@ -166,14 +170,66 @@ def test_has_the_default_timeout(request): assert float(request.config.getini("t
     assert "1 failed, 1 not run, 1 passed" in done.stdout
 
 
-def test_machines_come_first_and_share_two_processors_with_no_other_lab():
+def test_machines_come_last_and_share_two_processors_with_no_other_lab():
     cases = [
         Case(id="tests/lab/test_a.py::test", markers=frozenset({"lab"})),
         Case(id="tests/machines/test_b.py::test", markers=frozenset({"machines"})),
         Case(id="tests/model/test_c.py::test"),
     ]
-    machines, lab, pure = make_jobs(cases, {})
-    assert machines.has_machines
-    assert find_next([lab, pure], [machines], processors=2, labs_max=6) == pure
+    pure, lab, machines = make_jobs(cases, {})
+    assert machines.has_machines and not pure.is_real
+    assert find_next([lab], [machines], processors=2, labs_max=6) is None
     assert find_next([machines], [lab], processors=2, labs_max=6) is None
     assert find_next([lab], [machines], processors=4, labs_max=6) == lab
+
+
+def test_named_tests_run_although_the_whole_suite_leaves_them_out(tmp_path):
+    tests = "def test_quick(): pass\n@pytest.mark.long\ndef test_slow(): pass"
+    assert "\n1 passed in" in run_suite(tmp_path, tests, "--without-paths=not long").stdout
+    assert "\n2 passed in" in run_suite(tmp_path, tests, "--without-paths=not long", "tests").stdout
+
+
+INTERRUPTED = """
+def test_first(): pass
+def test_flaky(): assert os.path.exists("build/again")
+def test_interrupted():
+    if not os.path.exists("build/again"):
+        os.kill(os.getppid(), 15)
+        time.sleep(1000)
+@pytest.mark.lab
+def test_on_nodes(): pass
+"""
+
+
+def test_interrupted_run_is_continued_until_the_source_changes(tmp_path):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    shutil.copy(ROOT / ".gitignore", tmp_path)
+    done = run_suite(tmp_path, INTERRUPTED, "--remember")
+    assert done.returncode == 1
+    assert "Not run:\n  tests/test_some.py::test_interrupted and 1 more" in done.stdout
+    assert "Failed:\n  tests/test_some.py::test_flaky" in done.stdout
+
+    (tmp_path / "build/again").touch()
+    done = run_suite(tmp_path, INTERRUPTED, "--remember")
+    assert done.returncode == 0
+    assert "\n3 passed, 1 passed earlier in" in done.stdout
+    assert "passed later:\n  tests/test_some.py::test_flaky" in done.stdout
+    assert "\n4 passed earlier in" in run_suite(tmp_path, INTERRUPTED, "--remember").stdout
+    assert "\n4 passed in" in run_suite(tmp_path, INTERRUPTED, "--remember", "--afresh").stdout
+
+    (tmp_path / "manual.md").write_text("new")
+    assert "\n4 passed in" in run_suite(tmp_path, INTERRUPTED, "--remember").stdout
+
+
+def test_tests_that_share_a_lab_run_again_together(tmp_path):
+    shared, single = lab_cases("a.py", 2, shares_fixture=True), lab_cases("b.py", 2)
+    Progress(tmp_path / "file").add({case.id: "passed" for case in shared + single})
+    Progress(tmp_path / "file").add({shared[1].id: "failed", single[1].id: "skipped"})
+    assert Progress(tmp_path / "file").remaining(shared + single) == [*shared, single[1]]
+
+
+def test_half_a_line_of_a_killed_run_does_not_count(tmp_path):
+    cases = lab_cases("a.py", 3)
+    (tmp_path / "file").write_text("passed\ta.py::test_0\npassed\ta.py::test_1")
+    Progress(tmp_path / "file").add({"a.py::test_2": "passed"})
+    assert Progress(tmp_path / "file").remaining(cases) == [cases[1]]
