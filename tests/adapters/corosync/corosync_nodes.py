@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 WAIT_SECONDS_MAX = 90.0
-TOKEN_MS = 500
+TOKEN_MS = 3000
 SOURCE = Path(__file__).parents[3] / "src"
 PROGRAM = Path(__file__).with_name("node_program.py")
 _CONFIGURATION = """\

@@ -280,6 +280,7 @@ def test_entries_are_delivered_while_corosync_answers_no_request(play):
         assert member.engine.hurry()
         first.tell(lambda: first.callbacks.quorum(True, RING))
         first.tell(lambda: first.callbacks.nodes("nodelist.node.1.name"))
+        first.tell(lambda: first.callbacks.nodes("nodelist.node.1.nodeid"))
         first.tell(first.callbacks.shutdown)
         member.engine.send(b"meanwhile")
         await until(lambda: member.entries() == [b"meanwhile"])

@@ -121,7 +121,7 @@ def test_keys_that_corosync_resets_cannot_be_tracked(libraries, prefix):
 
 
 def test_handle_is_released_if_corosync_dies_while_it_is_opened(libraries):
-    libraries.answers["qb_ipcc_connect"] = None
+    libraries.answers["qb_ipcc_is_connected"] = 0
     with pytest.raises(CorosyncError, match="not running"):
         Cmap()
     assert libraries.finalized == 1
@@ -326,6 +326,13 @@ def test_connection_follows_the_nodes_joins_and_leaves_once(libraries: CorosyncL
         connection.close()
     assert [name for name, _ in libraries.calls] == ["track", "track", "track", "join", "leave"]
     assert libraries.finalized == HANDLES
+
+
+def test_connection_waits_out_a_synchronization_without_reconnecting(libraries):
+    answers = [Result.OK, TRY_AGAIN, TRY_AGAIN]
+    libraries._cfg_trackstart = lambda *_given: answers.pop()
+    connect()
+    assert (answers, libraries.finalized) == ([], 0)
 
 
 def test_connection_that_is_not_let_in_leaves_nothing_open(libraries: CorosyncLibraries) -> None:

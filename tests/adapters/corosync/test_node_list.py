@@ -15,9 +15,6 @@ class Keys:
             for key, value in of_node.items()
         }
 
-    def keys(self, prefix: str = "") -> tuple[str, ...]:
-        return tuple(sorted(key for key in self._values if key.startswith(prefix)))
-
     def find(self, key: str) -> str | int | None:
         return self._values.get(key)
 

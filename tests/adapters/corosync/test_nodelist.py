@@ -2,7 +2,12 @@
 
 import pytest
 
-from paceline.adapters.corosync.nodelist import RELOAD_KEY, is_reloading, read_node_list
+from paceline.adapters.corosync.nodelist import (
+    RELOAD_KEY,
+    is_reloading,
+    read_link_addresses,
+    read_node_list,
+)
 from paceline.model.identifiers import NodeId
 
 
@@ -11,9 +16,6 @@ class Keys:
 
     def __init__(self, **known: int | str) -> None:
         self._known = {name.replace("__", "."): value for name, value in known.items()}
-
-    def keys(self, prefix: str = "") -> tuple[str, ...]:
-        return tuple(sorted(key for key in self._known if key.startswith(prefix)))
 
     def find(self, key: str) -> int | str | None:
         return self._known.get(key)
@@ -63,6 +65,22 @@ def test_votes_are_one_each_unless_they_are_named() -> None:
     assert (found.device_votes, found.is_two_node) == (2, True)
     none = read_node_list(Keys(quorum__two_node="1"), NodeId(3), "")
     assert (none.device_votes, none.is_two_node, none.configured.cluster_name) == (0, False, "")
+
+
+def test_nodes_after_an_empty_section_are_read():
+    ids = [number for number in range(1, 41) if number != 3]
+    keys = Keys(**{f"nodelist__node__{number - 1}__nodeid": number for number in ids})
+    assert list(dict(read_node_list(keys, NodeId(1), "host").votes)) == ids
+
+
+def test_links_are_those_of_the_local_node():
+    keys = Keys(
+        nodelist__local_node_pos=1,
+        nodelist__node__0__ring1_addr="other",
+        nodelist__node__1__ring1_addr="a",
+        nodelist__node__1__ring7_addr="b",
+    )
+    assert read_link_addresses(keys) == {1: "a", 7: "b"}
 
 
 def test_node_may_have_no_vote() -> None:

@@ -28,15 +28,16 @@ class Client:
         self._service = service
         self._finalize = library.declare(f"{service}_finalize", Handle)
         self._handle = Handle(0)
+        self._flow = FlowControl(library)  # First, so that it sees every pause of the handle.
 
     def _finish_opening(self, call: str, result: int) -> None:
         """Take the result of the call that made the handle. Raises CorosyncError."""
-        check_result(call, result)
-        try:
-            self._flow = FlowControl(self._library)
-        except CorosyncError:
-            self._finalize(self._handle)
-            raise
+        if result != Result.OK:
+            self._flow.close()
+            raise CorosyncError(call, result)
+        if not self._flow.is_connected():
+            self.close()
+            raise CorosyncError("qb_ipcc_connect", Result.LIBRARY)
 
     def _declare_request(self, name: str, *argtypes: Any) -> Callable[..., int]:
         """Return a library function that sends its request only while Corosync reads requests."""

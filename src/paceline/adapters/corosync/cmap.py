@@ -125,7 +125,11 @@ class Cmap(CallbackClient):
         return lambda: value.value if get(*arguments) == ok else self.number(key)
 
     def keys(self, prefix: str = "") -> tuple[str, ...]:
-        """Return the keys that begin with `prefix`, sorted. Raises CorosyncError."""
+        """Return the keys that begin with `prefix`, sorted. Raises CorosyncError.
+
+        Use it only for keys that are never deleted. The iterator keeps its current key alive in
+        Corosync, which would then count the vote of a node that a reload has just removed.
+        """
         iterator = Handle(0)
         result = self._iter_init(self._handle, prefix.encode() or None, ctypes.byref(iterator))
         check_result("cmap_iter_init", result)

@@ -25,7 +25,7 @@ from paceline.replica.events import MemberAddress, RingId
 
 JOIN_RETRY_SECONDS = 0.02
 JOIN_ATTEMPTS_MAX = 500
-"""Corosync answers "try again" while a membership forms; ten seconds are longer than any."""
+"""Corosync answers "try again" while a membership forms; after ten seconds we reconnect."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,13 +60,15 @@ class Connection:
             self._opened.append(self.quorum)
             self.veto = ShutdownVeto(callbacks.shutdown)
             self._opened.append(self.veto)
+            _until_accepted("corosync_cfg_trackstart", self.veto.register, stopping)
             self.cpg = Cpg(callbacks.cpg)
             self._opened.append(self.cpg)
             self.node_id: NodeId = self.cpg.local_node_id()
             self.cmap.track(NODE_PREFIX, callbacks.nodes, is_prefix=True)
             self.cmap.track(RELOAD_KEY, callbacks.nodes)
             self.node_list: NodeList = self.read_nodes()
-            self._join(stopping)
+            _until_accepted("cpg_join", lambda: self.cpg.join(group), stopping)
+            self._is_joined = True
         except BaseException:
             self.close()
             raise
@@ -100,15 +102,6 @@ class Connection:
         """Say whether Corosync is reading its configuration again. Raises CorosyncError."""
         return is_reloading(self.cmap)
 
-    def _join(self, stopping: threading.Event) -> None:
-        for _ in range(JOIN_ATTEMPTS_MAX):
-            if self.cpg.join(self._group):
-                self._is_joined = True
-                return
-            if stopping.wait(JOIN_RETRY_SECONDS):
-                break
-        raise CorosyncError("cpg_join", Result.TRY_AGAIN)
-
     def leave(self) -> None:
         """Leave the group, so that the others need not wait to notice. Raises CorosyncError."""
         if self._is_joined:
@@ -119,3 +112,13 @@ class Connection:
         """Let all handles go, also dead ones."""
         while self._opened:
             self._opened.pop().close()
+
+
+def _until_accepted(call: str, attempt: Callable[[], bool], stopping: threading.Event) -> None:
+    """Repeat a request on the same handle: a new connection costs Corosync megabytes to set up."""
+    for _ in range(JOIN_ATTEMPTS_MAX):
+        if attempt():
+            return
+        if stopping.wait(JOIN_RETRY_SECONDS):
+            break
+    raise CorosyncError(call, Result.TRY_AGAIN)

@@ -88,6 +88,7 @@ class CorosyncEngine:
         self._checksums = ChecksumChoice()
         self._waiting: deque[EngineEvent | asyncio.Future[EngineEvent | None]] = deque()
         self._node_list: NodeList | None = None
+        self._node_read_queued = threading.Event()
         self._last_quorum: tuple[bool, RingId] | None = None
         self._votes: Votes | None = None
         self._last_error = NOT_TRIED
@@ -191,7 +192,7 @@ class CorosyncEngine:
         callbacks = ConnectionCallbacks(
             cpg=CpgCallbacks(deliver=self._on_frame, group=self._on_group, ring=self._on_ring),
             quorum=self._on_quorum,
-            nodes=lambda _key: self._request(_find_node_list, self._on_node_list),
+            nodes=self._on_node_key,
             shutdown=lambda: self._request(lambda connection: connection.veto.refuse()),
         )
         opening = self._loop.run_in_executor(
@@ -210,7 +211,7 @@ class CorosyncEngine:
             return
         connection = opening.result()
         if self._stopping.is_set():
-            _leave_and_close(connection)
+            threading.Thread(target=_leave_and_close, args=(connection,)).start()
             return
         self._attach(connection)
 
@@ -395,6 +396,15 @@ class CorosyncEngine:
             )
         )
 
+    def _on_node_key(self, _key: str) -> None:
+        def read(connection: Connection) -> NodeList | None:
+            self._node_read_queued.clear()
+            return None if connection.is_reloading() else connection.read_nodes()
+
+        if not self._node_read_queued.is_set():  # One reload can change hundreds of keys.
+            self._node_read_queued.set()
+            self._request(read, self._on_node_list)
+
     def _on_node_list(self, node_list: NodeList | None) -> None:
         if node_list is None or node_list == self._node_list:
             return
@@ -419,11 +429,9 @@ def _find_votes(connection: Connection) -> Votes | None:
     return connection.votequorum.find_votes(connection.node_id)
 
 
-def _find_node_list(connection: Connection) -> NodeList | None:
-    return None if connection.is_reloading() else connection.read_nodes()
-
-
 def _force_gather(connection: Connection) -> None:
+    if connection.cmap.is_paused():
+        return  # Sent after the pause, it would break up the membership that has just formed.
     with contextlib.suppress(CorosyncError):  # The token timeout has the same effect, later.
         connection.cmap.set_text(GATHER_KEY, "yes")
 

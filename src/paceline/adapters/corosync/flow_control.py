@@ -13,7 +13,7 @@ import ctypes
 import errno
 import time
 
-from paceline.adapters.corosync.library import CorosyncError, Library, Result, Vector
+from paceline.adapters.corosync.library import Library, Vector
 
 RETRY_SECONDS_MIN, RETRY_SECONDS_MAX = 0.001, 0.05
 _SERVICE = b"cmap"
@@ -39,7 +39,7 @@ class FlowControl:
     """
 
     def __init__(self, library: Library) -> None:
-        """Connect with the libqb that `library` is linked against. Raises CorosyncError."""
+        """Try to connect, with the libqb that `library` is linked against."""
         pointer, size = ctypes.c_void_p, ctypes.c_size_t
         connect = library.declare("qb_ipcc_connect", ctypes.c_char_p, size, returns=pointer)
         heed = library.declare("qb_ipcc_fc_enable_max_set", pointer, ctypes.c_uint32)
@@ -51,9 +51,11 @@ class FlowControl:
         self._disconnect = library.declare("qb_ipcc_disconnect", pointer)
         self._oversized = ctypes.byref(Vector(None, _LARGER_THAN_ANY_BUFFER))
         self._connection: int | None = connect(_SERVICE, _SMALLEST_BUFFER)
-        if not self._connection:
-            raise CorosyncError("qb_ipcc_connect", Result.LIBRARY)
         heed(self._connection, _HEED_EVERY_PAUSE)
+
+    def is_connected(self) -> bool:
+        """Say whether the connection was made, and Corosync still runs."""
+        return bool(self._is_connected(self._connection))
 
     def is_paused(self) -> bool:
         """Say whether a request would stay unread. This never blocks."""
@@ -63,10 +65,10 @@ class FlowControl:
     def wait_for_reading(self) -> None:
         """Block until Corosync reads requests again, or has died during its pause."""
         began = time.monotonic()
-        while self.is_paused() and self._is_connected(self._connection):
+        while self.is_paused() and self.is_connected():
             time.sleep(retry_seconds(time.monotonic() - began))
 
     def close(self) -> None:
-        """Disconnect. libqb ignores or rejects all later calls."""
+        """Disconnect. libqb ignores or rejects calls without a connection."""
         connection, self._connection = self._connection, None
         self._disconnect(connection)

@@ -1,6 +1,7 @@
 """The node list of corosync.conf, read from cmap."""
 
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -12,16 +13,16 @@ NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
 DEVICE_KEYS = ("quorum.device.model", "quorum.device.sync_timeout")
-_NODE_KEY = re.compile(r"nodelist\.node\.(\d+)\.(nodeid|name|ring0_addr|quorum_votes)")
+LINKS_MAX = 8
+"""Source: corosync.conf(5)."""
+_NODE_FIELDS = ("nodeid", "name", "ring0_addr", "quorum_votes")
+_GAP_MAX = 16
+"""Corosync numbers the sections from 0, and only one without a node id leaves a gap."""
 _ADDRESS = re.compile(r"[0-9.]+|[0-9a-fA-F:.%]*:[0-9a-fA-F:.%a-z]*")
 
 
 class Keys(Protocol):
     """What is read of cmap."""
-
-    def keys(self, prefix: str = "") -> tuple[str, ...]:
-        """Return the keys that begin with `prefix`, sorted."""
-        ...
 
     def find(self, key: str) -> object:
         """Return a key's value, None where there is no such key."""
@@ -54,16 +55,9 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
     A node's name is its `name`, else its first address where that is a name, else the host's, as
     Pacemaker names them. Of another node that is known there only: here it has the name "".
     """
-    entries: dict[int, dict[str, str]] = {}
-    for key in cmap.keys(NODE_PREFIX):
-        matched = _NODE_KEY.fullmatch(key)
-        if matched:
-            value = cmap.find(key)
-            text = "" if value is None else str(value)
-            entries.setdefault(int(matched[1]), {})[matched[2]] = text
     nodes: dict[NodeId, NodeName] = {}
     votes: dict[NodeId, int] = {}
-    for _, entry in sorted(entries.items()):
+    for entry in _read_entries(cmap):
         node_id = NodeId(_whole(entry, "nodeid", 0))
         if node_id == 0:  # It is no node's.
             continue
@@ -87,6 +81,25 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
             device_ms=device_wait_ms(model, sync_timeout),
         ),
     )
+
+
+def read_link_addresses(cmap: Keys) -> dict[int, str]:
+    """Return this node's address or host name on each link, by link number."""
+    prefix = f"{NODE_PREFIX}{_number(cmap.find('nodelist.local_node_pos'))}"
+    found = {number: cmap.find(f"{prefix}.ring{number}_addr") for number in range(LINKS_MAX)}
+    return {number: str(address) for number, address in found.items() if address}
+
+
+def _read_entries(cmap: Keys) -> Iterator[dict[str, str]]:
+    """Yield each node's fields. They are read by name, because a reload deletes such keys."""
+    position, end = 0, _GAP_MAX
+    while position < end:
+        prefix = f"{NODE_PREFIX}{position}."
+        position += 1
+        if cmap.find(f"{prefix}nodeid") is not None:
+            end = position + _GAP_MAX
+            values = {field: cmap.find(prefix + field) for field in _NODE_FIELDS}
+            yield {field: str(value) for field, value in values.items() if value is not None}
 
 
 def _name(entry: dict[str, str], host_name: str) -> NodeName:

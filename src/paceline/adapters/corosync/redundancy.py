@@ -6,6 +6,7 @@ Source: cmap_keys(7), votequorum(5).
 from contextlib import ExitStack, closing
 
 from paceline.adapters.corosync.cmap import Cmap
+from paceline.adapters.corosync.nodelist import read_link_addresses
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.corosync.votequorum import VoteQuorum
 from paceline.model.identifiers import NodeId
@@ -44,9 +45,7 @@ class Redundancy:
 
     def link_addresses(self) -> dict[int, str]:
         """Return this node's address or host name on each link, by link number."""
-        prefix = f"nodelist.node.{self._settings.number('nodelist.local_node_pos')}.ring"
-        keys = (key for key in self._settings.keys(prefix) if key.endswith("_addr"))
-        return {int(key[len(prefix)]): str(self._settings.find(key)) for key in keys}
+        return read_link_addresses(self._settings)
 
     def broken_links(self, addresses: dict[int, str]) -> tuple[Link, ...]:
         """Return the links that do not reach some member, as of the last `has_changed`.

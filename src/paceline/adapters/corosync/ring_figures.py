@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.library import CorosyncError
+from paceline.adapters.corosync.nodelist import read_link_addresses
 from paceline.model.ring_record import LinkSeen
 
 _MEMBERS = "runtime.members."
@@ -56,8 +57,7 @@ class RingFigures:
 
     def links(self) -> tuple[LinkSeen, ...]:
         """Return the counts of the links that were ever up, in the order of `others`."""
-        prefix = "nodelist.node.0.ring"
-        numbers = [int(key[len(prefix)]) for key in self._settings.keys(prefix)]
+        numbers = read_link_addresses(self._settings)
         links = (
             LinkSeen(
                 node_id=node_id,

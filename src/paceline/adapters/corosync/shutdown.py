@@ -32,17 +32,21 @@ class ShutdownVeto(CallbackClient):
         initialize = library.declare(
             "corosync_cfg_initialize", ctypes.POINTER(Handle), ctypes.POINTER(_Callbacks)
         )
-        trackstart = self._declare_request("corosync_cfg_trackstart", Handle, ctypes.c_uint8)
+        self._trackstart = self._declare_request("corosync_cfg_trackstart", Handle, ctypes.c_uint8)
         self._reply = self._declare_request("corosync_cfg_replyto_shutdown", Handle, ctypes.c_int)
         self._on_asked = on_asked
         # The library keeps a pointer to it for as long as the handle lives.
         self._callbacks = _Callbacks(_ShutdownCallback(self._on_shutdown))
         result = initialize(ctypes.byref(self._handle), ctypes.byref(self._callbacks))
         self._finish_opening("corosync_cfg_initialize", result)
-        result = trackstart(self._handle, 0)
-        if result != Result.OK:
-            self.close()
+
+    def register(self) -> bool:
+        """Begin to be asked; return False if Corosync is synchronizing. Raises CorosyncError."""
+        result = self._trackstart(self._handle, 0)
+        if result == Result.TRY_AGAIN:
+            return False
         check_result("corosync_cfg_trackstart", result)
+        return True
 
     def refuse(self) -> None:
         """Answer no. Corosync rejects the answer if nobody waits for it any more."""
