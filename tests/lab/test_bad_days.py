@@ -139,6 +139,7 @@ def test_the_other_node_takes_over_when_corosync_is_killed(lab: Lab) -> None:
     other = "worker2" if owner == "worker1" else "worker1"
     lab.node(owner).shell("kill -9 $(pgrep -x corosync)").check()
     wait_until(lambda: f"Started {other}" in status(lab, other), lambda: status(lab, other))
+    wait_until(lambda: owners(lab) == [other], lambda: str(owners(lab)))
     lab.node(owner).shell("pcs cluster start").check()
     settle(lab)
     assert owners(lab) == [other]
@@ -206,6 +207,7 @@ def test_one_owner_is_left_when_a_cut_without_fencing_is_healed(lab: Lab) -> Non
     with watch_address(lab):
         lab.heal()
         settle(lab)
+        pcs(lab, "worker1", f"status wait {SETTLED_SECONDS}")
         # Whoever the neighbours believed, they know better now.
         owner = owners(lab)[0]
         wait_until(lambda: announced(lab)[-1:] == [owner], lambda: str(announced(lab)))
