@@ -101,14 +101,14 @@ def main() -> int:
     began = time.time()
     shutil.rmtree(arguments.logs / "jobs", ignore_errors=True)
     (arguments.logs / "jobs").mkdir(parents=True)
-    markers = arguments.markers if arguments.paths else arguments.without_paths or arguments.markers
-    selected, problems = collect(markers, arguments.paths, arguments.logs / "cases.jsonl")
+    selected, problems = collect(arguments.markers, arguments.paths, arguments.logs / "cases.jsonl")
     if not selected:
         print(f"{problems}No test was collected.")
         return 1
     progress = _find_progress(arguments.logs) if arguments.remember else None
-    is_continued = not (arguments.afresh or arguments.record)
-    cases = progress.remaining(selected) if progress and is_continued else selected
+    if progress and (arguments.afresh or arguments.record):
+        progress.add({case.id: "not run" for case in selected})
+    cases = progress.remaining(selected) if progress else selected
     if earlier := len(selected) - len(cases):
         print(f"{earlier} tests have passed on this source before; --afresh runs them again")
     recorded = parse_durations(DURATIONS.read_text()) if DURATIONS.exists() else {}
@@ -116,6 +116,8 @@ def main() -> int:
     print(f"{len(cases)} tests in {len(jobs)} jobs; logs in {arguments.logs}/jobs", flush=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # Under nohup the run goes on.
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     runs = run_jobs(jobs, arguments.logs / "jobs", labs_max=arguments.labs, progress=progress)
     results = [result for run in runs for result in run.results()]
     measured = _worth_recording(results, cases)
@@ -142,10 +144,10 @@ def main() -> int:
 def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev test --parallel", description=__doc__)
     parser.add_argument("paths", nargs="*", help="folders, files or tests (default: all)")
-    parser.add_argument("-m", dest="markers", default="", help="pytest's marker expression")
-    parser.add_argument(
-        "--without-paths", metavar="MARKERS", help="the expression to use if no path is given"
-    )
+    parser.add_argument("-m", dest="markers", help="a marker expression to replace the suite's")
+    # The suite's own expressions, from ./dev.
+    parser.add_argument("--with-paths", default="", help=argparse.SUPPRESS)
+    parser.add_argument("--without-paths", default="", help=argparse.SUPPRESS)
     parser.add_argument(
         "--remember",
         action="store_true",
@@ -162,7 +164,10 @@ def _parse_arguments() -> argparse.Namespace:
         "--record", action="store_true", help=f"update {DURATIONS}; implies --afresh"
     )
     parser.add_argument("--logs", type=Path, default=Path("build/tests"), help="the log folder")
-    return parser.parse_args()
+    arguments = parser.parse_args()
+    if arguments.markers is None:
+        arguments.markers = arguments.with_paths if arguments.paths else arguments.without_paths
+    return arguments
 
 
 def _find_progress(logs: Path) -> Progress | None:
@@ -231,8 +236,9 @@ def run_jobs(
 
 def _remember(run: Run, progress: Progress | None) -> None:
     outcomes = {result.test: result.outcome for result in run.results()}
-    has_crashed_at_exit = run.process.returncode != 0 and set(outcomes.values()) == {"passed"}
-    if progress is not None and not has_crashed_at_exit:
+    if run.process.returncode != 0 and set(outcomes.values()) <= {"passed", "skipped"}:
+        return  # pytest crashed after its last test, and the next run must show that too.
+    if progress is not None:
         progress.add(outcomes)
 
 

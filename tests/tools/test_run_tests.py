@@ -187,6 +187,8 @@ def test_named_tests_run_although_the_whole_suite_leaves_them_out(tmp_path):
     tests = "def test_quick(): pass\n@pytest.mark.long\ndef test_slow(): pass"
     assert "\n1 passed in" in run_suite(tmp_path, tests, "--without-paths=not long").stdout
     assert "\n2 passed in" in run_suite(tmp_path, tests, "--without-paths=not long", "tests").stdout
+    done = run_suite(tmp_path, tests, "--without-paths=not long", "-m", "long or not long")
+    assert "\n2 passed in" in done.stdout
 
 
 INTERRUPTED = """
@@ -215,7 +217,11 @@ def test_interrupted_run_is_continued_until_the_source_changes(tmp_path):
     assert "\n3 passed, 1 passed earlier in" in done.stdout
     assert "passed later:\n  tests/test_some.py::test_flaky" in done.stdout
     assert "\n4 passed earlier in" in run_suite(tmp_path, INTERRUPTED, "--remember").stdout
-    assert "\n4 passed in" in run_suite(tmp_path, INTERRUPTED, "--remember", "--afresh").stdout
+
+    (tmp_path / "build/again").unlink()
+    run_suite(tmp_path, INTERRUPTED, "--remember", "--afresh")
+    (tmp_path / "build/again").touch()
+    assert "\n3 passed, 1 passed earlier" in run_suite(tmp_path, INTERRUPTED, "--remember").stdout
 
     (tmp_path / "manual.md").write_text("new")
     assert "\n4 passed in" in run_suite(tmp_path, INTERRUPTED, "--remember").stdout
