@@ -75,6 +75,7 @@ missing_tests() {
     missing_programs
     [ -x /lib/systemd/systemd ] || say systemd systemd "the services of some lab nodes"
     have dbus-daemon || say dbus dbus-daemon "the daemon talks to systemd through it"
+    have drbdadm || have dnf || say drbd-utils - "service add reads the metadata of its agent"
 }
 
 # The servers and fence agents that its tests on real nodes use.
