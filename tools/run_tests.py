@@ -31,6 +31,8 @@ from run_tests_progress import Progress, source_digest
 
 DURATIONS = Path("tests/durations.tsv")
 PYTEST = (sys.executable, "-m", "pytest")
+INTERRUPTED = (2, -signal.SIGINT)
+"""The exit status of pytest after Ctrl-C; the second if it was exiting already."""
 LABS_MAX = 2
 SAMPLE_S = 1.0
 LAB_START_GAP_S = 3.0
@@ -236,7 +238,8 @@ def run_jobs(
 
 def _remember(run: Run, progress: Progress | None) -> None:
     outcomes = {result.test: result.outcome for result in run.results()}
-    if run.process.returncode != 0 and set(outcomes.values()) <= {"passed", "skipped"}:
+    has_crashed = run.process.returncode not in (0, *INTERRUPTED)
+    if has_crashed and set(outcomes.values()) <= {"passed", "skipped"}:
         return  # pytest crashed after its last test, and the next run must show that too.
     if progress is not None:
         progress.add(outcomes)
