@@ -12,6 +12,12 @@ from paceline.model.history import Episode, Fencing
 from paceline.model.problem import Acknowledgement, Problem
 from paceline.model.snapshot import Snapshot
 
+SAME_FENCING_MS = 60_000
+"""The history's record of a fencing is this close to the cluster's.
+
+The history hears of it only after Corosync has formed a membership without the node.
+"""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CorosyncFacts:
@@ -61,6 +67,11 @@ class Known:
     def now_ms(self) -> int:
         """The moment at which this was gathered."""
         return self.view.updated_ms
+
+    def find_fencing(self, node: str, completed_ms: int) -> Fencing | None:
+        """Return the history's record of the fencing that the status dates at `completed_ms`."""
+        found = self.fencings.get(node)
+        return found if found and abs(found.time_ms - completed_ms) < SAME_FENCING_MS else None
 
 
 Check = Callable[[Known], Iterable[Problem]]

@@ -28,8 +28,6 @@ UNAVAILABLE = (
     "node-unhealthy",
 )
 """The codes that explain why a node cannot take resources."""
-SAME_FENCING_MS = 10_000
-"""The history and the status each time a fencing by their own clock."""
 
 
 def ids_of(name: str, codes: tuple[str, ...] = UNAVAILABLE) -> tuple[str, ...]:
@@ -217,7 +215,7 @@ def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:
     )
     fenced_ms = last.completed_ms if last else 0
     causes = []
-    if (why := known.fencings.get(name)) and abs(why.time_ms - fenced_ms) < SAME_FENCING_MS:
+    if why := known.find_fencing(name, fenced_ms):
         causes.append(f"It was fenced because {why.reason}.")
     if not is_off:
         causes.append("It may still be booting, be powered off, or not start the cluster at boot.")

@@ -12,8 +12,6 @@ from paceline.problems.nodes import ABSENT, ids_of
 
 RECENT_MS = 86_400_000
 """Long enough for a fencing at night to be seen during the day."""
-SAME_FENCING_MS = 60_000
-"""The history's record of a fencing is this close to the cluster's."""
 
 
 def recent_fencings(status: ClusterStatus, now_ms: int) -> dict[str, FencingRecord]:
@@ -32,8 +30,7 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
         state = known.view.node(name)
         if state is None or not state.is_online or name in known.view.replicas:
             continue
-        told = known.fencings.get(name)
-        is_told = told is not None and abs(told.time_ms - record.completed_ms) < SAME_FENCING_MS
+        told = known.find_fencing(name, record.completed_ms)
         why = Remedy(text="See why", command=join(("paceline", "why", name)))
         cleanup = join(("pcs", "stonith", "history", "cleanup", name))
         yield Problem(
@@ -41,9 +38,9 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
             severity=Severity.WARNING,
             subject=node(name),
             title=f"{name} was fenced on {date_text(record.completed_ms)}, and has rejoined",
-            cause=f"It was fenced because {told.reason}." if told and is_told else "",
+            cause=f"It was fenced because {told.reason}." if told else "",
             remedies=(
-                *(() if is_told else (why,)),
+                *(() if told else (why,)),
                 Remedy(text="Once the cause is fixed, clear this warning", command=cleanup),
             ),
             since_ms=record.completed_ms,
