@@ -156,7 +156,7 @@ def follow_first_advice(cluster: Cluster, trouble: Trouble, concern: Concern) ->
 
 
 def as_case(trouble: Trouble) -> object:
-    marks = () if trouble.is_in_ci else (pytest.mark.extra,)
+    marks = () if trouble.is_in_long_suite else (pytest.mark.extra,)
     return pytest.param(trouble, id=re.sub(r"\W+", "-", trouble.name), marks=marks)
 
 

@@ -43,7 +43,7 @@ class Trouble:
     """
 
     name: str
-    is_in_ci: bool = False
+    is_in_long_suite: bool = False
     before: tuple[Step, ...] = ()
     service: str = ""
     is_pinned: bool = True
@@ -67,7 +67,7 @@ def device_runs(name: str) -> str:
 TROUBLES = (
     Trouble(
         name="typo in a parameter, just changed",
-        is_in_ci=True,
+        is_in_long_suite=True,
         service=APACHE,
         after=("pcs resource update shop configfile=/etc/httpd/conf/htpd.conf",),
         cause=r"configfile=/etc/httpd/conf/htpd.conf does not exist.*httpd.conf -> /etc/httpd/",
@@ -85,7 +85,7 @@ TROUBLES = (
     ),
     Trouble(
         name="port in use",
-        is_in_ci=True,
+        is_in_long_suite=True,
         before=(
             "setsid -f python3 -m http.server 80 --directory /srv/t >/dev/null 2>&1",
             f"until {ANSWERS}; do sleep 0.2; done",
@@ -134,7 +134,7 @@ TROUBLES = (
     ),
     Trouble(
         name="busy mount, blocked",
-        is_in_ci=True,
+        is_in_long_suite=True,
         service=f"{BUSY} on-fail=block",
         after=(HOLD_MOUNT, "pcs resource disable shop"),
         impact="shop failed to stop",
@@ -253,7 +253,7 @@ TROUBLES = (
     ),
     Trouble(
         name="wrong fence password",
-        is_in_ci=True,
+        is_in_long_suite=True,
         service=DUMMY,
         after=("pcs stonith update ipmi-worker2 password=not-this-one",),
         impact="shop is at risk: worker2 cannot be fenced",
@@ -276,7 +276,7 @@ TROUBLES = (
     ),
     Trouble(
         name="one link cut",
-        is_in_ci=True,
+        is_in_long_suite=True,
         after=(lambda lab: lab.cut("worker2", device="ens37"),),
         impact="only one link left",
         cause="Corosync link 1 of worker2 is down",
@@ -286,7 +286,7 @@ TROUBLES = (
     ),
     Trouble(
         name="full disk",
-        is_in_ci=True,
+        is_in_long_suite=True,
         after=(lambda lab: lab.fill("worker2"),),
         impact="services there may fail to start",
         cause="the disk /var of worker2 is full",
