@@ -4,12 +4,11 @@ import argparse
 import subprocess
 import sys
 from collections.abc import Mapping
-from pathlib import Path
 
 import msgspec
-from origin import CHECKOUT, Origin, made_by, origin_now
+from origin import CHECKOUT, RESULTS, Origin, made_by, origin_now
 
-KEPT = Path(__file__).resolve().parent / "results" / "agreement.json"
+KEPT = RESULTS / "agreement.json"
 HEADING = "## Agreement with Pacemaker and pcs"
 
 

@@ -27,7 +27,7 @@ import best_of
 import msgspec
 from best_of import Cell, least, once
 from numbers_given import positive
-from origin import Origin, made_by, origin_now
+from origin import RESULTS, Origin, made_by, origin_now
 
 from paceline.api.quick_workers import LAST_IDLE_S_MAX
 from paceline.lab.systemd_node import SystemdNode, why_not
@@ -36,7 +36,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
 
 from package_launcher import LauncherError, copy_with_launchers
 
-HERE = Path(__file__).resolve().parent
 OURS = Path(sys.executable).parent
 THEIRS = Path("/usr/sbin")
 HEADING = "## The command line"
@@ -405,7 +404,7 @@ def row(call: Call) -> str:
 
 def record(calls: Sequence[Call], origin: Origin) -> None:
     """Keep the rows; what was not measured now stays."""
-    path = HERE / "results" / "cli.json"
+    path = RESULTS / "cli.json"
     measured = {each.where.partition(",")[0] for each in calls}
     known = json.loads(path.read_text(encoding="utf-8"))["calls"] if path.exists() else []
     rows = [{**msgspec.to_builtins(each), **msgspec.to_builtins(origin)} for each in calls]
@@ -415,7 +414,7 @@ def record(calls: Sequence[Call], origin: Origin) -> None:
 
 def section() -> str:
     """Return the section of RESULTS.md, of what was measured last; empty where nothing was."""
-    path = HERE / "results" / "cli.json"
+    path = RESULTS / "cli.json"
     if not path.exists():
         return ""
     rows = json.loads(path.read_text(encoding="utf-8"))["calls"]

@@ -1,12 +1,11 @@
 """Measure all of bench/RESULTS.md again, one part after the other.
 
 A part that has already been measured on this code and machine is skipped, so the same command
-resumes an interrupted run. A part's old results are deleted when it starts. If it fails, the others
+resumes an interrupted run. A part that fails keeps its old results; the others
 still run, and the exit status is 1. Its output is in build/bench/PART.log.
 """
 
 import argparse
-import shutil
 import subprocess
 import sys
 import time
@@ -17,15 +16,14 @@ from itertools import chain
 from pathlib import Path
 
 import peer
+from drafts import Draft, Process, stop
 from origin import CHECKOUT, RESULTS, origin_now, read_origins
 
 LOGS = CHECKOUT / "build/bench"
-PAGE = CHECKOUT / "bench/RESULTS.md"
 KITS = CHECKOUT.parent / "shared/conformance"
 RUNNER = (sys.executable, "-u", str(CHECKOUT / "bench/run.py"))
 TIMEOUT_FACTOR, TIMEOUT_MINUTES_EXTRA = 2, 15
 """A command that takes this much longer than its estimate is stopped as hung."""
-CLEANUP_SECONDS = 120
 TAIL_LINES = 15
 
 
@@ -57,7 +55,7 @@ class Part:
 
     @property
     def stamp(self) -> Path:
-        """Written when it has succeeded. Its results alone may be of an unfinished run."""
+        """Written when it has succeeded. Its results alone may be of other settings."""
         return LOGS / f"{self.name}.done"
 
 
@@ -140,8 +138,7 @@ def main(words: list[str]) -> int:
         return 0
     peer.install(" ".join(part.packages for part in parts))
     LOGS.mkdir(parents=True, exist_ok=True)
-    with _results_restored() if given.trial else ExitStack():
-        failed = run_parts(parts, is_trial=given.trial)
+    failed = run_parts(parts, is_trial=given.trial)
     print(f"FAILED: {' '.join(failed)}" if failed else "All parts succeeded.")
     return 1 if failed else 0
 
@@ -190,15 +187,17 @@ def is_done(part: Part) -> bool:
 def run_parts(parts: Sequence[Part], *, is_trial: bool) -> list[str]:
     """Run the parts, and return the names of those that failed."""
     failed, left = [], list(parts)
+    trial = Draft(LOGS / "trial", RESULTS) if is_trial else None
     for batch in _batches(parts):
         names = " and ".join(part.name for part in batch)
         estimate = f"about {_minutes(batch)} of the remaining {_minutes(left)} minutes"
         _say(f"{names}: {'trial' if is_trial else estimate}")
         began = time.monotonic()
         with ExitStack() as stack:
-            runs = [stack.enter_context(_started(part, is_trial=is_trial)) for part in batch]
+            drafts = {part: trial or Draft(LOGS / part.name, RESULTS) for part in batch}
+            runs = [stack.enter_context(_started(x, drafts[x], is_trial=is_trial)) for x in batch]
             for part, processes in zip(batch, runs, strict=True):
-                problem = _wait(part, processes, began)
+                problem = _wait(part, drafts[part], processes, began)
                 took = f"after {(time.monotonic() - began) / 60:.1f} minutes"
                 if problem:
                     failed.append(part.name)
@@ -208,41 +207,31 @@ def run_parts(parts: Sequence[Part], *, is_trial: bool) -> list[str]:
                 else:
                     _say(f"{part.name}: done {took}")
                     if not is_trial:
+                        drafts[part].publish()
                         part.stamp.touch()
                 left.remove(part)
-    # Also after a failure, so that the page does not keep deleted results.
-    if subprocess.run([*RUNNER, "report"], check=False).returncode:
+    if trial:
+        print(f"The trial's page is {trial.folder / 'RESULTS.md'}.")
+    elif subprocess.run([*RUNNER, "report"], check=False).returncode:
         failed.append("report")
     return failed
 
 
-Process = subprocess.Popen[bytes]
-
-
 @contextmanager
-def _started(part: Part, *, is_trial: bool) -> Iterator[Iterator[Process]]:
+def _started(part: Part, draft: Draft, *, is_trial: bool) -> Iterator[Iterator[Process]]:
     """Start the part's first command. Yield its processes: each further one starts when taken."""
-    for path in part.paths if is_trial else (part.stamp, *part.paths):
-        path.unlink(missing_ok=True)
+    for path in part.paths:
+        (draft.results / path.name).unlink(missing_ok=True)
     with part.log.open("wb") as log, ExitStack() as stack:
 
         def start(command: str) -> Process:
-            # In its own process group: after Ctrl-C, a second signal would abort its cleanup.
-            process = subprocess.Popen(
-                [*RUNNER, *command.split()],
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=subprocess.STDOUT,
-                process_group=0,
-            )
-            stack.callback(_stop, process)
-            return process
+            return stack.enter_context(draft.running([*RUNNER, *command.split()], log))
 
         first, *others = (part.trial,) if is_trial else part.commands
         yield chain([start(first)], map(start, others))
 
 
-def _wait(part: Part, processes: Iterator[Process], began: float) -> str:
+def _wait(part: Part, draft: Draft, processes: Iterator[Process], began: float) -> str:
     """Run the part to its end; return what went wrong, or nothing."""
     deadline = began + 60 * (TIMEOUT_FACTOR * part.minutes + TIMEOUT_MINUTES_EXTRA)
     problems = []
@@ -251,36 +240,10 @@ def _wait(part: Part, processes: Iterator[Process], began: float) -> str:
             if status := process.wait(max(0, deadline - time.monotonic())):
                 problems.append(f"exit status {status}")
         except subprocess.TimeoutExpired:
-            _stop(process)
+            stop(process)
             return "it timed out"
-    problems += (f"no {path.name}" for path in part.paths if not path.exists())
+    problems += (f"no {x.name}" for x in part.paths if not (draft.results / x.name).exists())
     return ", ".join(problems)
-
-
-def _stop(process: Process) -> None:
-    """End a benchmark, which takes its labs down first."""
-    process.terminate()
-    try:
-        process.wait(CLEANUP_SECONDS)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.wait()
-        _say("A benchmark had to be killed. Look for its labs with './dev lab list'.")
-
-
-@contextmanager
-def _results_restored() -> Iterator[None]:
-    """Let a trial record as usual, so that this is tried too, and undo it afterwards."""
-    kept = {path: path.read_bytes() for path in (PAGE, *RESULTS.iterdir())}
-    try:
-        yield
-    finally:
-        shutil.copyfile(PAGE, LOGS / "trial.md")
-        for path in {*RESULTS.iterdir()} - kept.keys():
-            path.unlink()
-        for path, content in kept.items():
-            path.write_bytes(content)
-        print(f"The trial's page is {LOGS / 'trial.md'}.")
 
 
 def _say(text: str) -> None:

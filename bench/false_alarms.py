@@ -12,12 +12,11 @@ import sys
 import tempfile
 import time
 from contextlib import ExitStack
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
 from paceline.model.corosync_conf import parse_corosync_conf, render_corosync_conf
 from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, as_tuned, read_timers, with_step
@@ -25,7 +24,7 @@ from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, as_tuned, read_ti
 if TYPE_CHECKING:
     from paceline.lab.lab import Member
 
-RESULTS = Path(__file__).resolve().parent / "results/false_alarms.json"
+KEPT = RESULTS / "false_alarms.json"
 LAB_NAME = "bench-alarms"
 CLUSTERS = {
     "Corosync's own": None,
@@ -78,7 +77,7 @@ def main(words: list[str]) -> int:
         )
         origin = msgspec.structs.asdict(origin_now("bench", "false_alarms", *words))
         found = Found(conditions=conditions, counts=counts, **origin)
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(found)))
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(found)))
         for title, pair in pairs.items():
             print(title, pair[0].shell("paceline tune --without-fencing 2>&1").out, sep="\n")
     print(section())
@@ -111,7 +110,7 @@ def _watch(
     skipped = {node.name: len(node.read_text(LOG)) for pair in pairs.values() for node in pair}
     block, began, ticks = os.urandom(disk_mib << 20), time.monotonic(), read_ticks()
     counts, loads, load = {}, [], ""
-    with tempfile.TemporaryFile(dir=RESULTS.parent) as file:
+    with tempfile.TemporaryFile(dir=KEPT.parent) as file:
         for minute in range(1, minutes + 1):
             while time.monotonic() < began + 60 * minute:
                 os.pwrite(file.fileno(), block, 0)
@@ -130,9 +129,9 @@ def _watch(
 
 def section() -> str:
     """Return the section of RESULTS.md; empty where nothing was measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    found = msgspec.json.decode(RESULTS.read_bytes(), type=Found)
+    found = msgspec.json.decode(KEPT.read_bytes(), type=Found)
     rows = "\n".join(
         f"| {title} | {' | '.join(map(str, counts))} |" for title, counts in found.counts.items()
     )

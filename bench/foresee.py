@@ -15,9 +15,9 @@ import tempfile
 from pathlib import Path
 
 import msgspec
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
-RESULTS = Path(__file__).resolve().parent / "results" / "foresee.json"
+KEPT = RESULTS / "foresee.json"
 RACKS = "aabbc"
 GROUPS, MEMBERS = 12, 4
 PROCESSORS = 2
@@ -57,7 +57,7 @@ def main(words: list[str]) -> int:
     )
     print(_sentence(measured))
     if not given.no_record:
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
 
 
@@ -117,9 +117,9 @@ def _sentence(measured: Measured) -> str:
 
 def section() -> str:
     """Return the section of RESULTS.md, of what was measured last; empty where nothing was."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    measured = msgspec.json.decode(RESULTS.read_bytes(), type=Measured)
+    measured = msgspec.json.decode(KEPT.read_bytes(), type=Measured)
     return (
         "## Foreseeing every double fault\n\n"
         f"`paceline foresee` for {len(RACKS)} nodes in three racks, two links, a fence device per"

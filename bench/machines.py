@@ -10,10 +10,10 @@ from pathlib import Path
 import msgspec
 import peer
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
 HERE = Path(__file__).resolve().parent
-RESULTS = HERE / "results/machines.json"
+KEPT = RESULTS / "machines.json"
 LAB_NAME = "bench-machines"
 
 
@@ -44,7 +44,7 @@ def main(words: list[str]) -> int:
             cluster.set_up(lab, print)
             up.append(round(time.monotonic() - began, 2))
     origin = msgspec.structs.asdict(origin_now("bench", "machines", *words))
-    RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(Found(seconds=seconds, **origin))))
+    KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(Found(seconds=seconds, **origin))))
     print(section())
     return 0
 
@@ -57,9 +57,9 @@ def _summary(seconds: list[float]) -> str:
 
 def section() -> str:
     """Return the section of RESULTS.md; empty where nothing was measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    found = msgspec.json.decode(RESULTS.read_bytes(), type=Found)
+    found = msgspec.json.decode(KEPT.read_bytes(), type=Found)
     rows = "\n".join(f"| {what} | {_summary(each)} |" for what, each in found.seconds.items())
     return f"""## On machines
 

@@ -24,7 +24,11 @@ from msgspec import Struct
 from paceline import __version__
 
 CHECKOUT = Path(__file__).resolve().parents[1]
-RESULTS = CHECKOUT / "bench/results"
+DRAFT_VARIABLE = "PACELINE_BENCH_DRAFT"
+IS_DRAFT = DRAFT_VARIABLE in os.environ
+FOLDER = Path(os.environ.get(DRAFT_VARIABLE, CHECKOUT / "bench"))
+"""Has the results and their page. For a running benchmark it is a draft: see drafts.py."""
+RESULTS = FOLDER / "results"
 UNPACKED = Path("/usr/local/lib/paceline-alternatives")
 """Where tools/install-packages.sh unpacks keepalived, Patroni and etcd."""
 PACKAGES = ("corosync", "pacemaker", "pcs", "postgresql", "fence-agents", "resource-agents")

@@ -13,11 +13,10 @@ import gc
 import time
 import tracemalloc
 from collections.abc import Callable, Sequence
-from pathlib import Path
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
 from paceline.model.identifiers import RequestId
 from paceline.model.status import Reach
@@ -31,7 +30,7 @@ from paceline.sim.clock import MS
 from paceline.sim.planner import Planner
 from paceline.sim.world import RunOptions, World
 
-RESULTS = Path(__file__).resolve().parent / "results" / "remote_nodes.json"
+KEPT = RESULTS / "remote_nodes.json"
 MEMBERS, MEASURED, DYING = 5, 1, 4
 BOOT_MS, IDLE_MS, CHANGES_MS, WAIT_MS_MAX = 16_000, 10_000, 15_000, 300_000
 ATTRIBUTES = 500
@@ -74,7 +73,7 @@ def main(words: list[str]) -> int:
     rows = [measure(count, origin_now("bench", "remote_nodes", *words)) for count in given.counts]
     print(table(rows))
     if not given.no_record:
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(rows), indent=1) + b"\n")
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(rows), indent=1) + b"\n")
     return 0
 
 
@@ -176,9 +175,9 @@ def table(rows: Sequence[Row]) -> str:
 
 def section() -> str:
     """Return the section of RESULTS.md; empty where nothing was measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    rows = msgspec.json.decode(RESULTS.read_bytes(), type=list[Row])
+    rows = msgspec.json.decode(KEPT.read_bytes(), type=list[Row])
     return (
         "## Remote nodes\n\nCPU time and memory of the replica on one of five cluster nodes, "
         f"measured in the simulator,\nwithout TLS and Python's own memory.\n\n{table(rows)}\n\n"

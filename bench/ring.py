@@ -15,12 +15,11 @@ import json
 import os
 import statistics
 import time
-from pathlib import Path
 
 import msgspec
 from msgspec.structs import asdict
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 from scale import SOURCE, internal, wait_idle, write_times
 
 from paceline.lab import Lab
@@ -28,8 +27,7 @@ from paceline.lab.cluster import set_up
 from paceline.lab.lab import Member
 from paceline.lab.members import member_python
 
-HERE = Path(__file__).resolve().parent
-RESULTS = HERE / "results" / "ring.json"
+KEPT = RESULTS / "ring.json"
 HEADING = "## Throughput"
 NODES_DEFAULT, SECONDS_DEFAULT, CLIENTS_DEFAULT = 3, 10.0, 16
 SLACK_SECONDS = 60.0
@@ -78,8 +76,8 @@ def main(words: list[str]) -> int:
     given = parser.parse_args(words)
     found = measure(given.nodes, given.seconds, given.clients)
     found = msgspec.structs.replace(found, **asdict(origin_now("bench", "ring", *words)))
-    RESULTS.parent.mkdir(exist_ok=True)
-    RESULTS.write_text(json.dumps(msgspec.to_builtins(found), indent=1) + "\n", encoding="utf-8")
+    KEPT.parent.mkdir(exist_ok=True)
+    KEPT.write_text(json.dumps(msgspec.to_builtins(found), indent=1) + "\n", encoding="utf-8")
     print(section())
     return 0
 
@@ -130,9 +128,9 @@ def set_attributes(node: Member, seconds: float, clients: int) -> list[float]:
 
 def section() -> str:
     """Return the section of RESULTS.md; empty where nothing was measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    found = msgspec.json.decode(RESULTS.read_bytes(), type=Found)
+    found = msgspec.json.decode(KEPT.read_bytes(), type=Found)
     of_clients = f"{found.clients} clients on each node"
     waits = both(found.answer_median_ms, found.answer_p99_ms)
     writes = both(found.write_median_ms, found.write_p99_ms)

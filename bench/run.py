@@ -30,6 +30,7 @@ them, and bench/RESULTS.md is made of all of these.
 """
 
 import argparse
+import os
 import signal
 import sys
 from collections.abc import Iterator
@@ -39,16 +40,16 @@ from pathlib import Path
 
 import everything
 import peer
+from drafts import Draft
 from msgspec.structs import asdict
 from numbers_given import positive
-from origin import code_now, origin_now
+from origin import FOLDER, IS_DRAFT, RESULTS, code_now, origin_now
 from results import SIDES, Measured, table, write
 from scenarios import SCENARIOS, Row, Scenario, find_scenario
 from stacks import Paceline, Pacemaker
 from web_cluster import WebCluster
-from whole_report import rewrite_report
+from whole_report import find_problems, rewrite_report
 
-HERE = Path(__file__).resolve().parent
 PAIRS_DEFAULT = 5
 PROGRAMS = (
     "keepalived",
@@ -83,10 +84,9 @@ def main(words: list[str]) -> int:
     if words[:1] == ["all"]:
         return everything.main(words[1:])
     if words[:1] == ["report"]:
-        about = "Generate bench/RESULTS.md from bench/results, and measure nothing."
-        argparse.ArgumentParser(prog="./dev bench report", description=about).parse_args(words[1:])
-        rewrite_report()
-        return 0
+        return write_or_check_report(words[1:])
+    if words and not IS_DRAFT:
+        return run_in_draft(words)
     if words and words[0] in PROGRAMS:
         status: int = import_module(words[0]).main(words[1:])
         rewrite_report()
@@ -98,7 +98,7 @@ def main(words: list[str]) -> int:
     parser.add_argument("--pairs", type=positive, default=PAIRS_DEFAULT, help="runs of each side")
     peer.add_arguments(parser)
     parser.add_argument(
-        "--output", type=Path, default=HERE, help="folder of results and RESULTS.md"
+        "--output", type=Path, default=FOLDER, help="folder of results and RESULTS.md"
     )
     given = parser.parse_args(words)
     if not given.what:
@@ -122,8 +122,40 @@ def main(words: list[str]) -> int:
                 write(given.output / "results", measured)
                 print(table([(scenario, measured)]), flush=True)
                 rewrite_report(given.output)
-    print(f"Written to {given.output / 'RESULTS.md'}")
+    if given.output != FOLDER:
+        print(f"Written to {given.output / 'RESULTS.md'}")
     return 0
+
+
+def write_or_check_report(words: list[str]) -> int:
+    """Obey `./dev bench report`."""
+    about = "Generate bench/RESULTS.md and the README's table from bench/results."
+    parser = argparse.ArgumentParser(prog="./dev bench report", description=about)
+    parser.add_argument(
+        "--check", action="store_true", help="write nothing; fail if a section is empty or stale"
+    )
+    if not parser.parse_args(words).check:
+        rewrite_report()
+    elif problems := find_problems():
+        print(*problems, sep="\n", file=sys.stderr)
+        return 1
+    return 0
+
+
+def run_in_draft(words: list[str]) -> int:
+    """Run this command again on a copy of the results, and keep them if it succeeds."""
+    draft = Draft(everything.LOGS / f"draft-{os.getpid()}", RESULTS)
+    with draft.running([*everything.RUNNER, *words]) as process:
+        status = process.wait()
+    has_figures = bool(draft.changed())
+    if status and has_figures:
+        print(f"It failed, so its figures are only in {draft.results}.", file=sys.stderr)
+        return status
+    draft.publish()
+    if has_figures:
+        rewrite_report()
+        print(f"Written to {FOLDER / 'RESULTS.md'}")
+    return status
 
 
 def listing() -> str:

@@ -24,7 +24,7 @@ from pathlib import Path
 import msgspec
 import peer
 from msgspec.structs import asdict
-from origin import Origin, made_by, origin_now
+from origin import RESULTS, Origin, made_by, origin_now
 from standstill import Turn, felt_percent, longest_apart, look_out, now
 from usage import HISTORY, HTTPS, PCSD, STARTS_AGENTS, NodeUsage, Process
 
@@ -36,7 +36,7 @@ from paceline.lab.members import member_python
 
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parent / "src"
-RESULTS = HERE / "results" / "scale.json"
+KEPT = RESULTS / "scale.json"
 HEADING = "## Many resources"
 TURN = re.compile(r"(\d+) ms \((\d+) of processor\) until ([\d.]+) s")
 CELL = re.compile(r"[1-9]\d*(x[1-9]\d*)?")
@@ -360,16 +360,16 @@ def record(cell: Cell) -> None:
     """Keep a cell beside the others, and rewrite the section of RESULTS.md."""
     kept = [each for each in recorded() if (each.count, each.nodes) != (cell.count, cell.nodes)]
     kept = sorted([*kept, cell], key=lambda each: (each.nodes, each.count))
-    RESULTS.parent.mkdir(exist_ok=True)
+    KEPT.parent.mkdir(exist_ok=True)
     text = json.dumps(msgspec.to_builtins(kept), indent=1) + "\n"
-    RESULTS.write_text(text, encoding="utf-8")
+    KEPT.write_text(text, encoding="utf-8")
 
 
 def recorded() -> list[Cell]:
     """Return what was measured last."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return []
-    return msgspec.json.decode(RESULTS.read_bytes(), type=list[Cell])
+    return msgspec.json.decode(KEPT.read_bytes(), type=list[Cell])
 
 
 def section() -> str:

@@ -23,18 +23,16 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, made_by, origin_now
+from origin import RESULTS, Origin, made_by, origin_now
 from scheduler_clusters import CLUSTERS, NOW_MS, QUICK, STATES, Cluster, make_states
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.scheduler import schedule
 
-HERE = Path(__file__).resolve().parent
 HEADING = "## The scheduler compared with crm_simulate"
 PEER = "/usr/sbin/crm_simulate"
 """By its whole name: the search path may have ours first."""
@@ -184,7 +182,7 @@ def row(cell: Cell) -> str:
 
 def record(cells: list[Cell], origin: Origin) -> None:
     """Keep the cells beside those of other clusters."""
-    path = HERE / "results" / "scheduler.json"
+    path = RESULTS / "scheduler.json"
     path.parent.mkdir(exist_ok=True)
     measured = {each.cluster for each in cells}
     kept = [each for each in _recorded() if each["cluster"] not in measured]
@@ -195,7 +193,7 @@ def record(cells: list[Cell], origin: Origin) -> None:
 
 
 def _recorded() -> list[dict[str, str]]:
-    path = HERE / "results" / "scheduler.json"
+    path = RESULTS / "scheduler.json"
     found: list[dict[str, str]] = json.loads(path.read_text()) if path.exists() else []
     return found
 

@@ -13,12 +13,12 @@ from pathlib import Path
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 from scheduler_clusters import Cluster, make_states
 
 from scheduler import OURS, run_process
 
-RESULTS = Path(__file__).resolve().parent / "results" / "simulation.json"
+KEPT = RESULTS / "simulation.json"
 COUNTS = (1000, 2000, 3000)
 NODES = 3
 LIMIT_S = 300
@@ -50,7 +50,7 @@ def main(words: list[str]) -> int:
     measured = Measured(counts=given.counts, seconds=seconds, origin=origin)
     print("\n".join(_table(measured)))
     if not given.no_record:
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
 
 
@@ -86,9 +86,9 @@ def _table(measured: Measured) -> list[str]:
 
 def section() -> str:
     """Return the section of RESULTS.md, of what was measured last; empty where nothing was."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    measured = msgspec.json.decode(RESULTS.read_bytes(), type=Measured)
+    measured = msgspec.json.decode(KEPT.read_bytes(), type=Measured)
     lines = [
         "## Simulating many resources",
         "",

@@ -23,13 +23,13 @@ import msgspec
 from best_of import once
 from msgspec.structs import asdict
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
 HERE = Path(__file__).resolve().parent
 KIT = HERE.parent.parent / "shared" / "conformance" / "scheduler" / "cases.tar.xz"
 OURS = Path(sys.executable).parent
 HEADING = "## Small configurations"
-KEPT = HERE / "results" / "small-files.json"
+KEPT = RESULTS / "small-files.json"
 SYSTEM = "/usr/sbin:/usr/bin"
 """Where the peer's is: the search path may have ours first."""
 BATCH = ("simulate", "--json", "--batch")

@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 from scale import dummies
 from usage import API, DAEMON, HISTORY, HTTPS, SCHEDULER, WATCH, NodeUsage, Process
 from web import Browser, open_browser
@@ -33,7 +33,7 @@ from paceline.lab.cluster import set_up
 from paceline.lab.page import PageDoors
 
 HERE = Path(__file__).resolve().parent
-RESULTS = HERE / "results" / "soak.json"
+KEPT = RESULTS / "soak.json"
 SAMPLES = HERE.parent / "build" / "soak.tsv"
 RESOURCES = 30
 TOKEN_MS = 3000
@@ -193,7 +193,7 @@ def main(words: list[str]) -> int:
     )
     print(_report(soaked))
     if not given.no_record:
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(soaked), indent=1) + b"\n")
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(soaked), indent=1) + b"\n")
     return 0 if all(trend.is_good for trend in soaked.trends) else 1
 
 
@@ -321,9 +321,9 @@ def _report(soaked: Soaked) -> str:
 
 def section() -> str:
     """Return the section of RESULTS.md, or nothing if it was never measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    soaked = msgspec.json.decode(RESULTS.read_bytes(), type=Soaked)
+    soaked = msgspec.json.decode(KEPT.read_bytes(), type=Soaked)
     return (
         "## Soak test\n\n"
         f"Three nodes with {RESOURCES} resources repeat one round: a resource with a new name is"

@@ -21,14 +21,14 @@ from typing import Any
 
 import msgspec
 from numbers_given import positive
-from origin import Origin, origin_now
+from origin import RESULTS, Origin, origin_now
 
 from paceline.lab import Lab
 from paceline.lab.cluster import PASSWORD, set_up
 from paceline.lab.page import PageDoors
 
 HERE = Path(__file__).resolve().parent
-RESULTS = HERE / "results" / "web.json"
+KEPT = RESULTS / "web.json"
 GROUPS, MEMBERS, SINGLES = 60, 5, 200
 RESOURCES = GROUPS * MEMBERS + SINGLES
 USERS = tuple(f"admin{number}" for number in range(10))
@@ -95,7 +95,7 @@ def main(words: list[str]) -> int:
     )
     print(_table(measured))
     if not given.no_record:
-        RESULTS.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
 
 
@@ -132,7 +132,7 @@ def _settle(lab: Lab) -> None:
 @contextmanager
 def open_browser(url: str, user: str, *, is_elsewhere: bool = False) -> Iterator[Browser]:
     """Sign in. A browser that stands for another machine gets only idle processor time."""
-    sys.path.append(str(HERE.parent / "tests" / "lab"))
+    sys.path += [str(HERE.parent), str(HERE.parent / "tests" / "lab")]
     module = import_module("browser")
     launcher = ("chrt", "--idle", "0") if is_elsewhere else ()
     with (
@@ -200,9 +200,9 @@ def _table(measured: Measured) -> str:
 
 def section() -> str:
     """Return the section of RESULTS.md, or nothing if it was never measured."""
-    if not RESULTS.exists():
+    if not KEPT.exists():
         return ""
-    measured = msgspec.json.decode(RESULTS.read_bytes(), type=Measured)
+    measured = msgspec.json.decode(KEPT.read_bytes(), type=Measured)
     return (
         "## The web UI\n\n"
         f"Two nodes with {RESOURCES} resources, {GROUPS * MEMBERS} of them in groups, and Chromium."

@@ -3,9 +3,10 @@
 from collections import Counter
 from pathlib import Path
 
-from origin import Origin, read_origins
+from origin import CHECKOUT, FOLDER, IS_DRAFT, Origin, read_origins
+from readme_table import NotMeasuredError, with_table
 
-HERE = Path(__file__).resolve().parent
+README = CHECKOUT / "README.md"
 INTRODUCTION = """\
 # Benchmark results
 
@@ -21,13 +22,43 @@ Memory is the proportional set size (PSS) where nodes are compared.
 """
 
 
-def rewrite_report(folder: Path = HERE) -> None:
-    """Write RESULTS.md into `folder`."""
+def rewrite_report(folder: Path = FOLDER) -> None:
+    """Write RESULTS.md into `folder`, and with the committed results also the README's table."""
     (folder / "RESULTS.md").write_text(report(folder), encoding="utf-8")
+    if folder == FOLDER and not IS_DRAFT:
+        try:
+            README.write_text(with_table(README.read_text(encoding="utf-8")), encoding="utf-8")
+        except NotMeasuredError as error:
+            print(f"README.md is left as it is: {error}")
 
 
-def report(folder: Path = HERE) -> str:
+def find_problems() -> list[str]:
+    """Return what lint objects to: a section without figures, or a page that is out of date."""
+    measure, generate = "run './dev bench all'", "run './dev bench report'"
+    problems = [
+        f"bench/RESULTS.md: the section of '{name}' is empty; {measure}"
+        for name, text in _sections(FOLDER).items()
+        if "Measured with" not in text
+    ]
+    if report() != (FOLDER / "RESULTS.md").read_text(encoding="utf-8"):
+        problems.append(f"bench/RESULTS.md does not match bench/results; {generate}")
+    readme = README.read_text(encoding="utf-8")
+    try:
+        if with_table(readme) != readme:
+            problems.append(f"README.md: its table does not match bench/results; {generate}")
+    except NotMeasuredError as error:
+        problems.append(f"{error}; {measure}")
+    return problems
+
+
+def report(folder: Path = FOLDER) -> str:
     """Return the page, with the failover figures of `folder`/results."""
+    paths = {path.name: path for each in (FOLDER, folder) for path in each.glob("results/*.json")}
+    origins = [origin for path in paths.values() for origin in read_origins(path)]
+    return with_introduction("\n".join(filter(None, _sections(folder).values())), origins)
+
+
+def _sections(folder: Path) -> dict[str, str]:
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
     import false_alarms
@@ -49,34 +80,12 @@ def report(folder: Path = HERE) -> str:
     import machines
     import scheduler
 
-    sections = (
-        results.report(results.read_all(folder / "results")),
-        *(
-            part.section()
-            for part in (
-                keepalived,
-                patroni,
-                false_alarms,
-                machines,
-                scale,
-                ring,
-                scheduler,
-                remote_nodes,
-                small_files,
-                simulation,
-                foresee,
-                cli,
-                web,
-                history,
-                monitoring,
-                soak,
-                agreement,
-            )
-        ),
-    )
-    paths = {path.name: path for each in (HERE, folder) for path in each.glob("results/*.json")}
-    origins = [origin for path in paths.values() for origin in read_origins(path)]
-    return with_introduction("\n".join(filter(None, sections)), origins)
+    parts = (
+        keepalived, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
+        small_files, simulation, foresee, cli, web, history, monitoring, soak, agreement,
+    )  # fmt: skip
+    failover = results.report(results.read_all(folder / "results"))
+    return {"failover": failover} | {part.__name__: part.section() for part in parts}
 
 
 def with_introduction(sections: str, origins: list[Origin]) -> str:

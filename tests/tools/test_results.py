@@ -1,14 +1,17 @@
 """The benchmarks' report, the origin of its figures, and `./dev bench all`."""
 
+import shutil
 import subprocess
 import sys
 from pathlib import Path
+
+import pytest
 
 BENCH = Path(__file__).resolve().parents[2] / "bench"
 # `all` with three parts whose benchmark records its figure, and then fails if a file says so.
 ALL_WITH_SMALL_PARTS = """
 import sys, pathlib, everything as e
-e.RESULTS, e.LOGS, e.PAGE = (pathlib.Path(sys.argv[1], n) for n in ("results", "logs", "page"))
+e.RESULTS, e.LOGS = (pathlib.Path(sys.argv[1], n) for n in ("results", "logs"))
 e.PARTS = (e._part("a", 1), e._part("b", 1), e._part("c", 1, is_long=True))
 e.peer.install = lambda packages: None
 e.RUNNER = (sys.executable, "-c", '''
@@ -16,7 +19,7 @@ import sys, pathlib, msgspec, origin
 folder, name = pathlib.Path(sys.argv[1]), sys.argv[2]
 if name != "report":
     print(name, end="", file=(folder / "ran").open("a"), flush=True)
-    (folder / f"results/{name}.json").write_bytes(msgspec.json.encode([origin.origin_now(name)]))
+    (origin.RESULTS / f"{name}.json").write_bytes(msgspec.json.encode([origin.origin_now(name)]))
     sys.exit((folder / f"break-{name}").exists())
 ''', sys.argv[1])
 print("status", e.main(sys.argv[2:]))
@@ -34,7 +37,6 @@ def run_in_bench(code: str, *arguments: str) -> str:
 def run_all(folder: Path, *arguments: str) -> tuple[str, int]:
     """Return the names of the parts that ran, and the exit status."""
     (folder / "results").mkdir(exist_ok=True)
-    (folder / "page").touch()
     (folder / "ran").write_text("")
     status = int(run_in_bench(ALL_WITH_SMALL_PARTS, str(folder), *arguments).split()[-1])
     return (folder / "ran").read_text(), status
@@ -98,3 +100,30 @@ def test_trial_leaves_the_results_as_they_were_and_counts_as_nothing_done(tmp_pa
     assert run_all(tmp_path, "--trial") == ("abc", 0)
     assert {path: path.read_text() for path in kept.parent.iterdir()} == {kept: before}
     assert run_all(tmp_path) == ("bc", 0)
+
+
+def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
+    run_all(tmp_path)
+    paths = sorted((tmp_path / "results").iterdir())
+    for path in paths:
+        path.write_text("[]")
+    (tmp_path / "break-a").touch()
+    assert run_all(tmp_path, "--again") == ("abc", 1)
+    assert [path.read_text() == "[]" for path in paths] == [True, False, False]
+
+
+@pytest.mark.parametrize(
+    ("spoil", "problem"),
+    [
+        ("rm crash* stop* move* kill.json coldstart.json", "the section of 'failover' is empty"),
+        ("rm ring.json", "the section of 'ring' is empty"),
+        ("rm patroni.json", "the README's table needs a missing result"),
+        ("sed -i 's/\"outage\": /&1/' stop.json", "README.md: its table does not match"),
+    ],
+)
+def test_lint_names_missing_and_stale_figures(tmp_path, monkeypatch, spoil, problem) -> None:
+    shutil.copytree(BENCH / "results", tmp_path / "results")
+    subprocess.run(["sh", "-c", spoil], cwd=tmp_path / "results", check=True)
+    monkeypatch.setenv("PACELINE_BENCH_DRAFT", str(tmp_path))
+    code = "import whole_report as w; w.rewrite_report(); print(*w.find_problems())"
+    assert problem in run_in_bench(code)
