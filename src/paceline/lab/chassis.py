@@ -75,6 +75,8 @@ class Chassis:
         self.state = PowerState.OFF
         self.boots = 0
         self.power_losses = 0
+        self.is_held = False
+        """It has power again but is still `OFF`, like a server that counts its memory."""
         self.lock = asyncio.Lock()
         self.outer_pid = 0
         self._paths = paths
@@ -89,6 +91,7 @@ class Chassis:
     def begin_boot(self) -> _Pipes:
         """Start bubblewrap; it waits for the network before it runs init."""
         self.state, self.boots = PowerState.BOOTING, self.boots + 1
+        self.is_held = False
         self._gone.clear()
         run = self._paths.run(self.name)
         run.mkdir(parents=True, exist_ok=True)
@@ -151,6 +154,7 @@ class Chassis:
         stood still, where the processors are busy.
         """
         self.power_losses += 1
+        self.is_held = False
         if self._init_pid:
             with contextlib.suppress(FileNotFoundError):  # It goes down by itself just now.
                 self._stop_processes()

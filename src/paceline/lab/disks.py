@@ -43,6 +43,15 @@ class Disk:
         with contextlib.suppress(OSError):
             (self.root / "lost+found").rmdir()
 
+    def read_logs(self) -> dict[str, str]:
+        """Return the log files below /var/log, by their paths there."""
+        folder, logs = self.root / "var/log", {}
+        for path in sorted(folder.rglob("*")):
+            if path.name.removesuffix(".1").endswith("log") and not path.is_symlink():
+                with contextlib.suppress(OSError):  # It is a folder, or was just rotated.
+                    logs[str(path.relative_to(folder))] = path.read_text(errors="replace")
+        return logs
+
     def fill(self) -> None:
         """Leave no room on it."""
         if self._is_in_memory:

@@ -216,6 +216,12 @@ class Init:
 
     def _service_gone(self, pid: int, code: int) -> None:
         unit = self._services.pop(pid)
+        is_stopping = self._runner.state(unit.name) is State.DEACTIVATING
+        if code not in unit.good_codes and not (is_stopping and code == -signal.SIGTERM):
+            # On the console, in the words of systemd.
+            how = f"code=killed, status={-code}" if code < 0 else f"code=exited, status={code}"
+            with contextlib.suppress(OSError):
+                print(f"{unit.name}.service: Main process exited, {how}", flush=True)
         if unit.ends_group:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(pid, signal.SIGKILL)

@@ -13,8 +13,8 @@ import os
 import shutil
 import signal
 import sys
-import time
 from collections.abc import Awaitable, Callable
+from functools import partial
 from pathlib import Path
 
 from paceline.lab import fresh_install, layout, network, own_system, places, programs, wire
@@ -24,6 +24,7 @@ from paceline.lab.layout import LabPaths, LabSpec
 from paceline.lab.machines import system
 from paceline.lab.netadmin import NetAdminError, ip_batch, nft, run_checked
 from paceline.lab.network import Cut, Faults, Spoil
+from paceline.lab.power_switch import PowerSwitch
 from paceline.lab.spawning import spawn
 from paceline.lab.wire import Answer, Request, WireError
 from paceline.model.errors import InvariantError
@@ -31,9 +32,6 @@ from paceline.model.errors import InvariantError
 _SHARED_DISK_MIB = 64
 # Exit codes of bwrap that mean "boot again": init's own word, and reboot(2) in the namespace.
 _REBOOT_CODES = (layout.EXIT_REBOOT, 128 + signal.SIGHUP)
-_POWER_VERBS = ("on", "off", "reboot", "status", "list", "monitor")
-# A fence agent's exit code for "the machine is off".
-_CODE_OFF = 2
 
 
 class RefusedError(Exception):
@@ -50,7 +48,7 @@ class Keeper:
         self._members: dict[str, Chassis] = {}
         self._faults = Faults()
         self._relays: dict[str, int] = {}
-        self._broken_plugs: set[str] = set()
+        self._power = PowerSwitch(self._members, paths.ledger, self._boot, self._later)
         self._shared_device = ""
         self._shared_file = -1
         self._disks: dict[str, Disk] = {}
@@ -80,7 +78,9 @@ class Keeper:
                 self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
         for name in self._spec.controller_names or self._spec.node_names:
-            await self._serve(self._paths.run(name) / "power.sock", self._power_answerer(name))
+            await self._serve(
+                self._paths.run(name) / "power.sock", partial(self._power.answer, name)
+            )
         await self._boot(self._spec.member_names)
         await self._serve(self._paths.control, self._control)
 
@@ -225,7 +225,11 @@ class Keeper:
             case "fill", (name,):
                 self._fill(name)
             case "break-power" | "mend-power", (name,):
-                self._break_power(name, is_broken=verb == "break-power")
+                self._power.set_broken(self._member(name).name, is_broken=verb == "break-power")
+            case "hold-boots", (answer,):
+                self._power.holds_boots = answer == "yes"
+            case "read-logs", (name,):
+                self._paths.logs(name).write_text(json.dumps(self._disks[name].read_logs()))
             case "down", ():
                 self._over.set()
             case _:
@@ -239,6 +243,7 @@ class Keeper:
                 name: {"state": str(member.state), "boots": member.boots}
                 for name, member in self._members.items()
             },
+            "held": [name for name, member in self._members.items() if member.is_held],
             "cuts": [[cut.first, cut.second, *cut.devices] for cut in self._faults.cuts],
             "spoils": [
                 [spoil.member, spoil.loss_permille, spoil.delay_ms] for spoil in self._faults.spoils
@@ -332,7 +337,8 @@ class Keeper:
             if name in ("", full):
                 self._disks[full].free()
                 self._full.discard(full)
-        self._broken_plugs = set() if not name else self._broken_plugs - {name}
+        for plug in [name] if name else self._members:
+            self._power.set_broken(plug, is_broken=False)
         self._set_faults(self._faults.healed(name))
 
     def _set_faults(self, faults: Faults) -> None:
@@ -393,87 +399,6 @@ class Keeper:
             if isinstance(member, Machine):
                 spoil = self._faults.find_spoil(name, is_one_way=True)
                 await member.set_faults(system.faults_script(spoil, is_full=name in self._full))
-
-    # ---- the power switch ----
-
-    def _break_power(self, name: str, *, is_broken: bool) -> None:
-        self._member(name)
-        if is_broken:
-            self._broken_plugs.add(name)
-        else:
-            self._broken_plugs.discard(name)
-
-    def _power_answerer(self, asker: str) -> Callable[[Request], Awaitable[Answer]]:
-        async def answer(request: Request) -> Answer:
-            plug = request.words[0] if request.words else ""
-            begun_ms = _now_ms()
-            try:
-                result = await self._power(request.verb, plug)
-            except (RefusedError, ChassisError, NetAdminError) as error:
-                result = Answer(code=1, err=str(error))
-            if request.verb in ("on", "off", "reboot"):
-                self._write_ledger(asker, request.verb, plug, begun_ms, result)
-            return result
-
-        return answer
-
-    async def _power(self, verb: str, plug: str) -> Answer:
-        if verb not in _POWER_VERBS:
-            raise RefusedError(f"the power switch does not support '{verb}'")
-        if verb == "list":
-            return Answer(out="".join(f"{name},\n" for name in self._spec.node_names))
-        if verb == "monitor":
-            return Answer()
-        if plug not in self._spec.node_names:
-            raise RefusedError(f"the power switch has no plug '{plug}'")
-        if plug in self._broken_plugs:
-            raise RefusedError(f"the power switch does not answer for plug '{plug}'")
-        member = self._members[plug]
-        if verb == "status":
-            is_off = member.state is PowerState.OFF
-            return Answer(code=_CODE_OFF if is_off else 0, out="off" if is_off else "on")
-        if verb == "reboot":
-            await self._power_cycle(member)
-            return Answer()
-        async with member.lock:
-            if verb == "off":
-                await member.crash()
-            elif member.state is PowerState.OFF:
-                await self._boot((plug,))
-        return Answer()
-
-    async def _power_cycle(self, member: Chassis) -> None:
-        """Switch off and on: the answer is due when it was off, as with a real switch.
-
-        The lock is kept until the machine is up, so that an `off` which comes next finds it so.
-        """
-        await member.lock.acquire()
-        try:
-            await member.crash()
-        except BaseException:
-            member.lock.release()
-            raise
-        self._later(self._boot_and_release(member))
-
-    async def _boot_and_release(self, member: Chassis) -> None:
-        try:
-            await self._boot((member.name,))
-        finally:
-            member.lock.release()
-
-    def _write_ledger(
-        self, asker: str, verb: str, plug: str, begun_ms: int, result: Answer
-    ) -> None:
-        line = {
-            "begun_ms": begun_ms, "ended_ms": _now_ms(), "asker": asker, "verb": verb,
-            "plug": plug, "is_done": result.code == 0, "error": result.err,
-        }  # fmt: skip
-        with open(self._paths.ledger, "a", encoding="utf-8") as ledger:
-            ledger.write(json.dumps(line) + "\n")
-
-
-def _now_ms() -> int:
-    return time.time_ns() // 1_000_000
 
 
 def _is_real_root() -> bool:

@@ -240,6 +240,11 @@ class Lab:
         """Return what a member wrote to its console in all its boots: a machine's kernel too."""
         return self.paths.console(self.node(name).name).read_text(errors="replace")
 
+    def logs(self, name: str) -> dict[str, str]:
+        """Return a plain node's log files by their paths in /var/log, also if it is off."""
+        self._ask("read-logs", self.node(name).name)
+        return dict(json.loads(self.paths.logs(name).read_text()))
+
     # ---- what can be done to them ----
 
     def crash(self, name: str) -> int:
@@ -312,6 +317,13 @@ class Lab:
         """Make the power switch work for a node's plug again."""
         self._ask("mend-power", name)
 
+    def hold_boots(self, *, is_held: bool = True) -> None:
+        """Let a node that a fence device switches on wait for `boot`; the device reports it as on.
+
+        A plain node otherwise boots in a moment, which no real server does.
+        """
+        self._ask("hold-boots", "yes" if is_held else "no")
+
     def ledger(self) -> tuple[LedgerEntry, ...]:
         """Return what the power switch did, oldest first."""
         try:
@@ -338,6 +350,7 @@ class LabState:
     """What the keeper knows: each member's power state and boots, the faults.
 
     `shared_disk` is the device that all nodes share, as they see it; "" if there is none.
+    `held` are the nodes that have power and wait for `Lab.boot`.
     """
 
     members: tuple[tuple[str, str], ...]
@@ -346,6 +359,7 @@ class LabState:
     spoils: tuple[tuple[str, int, int], ...]
     full: tuple[str, ...]
     shared_disk: str
+    held: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, text: str) -> "LabState":
@@ -358,6 +372,7 @@ class LabState:
             spoils=tuple((spoil[0], spoil[1], spoil[2]) for spoil in told["spoils"]),
             full=tuple(told["full"]),
             shared_disk=told["shared_disk"],
+            held=tuple(told.get("held", ())),
         )
 
     def power(self, name: str) -> str:

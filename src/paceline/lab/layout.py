@@ -282,6 +282,10 @@ class LabPaths:
         """Return the file that makes a witness agent of a node misbehave."""
         return self.run(member) / "misbehave" / resource
 
+    def logs(self, member: str) -> Path:
+        """Return where the keeper puts a copy of a member's logs (JSON)."""
+        return self.root / f"{member}.logs"
+
     def console(self, member: str) -> Path:
         """Return what a member's bwrap and init wrote, or its kernel."""
         return self.root / f"{member}.console"

@@ -23,6 +23,10 @@ class LabError(Exception):
     """The lab cannot do what was asked; the text says why."""
 
 
+class NodeDownError(LabError):
+    """A command could not run or end, because its node is off, boots or went down."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Completed:
     """How a command in a node ended: its exit status and both outputs."""
@@ -120,7 +124,9 @@ class Member:
             )
             channel.send(request.line(), files)
         except OSError as error:
-            raise LabError(f"{self.name} is not running ({error.strerror or error})") from error
+            raise NodeDownError(
+                f"{self.name} is not running ({error.strerror or error})"
+            ) from error
         return channel
 
     def read_text(self, path: str) -> str:
@@ -215,7 +221,7 @@ class Running:
         try:
             return wire.parse_answer(self._channel.receive())
         except (OSError, WireError) as error:
-            raise LabError(f"{self._name} went down while the command was running") from error
+            raise NodeDownError(f"{self._name} went down while the command was running") from error
 
 
 def _feed(number: int, pending: bytes) -> bytes:
