@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import NoReturn
 
 import msgspec
+from msgspec import to_builtins
 from tests.commands.command_line import CommandLine
 from tests.replica.replica_bus import WALL_MS, Bus
 
@@ -187,6 +188,10 @@ class Prompt(CommandLine, Daemon):
         return PushOutcome()
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
+        if request["do"] == "state":
+            read = self.read()
+            status = to_builtins(read.status)
+            return {"ok": True, "configuration": read.document.decode(), "status": status}
         if request["do"] != "fence":
             return {"ok": True}
         wish = FenceNode(target=request["node"], task=request["task"], client=request["client"])

@@ -84,11 +84,6 @@ class NodeState(Struct, frozen=True, gc=False, kw_only=True):
     container: ResourceId = ResourceId("")
     attributes: tuple[tuple[str, str], ...] = ()
 
-    @property
-    def has_joined(self) -> bool:
-        """Whether its daemon takes part. A node is online as soon as its Corosync does."""
-        return self.is_online and not self.is_pending
-
 
 class FailedOperation(Struct, frozen=True, gc=False, kw_only=True):
     """An operation that failed and has not been cleaned up. Times in ms since 1970."""

@@ -163,6 +163,11 @@ class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
         """Say whether a member's daemon does not answer, while its Corosync does."""
         return self.kind is NodeKind.MEMBER and self.in_maintenance
 
+    @property
+    def has_joined(self) -> bool:
+        """Say whether its daemon takes part. A silent node counts as online, and has not joined."""
+        return self.is_online and not (self.is_pending or self.is_silent)
+
 
 class TicketStatus(Struct, frozen=True, gc=False, kw_only=True):
     """One ticket: `attributes` are all others than these, sorted."""

@@ -50,6 +50,7 @@ from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
+from paceline.replica.member.fencing.watchdog_fencing import find_watchdog
 from paceline.replica.member.history_feed import Witness
 from paceline.replica.member.leaving import Leaving
 from paceline.replica.member.liveness import Liveness
@@ -207,7 +208,9 @@ class Replica:
             "watchdog-ms": str(self._watchdog.reset_ms or ""),
             "watchdog-bound": "yes" if self._watchdog.is_bound else "",
             "watchdogs-that-count": ", ".join(
-                name for name, said in self._state.watchdogs.items() if said.reset_ms
+                name
+                for name, _ in self._state.watchdogs.items()
+                if find_watchdog(self._state, name)
             ),
         }
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 from tests.commands.nodes_in_memory import PASSWORD, Asked, MemoryNetwork, ask, ports_of
 
+from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.cluster.services import (
     destroy,
     disable,
@@ -165,6 +166,8 @@ def test_status_of_node_services_names_those_that_do_not_answer() -> None:
 class Daemon(DaemonPort):
     """A daemon that is ready once it was asked often enough; online are those listed by then."""
 
+    is_quorate = True
+
     def __init__(self, *answers: tuple[str, ...]) -> None:
         self._answers = list(answers)
 
@@ -173,7 +176,12 @@ class Daemon(DaemonPort):
             return {"ok": True, "is_reached": True}
         names = self._answers.pop(0) if len(self._answers) > 1 else self._answers[0]
         nodes = [{"name": name, "is_online": True} for name in names]
-        return {"ok": True, "status": {"nodes": nodes}}
+        status = {"now_ms": 0, "is_quorate": self.is_quorate, "local_node": "worker1"}
+        return {
+            "ok": True,
+            "configuration": EMPTY_CIB.decode(),
+            "status": status | {"nodes": nodes},
+        }
 
 
 def test_start_waits_until_all_named_nodes_are_online() -> None:
@@ -212,7 +220,8 @@ def test_node_without_a_daemon_asks_the_node_that_it_started(
     answers = [False, True]
 
     def status(_node: object, **_options: bool) -> str:
-        return json.dumps({"nodes": [{"name": "worker2", "is_online": answers.pop(0)}]})
+        node = {"name": "worker2", "is_online": answers.pop(0), "is_pending": False}
+        return json.dumps({"is_quorate": True, "nodes": [node]})
 
     ports = ports_of(network, "worker1")
     monkeypatch.setattr(type(network.nodes["worker2"]), "status", status)
@@ -231,15 +240,12 @@ def test_bad_timeout_is_refused_before_anything_starts() -> None:
 class LonelyDaemon(Daemon):
     """A daemon whose node is up without a quorum."""
 
-    def ask(self, request: dict[str, object], *, timeout_ms: int = 0) -> dict[str, object]:
-        if request["do"] == "wait":
-            return {"ok": False, "is_reached": False}
-        return super().ask(request, timeout_ms=timeout_ms)
+    is_quorate = False
 
 
 def test_start_ends_with_a_warning_when_the_other_nodes_are_off() -> None:
     network = _cluster("worker1", "worker2", "worker3")
-    asked = ask("cluster start", wait="60")
+    asked = ask("cluster start", wait="1")
     start(asked.request, replace(ports_of(network, "worker1"), daemon=LonelyDaemon(("worker1",))))
     assert asked.shown[-1] == "Cluster is running"
     assert "the cluster has no quorum yet" in _errors(asked)

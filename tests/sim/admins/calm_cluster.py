@@ -16,6 +16,12 @@ from paceline.sim.planner import Planner
 from paceline.sim.world import RunOptions
 
 COMMAND_MS_MAX = 120_000
+NEW_CIB = "/root/new.xml"
+EMPTYING = (
+    "pcs resource delete grp c d",
+    "pcs resource defaults update resource-stickiness= failure-timeout=",
+    "pcs property set no-quorum-policy=",
+)
 
 
 class CalmCluster:
@@ -38,7 +44,7 @@ class CalmCluster:
             self.wait(0.05)
         return job.end
 
-    def do(self, *lines: str, on: str = "node1") -> str:
+    def do(self, *lines: str | Line, on: str = "node1") -> str:
         """Run commands that must succeed; return what the last one printed."""
         out = ""
         for line in lines:
@@ -48,19 +54,51 @@ class CalmCluster:
             out = end.out
         return out
 
+    def change(self, *lines: str) -> None:
+        """Run commands, and wait until the cluster has done all that it is going to do."""
+        self.do(*lines, "crm_resource --wait --timeout 110s")
+
+    def push(self, *lines: str) -> None:
+        """Make the changes of several `pcs` commands in one step."""
+        on_file = (line.replace("pcs ", f"pcs -f {NEW_CIB} ", 1) for line in lines)
+        self.do(f"pcs cluster cib {NEW_CIB}", *on_file, f"pcs cluster cib-push {NEW_CIB} --config")
+
+    # What really happens, as the world sees it and not as the cluster reports it.
+
+    def nodes_of(self, resource: str, *, is_promoted: bool = False) -> list[str]:
+        copies = self.world.services.copies_of(resource)
+        return sorted(copy.node for copy in copies if copy.is_promoted or not is_promoted)
+
+    def events(self, *resources: str) -> list[str]:
+        """Return the resources' changes in order, such as "start web node1"."""
+        seen = self.world.services.witnessed
+        return [f"{e.what} {e.resource} {e.node}" for e in seen if e.resource in resources]
+
+    def fenced(self) -> list[str]:
+        ledger = self.world.devices.ledger
+        return [each.target for each in ledger if each.acted_us and each.task != "on"]
+
     def violations(self) -> list[str]:
         return [str(violation) for violation in self.world.judge.violations]
 
 
 @contextmanager
-def calm_cluster(seed: int = 1, *, nodes: int = 3) -> Iterator[CalmCluster]:
-    options = RunOptions(nodes=nodes, fencing=True, shapes=SHAPES, admins="commands")
+def calm_cluster(
+    seed: int = 1, *, nodes: int = 3, is_empty: bool = False, has_watchdogs: bool = False
+) -> Iterator[CalmCluster]:
+    """With `is_empty` it has only a fence device, and otherwise resources of every shape."""
+    shapes = () if is_empty else SHAPES
+    options = RunOptions(
+        nodes=nodes, fencing=True, shapes=shapes, admins="commands", has_watchdogs=has_watchdogs
+    )
     world = CommandWorld(seed, options, make=Replica, planner=Planner(schedule, explain), faults=())
     try:
         assert world.begin()
         world.clients.set_ticket("grant")
         cluster = CalmCluster(world)
         cluster.wait(15)
+        if is_empty:
+            cluster.change(*EMPTYING)
         yield cluster
     finally:
         world.operators.network.close()

@@ -2,6 +2,7 @@
 
 from paceline import PCS_RELEASE
 from paceline.api.pcsd.contract import Call, as_json
+from paceline.commands.peers.readiness import find_missing
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.errors import UnreachableError, refusal
 from paceline.ports.node_calls import (
@@ -17,9 +18,6 @@ from paceline.ports.node_calls import (
 
 COMPONENTS = {"pacemaker": Service.PACELINE, "corosync": Service.COROSYNC}
 """What pcs stops, in this order. A quorum device's end stops with Corosync."""
-SEEKING_MS = 20_000
-"""A node that has started without quorum counts as still joining for this long, so that the command
-after `--wait` does not meet a cluster whose nodes have not found each other yet."""
 
 
 def check_host(call: Call) -> str:
@@ -54,17 +52,16 @@ def _service(*, version: str, is_enabled: bool, is_running: bool) -> dict[str, s
 
 
 def show_node(call: Call) -> str:
-    """Say whether this node has joined: what `--wait` asks again and again."""
+    """Say whether this node is ready: what `--wait` asks again and again."""
     try:
-        status = call.ports.cib.read().status
+        missing, status = find_missing(call.ports), call.ports.cib.read().status
     except UnreachableError:
-        status = None
+        missing, status = None, None
     own = [node for node in status.nodes if node.name == status.local_node] if status else []
     if status is None or not own:
         return as_json({"pacemaker_not_running": True})
     node = own[0]
-    is_seeking = not status.is_quorate and status.now_ms - node.online_since_ms < SEEKING_MS
-    is_pending = node.is_pending or is_seeking
+    is_pending = missing is not None and missing.is_awaited(status.now_ms - node.online_since_ms)
     return as_json({"name": node.name, "online": node.is_online, "pending": is_pending})
 
 

@@ -5,13 +5,13 @@ needed. Paceline is stopped on all nodes before Corosync is on any, so that serv
 while there still is a quorum.
 """
 
-import json
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 
 from paceline.commands.peers.dry_run import deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf
+from paceline.commands.peers.readiness import Part, wait_until_ready
 from paceline.commands.peers.running_votes import check_quorum_stays, read_votes
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.confirming import says_yes
@@ -30,9 +30,7 @@ from paceline.commands.request.waiting import (
     wait_limit_ms,
 )
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.node_name import is_address
 from paceline.model.rights import Right
-from paceline.ports.daemon import GoalName
 from paceline.ports.node_calls import (
     ControlServices,
     DestroyCluster,
@@ -40,10 +38,8 @@ from paceline.ports.node_calls import (
     FilesRead,
     GetFiles,
     NodeRequest,
-    ReadStatus,
     Service,
     ServiceAction,
-    StatusRead,
 )
 from paceline.ports.peers import PeerProblem, Peers, Trouble
 
@@ -54,12 +50,8 @@ STATE_MS_MAX = 10_000
 EXIT_NOT_ALL_ONLINE = 2
 JOIN_MS_DEFAULT = 15 * 60_000
 """How long `--wait` waits for nodes to start where no time is given, as in pcs."""
-ALONE_MS = 20_000
-"""How long nodes that came up without a quorum are given to find the others."""
 GRACE_MS = 10_000
 """How long resources are given once the nodes are online. Slower ones go on starting."""
-POLL_MS = 200
-PEER_POLL_MS = 2000
 STARTED_IN_ORDER = (Service.COROSYNC, Service.PACELINE)
 STARTED_WITH_DEVICE = (Service.COROSYNC, Service.QDEVICE, Service.PACELINE)
 """Where the cluster has a quorum device; its end stops with Corosync."""
@@ -233,80 +225,36 @@ def enable_nodes(request: Request, peers: Peers, names: Sequence[str]) -> None:
 
 
 def wait_for_nodes(request: Request, ports: Ports, names: Sequence[str]) -> None:
-    """Wait until these nodes are online; without names, this node.
+    """Wait until these nodes are ready; without names, this node.
 
-    A timeout is an error. It is none that other nodes are missing, or resources still start.
+    A daemon that does not join in time is an error. Resources that are still starting are none.
     """
     limit_ms = wait_limit_ms(request) if request.value("wait") else JOIN_MS_DEFAULT
     request.progress("Waiting for node(s) to start...")
-    spent_ms = request.waits.spent_ms() if request.value("wait") else 0
-    deadline = ports.monotonic_ms() + limit_ms - spent_ms
+    left_ms = limit_ms - (request.waits.spent_ms() if request.value("wait") else 0)
+    deadline_ms = ports.monotonic_ms() + left_ms
     joining = f"Waiting for nodes to join the cluster: {', '.join(names) or 'this node'}."
     with saying_obstacles(request, ports), request.waits.saying(joining):
-        while (left_ms := deadline - ports.monotonic_ms()) > 0:
-            pause_ms = POLL_MS
-            try:
-                is_ready = _are_ready(request, ports, names, left_ms)
-            except UnreachableError:  # The daemon here is still starting, or was not started.
-                peers = ports.open_peers()
-                is_ready = False
-                if names and not any(map(peers.is_local, names)):
-                    is_ready, pause_ms = _are_online_there(peers, names, left_ms), PEER_POLL_MS
-            if is_ready:
-                request.progress("Cluster is running")
-                return
-            ports.pause(min(left_ms, pause_ms))
-    raise refusal(
-        "not-started-in-time",
-        f"the cluster is not ready after {limit_ms / 1000:g} s, as seen from this node",
-        advice="  to find out why:  pcs status; paceline doctor",
-    )
-
-
-def _are_ready(request: Request, ports: Ports, names: Sequence[str], left_ms: int) -> bool:
-    """Say whether the nodes are online, as this node's daemon sees it. Raises UnreachableError."""
-    deadline = ports.monotonic_ms() + left_ms
-
-    def comes_to(goal: GoalName, limit_ms: int) -> bool:
-        limit_ms = max(0, min(limit_ms, deadline - ports.monotonic_ms()))
-        return ports.daemon.wait(goal, timeout_ms=limit_ms).is_ok
-
-    is_quorate = comes_to("quorate", ALONE_MS)
-    if not _are_online(ports.daemon.state("status", timeout_ms=left_ms).status, names):
-        return False
-    if not is_quorate:
-        message = "the cluster has no quorum yet: no resources start until more nodes join"
-        request.findings.warn("no-quorum", message)
-    elif not comes_to("settled", GRACE_MS):
-        message = (
-            "The cluster is still starting or moving resources; run 'pcs status wait' to wait for "
-            "it"
+        missing = wait_until_ready(request, ports, names, left_ms)
+        if missing not in (Part.DAEMON, Part.QUORUM):
+            _let_resources_start(request, ports, max(0, deadline_ms - ports.monotonic_ms()))
+    if missing is Part.DAEMON:
+        raise refusal(
+            missing.value,
+            f"the cluster is not ready after {limit_ms / 1000:g} s, as seen from this node",
+            advice="  to find out why:  pcs status; paceline doctor",
         )
-        request.findings.inform("still-working", message)
-    return True
+    request.progress("Cluster is running")
 
 
-def _are_online_there(peers: Peers, names: Sequence[str], left_ms: int) -> bool:
-    """Say whether the nodes are online, as the first of them sees it."""
-    asked: list[tuple[str, NodeRequest]] = [(names[0], ReadStatus(is_json=True))]
-    ((_, answer),) = peers.ask(asked, StatusRead, wait_ms_max=min(left_ms, STATE_MS_MAX))
-    with suppress(ValueError):
-        return isinstance(answer, StatusRead) and _are_online(json.loads(answer.text), names)
-    return False
-
-
-def _are_online(status: object, names: Sequence[str]) -> bool:
-    nodes = status.get("nodes") if isinstance(status, Mapping) else None
-    online = {
-        str(node.get("name")).lower()
-        for node in (nodes if isinstance(nodes, Sequence) else ())
-        if isinstance(node, Mapping) and node.get("is_online") and not node.get("is_pending")
-    }
-    if not names and isinstance(status, Mapping) and status.get("local_node"):
-        names = (str(status["local_node"]),)
-    # Nodes that corosync.conf has no names for go by their addresses here, by names in the status.
-    named = [name.lower() for name in names if not is_address(name)]
-    return online.issuperset(named) and len(online) >= max(1, len(names))
+def _let_resources_start(request: Request, ports: Ports, left_ms: int) -> None:
+    with suppress(UnreachableError):  # Only other nodes were started.
+        if not ports.daemon.wait("settled", timeout_ms=min(GRACE_MS, left_ms)).is_ok:
+            request.findings.inform(
+                "still-working",
+                "The cluster is still starting or moving resources; run 'pcs status wait' to wait "
+                "for it",
+            )
 
 
 def _wanted(request: Request, ports: Ports) -> tuple[str, ...]:

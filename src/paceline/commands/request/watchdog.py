@@ -1,4 +1,4 @@
-"""Ask this node's daemon about the watchdog that it feeds."""
+"""Ask this node's daemon about watchdogs: its own, and those that count as fencing."""
 
 from paceline.commands.request.contract import Ports
 from paceline.model.errors import UnreachableError
@@ -13,3 +13,8 @@ def own_watchdog_ms(ports: Ports) -> int:
     except UnreachableError:
         return 0
     return int(word) if word.isdecimal() else 0
+
+
+def watched_nodes(ports: Ports) -> list[str]:
+    """Return the nodes whose watchdogs the running cluster counts as fencing."""
+    return ports.daemon.internals().values.get("watchdogs-that-count", "").split(", ")

@@ -4,7 +4,6 @@ checked --> on standby --> empty, checked again --> fenced --> booted and joined
 any after the first --> the standby ends, and the node keeps what went wrong as an attribute
 """
 
-import time
 from collections.abc import Iterator
 from shlex import quote
 
@@ -18,6 +17,7 @@ from paceline.cib.features.fence_tests import (
 )
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.readiness import Part, wait_until_ready
 from paceline.commands.peers.running_votes import read_votes
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.confirming import says_yes
@@ -52,7 +52,7 @@ from paceline.ports.peers import PeerProblem
 WAIT_MS = 15 * 60 * 1000
 """How long a node may take to become empty, and again to boot: servers count their memory first."""
 WAIT_MS_MAX = 24 * 3600 * 1000
-LOOK_SECONDS = 0.5
+LOOK_MS = 500
 
 
 def run_test(request: Request, ports: Ports) -> Outcome:
@@ -218,6 +218,8 @@ def _await_boot(
         if now.get(name) == boots[name]:
             return "the fence device reported success, but the node did not reboot"
         if name in now:
+            if wait_until_ready(request, ports, [name], wait_ms) is Part.DAEMON:
+                return "the node rejoined, and then left the cluster again"
             request.progress(f"{name}: rebooted and rejoined the cluster")
             return ""
         if ports.now_ms() - began_ms >= wait_ms:
@@ -225,7 +227,7 @@ def _await_boot(
                 "the fence device reported success, but the node had not rejoined after "
                 f"{length_text(wait_ms)}"
             )
-        time.sleep(LOOK_SECONDS)
+        ports.pause(LOOK_MS)
 
 
 def _status(ports: Ports) -> ClusterStatus:
@@ -233,9 +235,7 @@ def _status(ports: Ports) -> ClusterStatus:
 
 
 def _boots(status: ClusterStatus) -> dict[str, str]:
-    return {
-        node.name: node.boot_id for node in status.nodes if node.is_online and not node.is_silent
-    }
+    return {node.name: node.boot_id for node in status.nodes if node.has_joined}
 
 
 def _end_standby(request: Request, ports: Ports, name: str, *, problem: str) -> None:

@@ -74,12 +74,18 @@ class DaemonSocket(DaemonPort):
         answerer = Answerer(
             connection,
             identity=daemon.identity,
-            notes=cast(NoteLog, Absent("the daemon's log")),
+            notes=cast(NoteLog, _Notes("the daemon's log")),
             clock=connection,
             check_configuration=check_configuration,
             run_aside=_run_at_once,
         )
         return _finish(answerer.answer(ask, ROOT))
+
+
+class _Notes(Absent):
+    """Of the daemon's log, only the count of lost lines in its internals is simulated."""
+
+    lost = 0
 
 
 class _Connection:

@@ -36,13 +36,14 @@ from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.lifetime import read_lifetime_ms
-from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
+from paceline.commands.request.snapshots import cluster_of, status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.model.errors import refusal
 from paceline.model.masked_command import masked_command
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.status import NodeKind
 from paceline.ports.host_calls import InspectHost
 
 WAIT_MS = 3600 * 1000
@@ -234,8 +235,9 @@ def _find_heir(run: Run, local: str, progress: Mapping[str, Progress]) -> str | 
 
     Without a reboot, a node that still waits for its own update is no safer than this one.
     """
-    view = view_of_snapshot(run.ports.cib.read(), run.ports.now_ms())
-    others = [e.name for e in view.nodes if e.kind == "member" and e.has_joined and e.name != local]
+    nodes = status_of(run.ports.cib.read(), run.ports.now_ms()).nodes
+    members = [each for each in nodes if each.kind is NodeKind.MEMBER]
+    others = [each.name for each in members if each.has_joined and each.name != local]
     safe = [e for e in others if e not in progress or progress[e].phase is not Phase.WAITING]
     if run.reboots and not others:
         raise refusal("patch-stopped", f"no other node is online to reboot {local}")

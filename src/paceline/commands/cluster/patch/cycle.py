@@ -17,6 +17,7 @@ from paceline.commands.cluster.patch.progress import (
 )
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.readiness import find_missing
 from paceline.commands.peers.running_votes import read_votes
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Ports, Request
@@ -238,8 +239,7 @@ def _wait_for_job(run: Run, job: Job, why: str, wanted: State) -> State:
 
 def _return(run: Run, node: str) -> None:
     ports = run.ports
-    state = view_of_snapshot(ports.cib.read(), ports.now_ms()).node(node)
-    if state is None or not state.has_joined:
+    if find_missing(ports, [node]):
         run.steps.run("cluster", "start", node, f"--wait={max(1, run.wait_ms // 1000)}")
     root = read_cib(ports)
     is_last = all(each.phase is not Phase.WAITING for each in read_progress(root).values())

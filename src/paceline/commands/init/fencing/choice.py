@@ -11,10 +11,11 @@ from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
 from paceline.commands.init.fencing.power import plan_power
 from paceline.commands.init.fencing.sbd import find_shared_disks, plan_sbd
-from paceline.commands.init.fencing.watchdog import plan_watchdog, watched_nodes
+from paceline.commands.init.fencing.watchdog import plan_watchdog
 from paceline.commands.init.nodes import Machine
 from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value
+from paceline.commands.request.watchdog import watched_nodes
 from paceline.model.errors import refusal
 from paceline.model.identifiers import NodeName
 from paceline.replica.member.settings import read_settings

@@ -8,10 +8,6 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.model.status import last_real_fencings
-from paceline.ports.node_calls import ReadServices, ServicesRead
-
-API_WAIT_MS_MAX = 60_000
-API_POLL_MS = 500
 
 
 def never_fenced(site: Site, nodes: Sequence[str]) -> list[str]:
@@ -42,22 +38,3 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
         if not steps.is_dry_run:  # The test refuses a cluster that is busy.
             steps.read("status", "wait", "5min")
         steps.run("stonith", "test", node, "--yes")
-        if not steps.is_dry_run:
-            _wait_for_api(site, node)
-
-
-def _wait_for_api(site: Site, node: str) -> None:
-    """A node can rejoin before its API service listens, and the next command needs that."""
-    ports = site.ports
-    deadline_ms = ports.monotonic_ms() + API_WAIT_MS_MAX
-    with site.request.waits.saying(f"Waiting for the API service of {node}."):
-        while ports.monotonic_ms() < deadline_ms:
-            ((_, answer),) = ports.open_peers().ask([(node, ReadServices())], ServicesRead)
-            if isinstance(answer, ServicesRead):
-                return
-            ports.pause(API_POLL_MS)
-    site.request.findings.warn(
-        "api-not-back",
-        f"the API service of {node} has not come back after the reboot\n"
-        f"  on {node}, run:  systemctl enable --now paceline-api",
-    )

@@ -7,9 +7,8 @@ from functools import partial
 from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import host_problem
 from paceline.commands.peers.members import read_cluster_conf
-from paceline.commands.request.contract import Ports
 from paceline.commands.request.questions import ask_value
-from paceline.commands.request.watchdog import own_watchdog_ms
+from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
 from paceline.model.corosync_conf import (
     ClusterConf,
     ConfNode,
@@ -106,11 +105,6 @@ def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
     content = b"".join(line + b"\n" for line in (*kept, *map(str.encode, lines)))
     file = File(name=FileName.DAEMON_SETTINGS, content=content)
     site.access.get(node, PutFiles(files=(file,)), Done)
-
-
-def watched_nodes(ports: Ports) -> list[str]:
-    """Return the nodes whose watchdogs the running cluster counts as fencing."""
-    return ports.daemon.internals().values.get("watchdogs-that-count", "").split(", ")
 
 
 def _wait_for(site: Site, find_missing: Callable[[], list[str]]) -> None:
