@@ -8,6 +8,7 @@ of its run. A trouble (a fault) changes what the next runs do:
     hang    does not end before its time limit; its effect may have happened
     lie     says that all is done, and does nothing; a monitor says the opposite of the truth
     slow    takes many times as long, though not longer than its time limit
+    linger  takes nine tenths of its timeout, and has its effect only at the end
 
 Agents of promotable resources set their node's promotion score, as real ones do; a migration moves
 the service in one moment of `migrate_to`.
@@ -190,6 +191,8 @@ class AgentHost:
         if trouble == "slow":
             took_us = self._chance.between(min(took_us, limit_us), max(took_us, limit_us - MS))
         effect_us = self._chance.between(0, took_us)
+        if trouble == "linger":
+            took_us = effect_us = limit_us * 9 // 10
         run.effect = lambda: self._take_effect(run, trouble)
         if trouble == "hang":
             took_us = limit_us + self._chance.between(0, KILL_GRACE_US)
@@ -209,7 +212,7 @@ class AgentHost:
     def _take_effect(self, run: Run, trouble: str) -> None:
         action, services, node = run.operation.action, self._services, self._node
         resource, identity = self._service(run.operation), identity_of(action)
-        is_done = trouble in ("", "slow", "hang")
+        is_done = trouble in ("", "slow", "linger", "hang")
         match action.task:
             case "start" if is_done or (trouble == "fail" and self._chance.percent(30)):
                 services.start(resource, node, run.life, identity)

@@ -133,7 +133,7 @@ class Replicas(KeptCluster):
     async def _submit(self, request_id: str, request: Request, *, timeout_ms: int) -> RequestAnswer:
         asked, replies = self.ask(self.local, request), self[self.local].replies
         assert await self._wait_until(lambda: asked in replies, timeout_ms=timeout_ms)
-        if isinstance(request, FenceNode) and request.task == "reboot":
+        if isinstance(request, FenceNode) and request.task == "reboot" and not replies[asked].code:
             self.cut_power(request.target)
             self.settle()
             self.start(request.target)
