@@ -11,7 +11,7 @@ from hypothesis import settings
 from tests.budget import budget
 from tests.forgetful_disk import ForgetfulDisk
 
-pytest_plugins = ["tests.suite_plugin"]
+pytest_plugins = ["tests.suite_plugin", "tests.harness.plugin"]
 
 ROOT = Path(__file__).parents[1]
 

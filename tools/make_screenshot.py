@@ -15,7 +15,7 @@ from paceline.lab.lab import Lab
 from paceline.lab.page import PageDoors
 
 ROOT = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "tests" / "lab"))
+sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "lab")]
 
 from browser import Browser  # noqa: E402 (it is found through the line above)
 

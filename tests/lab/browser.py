@@ -6,12 +6,12 @@ import os
 import select
 import shutil
 import subprocess
-import time
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.harness.waiting import wait_until
 
 PATIENCE_S = 90
 OPTIONS = (
@@ -96,12 +96,16 @@ class Browser:
 
     def wait(self, script: str) -> Any:
         """Return the value of a script once it is true."""
-        deadline = time.monotonic() + PATIENCE_S
-        while not (found := self.value(script)):
-            is_patient = time.monotonic() < deadline and not self.faults
-            assert is_patient, f"{script}\n{self.faults}\n{self.value('document.body.innerText')}"
-            time.sleep(0.05)
-        return found
+
+        def shown() -> str:
+            return f"{script}\n{self.faults}\n{self.value('document.body.innerText')}"
+
+        def find() -> Any:
+            found = self.value(script)
+            assert found or not self.faults, shown()
+            return found
+
+        return wait_until(find, shown, seconds=PATIENCE_S)
 
     def sees(self, selector: str, pattern: str = "") -> str:
         """Wait until something visible has such a text; return all of its text."""

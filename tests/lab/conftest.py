@@ -1,10 +1,9 @@
 """A lab for the tests of a module."""
 
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab
 
 from paceline.lab.lab import Lab
 
@@ -12,8 +11,7 @@ from paceline.lab.lab import Lab
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes and a client; skipped where this machine cannot make them."""
-    need_lab()
-    with Lab(f"test-{os.getpid()}", nodes=2) as made:
+    with CheckedLab("test", nodes=2) as made:
         yield made
 
 

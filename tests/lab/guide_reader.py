@@ -6,8 +6,9 @@ import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from real_things import WAIT_SECONDS_MAX, status
+from real_things import status
 from tests.guide_pages import Block
+from tests.harness.waiting import WAIT_SECONDS_MAX
 
 from paceline.lab.cluster import PASSWORD
 from paceline.lab.lab import Lab

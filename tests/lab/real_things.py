@@ -1,23 +1,18 @@
 """What tests with other people's large programs share: are they here, and waiting for a cluster."""
 
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from tests.harness.waiting import WAIT_SECONDS_MAX
 
 from paceline.lab.lab import Lab, Member
 
-WAIT_SECONDS_MAX = 300.0
-"""On a busy machine the agent of PostgreSQL takes minutes to choose a primary."""
-POLL_SECONDS = 0.2
 PCS_CODE = "/usr/lib/python3/dist-packages/pcs/app.py"
 REAL_PCS = (
     '/usr/bin/python3 -Es -c \'import sys; from pcs import app; sys.argv[0] = "pcs"; '
     "sys.exit(app.main())'"
 )
 """Debian's pcs, also where ours has its name."""
-LOG_TAIL = "tail -n 30 /var/log/paceline/paceline.log"
 
 
 def need_programs(*paths: str) -> None:
@@ -36,14 +31,6 @@ def settle(node: Member) -> None:
     """Wait until the cluster has nothing more to do."""
     line = f"crm_resource --wait --timeout {WAIT_SECONDS_MAX:g}s"
     node.shell(line, timeout_s=2 * WAIT_SECONDS_MAX).check()
-
-
-def wait_until(is_so: Callable[[], bool], what: Callable[[], str]) -> None:
-    """Wait with the cluster's own pace; fail with what is there instead."""
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not is_so():
-        assert time.monotonic() < deadline, what()
-        time.sleep(POLL_SECONDS)
 
 
 def status(lab: Lab) -> str:

@@ -4,13 +4,12 @@ import os
 import re
 import select
 import termios
-import time
 
 import pyte
+from tests.harness.waiting import wait_until
 
 from paceline.lab.lab import Member
 
-PATIENCE_S = 60
 DOWN = "\x1bOB"
 
 
@@ -39,15 +38,18 @@ class Terminal:
     def press(self, keys: str) -> None:
         os.write(self._line, keys.encode())
 
-    def sees(self, pattern: str, *, but_not: str = "\0", seconds: float = PATIENCE_S) -> str:
+    def sees(self, pattern: str, *, but_not: str = "\0") -> str:
         """Wait until the screen stands still with this on it; return all of it."""
-        deadline = time.monotonic() + seconds
-        while True:
-            while select.select([self._line], [], [], 0.05)[0]:
-                chunk = os.read(self._line, 65536)
-                self.sent += chunk
-                self._stream.feed(chunk)
-            shown = "\n".join(line.rstrip() for line in self._screen.display)
-            if re.search(pattern, shown, re.DOTALL) and but_not not in shown:
-                return shown
-            assert time.monotonic() < deadline, f"waited for {pattern!r}:\n{shown}"
+
+        def find() -> str:
+            shown = self._read()
+            return shown if re.search(pattern, shown, re.DOTALL) and but_not not in shown else ""
+
+        return wait_until(find, lambda: f"{pattern!r} in:\n{self._read()}")
+
+    def _read(self) -> str:
+        while select.select([self._line], [], [], 0.05)[0]:
+            chunk = os.read(self._line, 65536)
+            self.sent += chunk
+            self._stream.feed(chunk)
+        return "\n".join(line.rstrip() for line in self._screen.display)

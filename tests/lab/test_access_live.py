@@ -1,15 +1,15 @@
 """Access control on real nodes, as users in haclient meet it with pcs and Pacemaker's tools."""
 
-import os
 import shlex
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, wait_until
+from real_things import run, settle
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, Member
+from paceline.lab.lab import Member
 
 pytestmark = pytest.mark.lab
 
@@ -31,8 +31,7 @@ OUTPUTS = (
 @pytest.fixture(scope="module")
 def node() -> Iterator[Member]:
     """The first of two nodes, with a user for each role."""
-    need_lab()
-    with Lab(f"acl-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("acl", nodes=2) as lab:
         set_up(lab, lambda line: None)
         one = lab.nodes[0]
         run(one, "pcs stonith create power fence_lab && pcs property set stonith-enabled=true")
@@ -122,6 +121,7 @@ def test_deleted_resource_stays_hidden_in_old_versions(node: Member) -> None:
         assert "web" in said and "CANARY1" not in said
 
 
+@pytest.mark.expects("node loss")
 def test_fencing_by_terminate_names_its_user(node: Member) -> None:
     """It stands last: the other node is rebooted."""
     run(node, "useradd -G haclient boss && pcs acl role create r_boss write xpath /cib")

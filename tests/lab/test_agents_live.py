@@ -1,13 +1,13 @@
 """Agents as they come, on a real node: broken, hanging, leaving processes behind, init scripts."""
 
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab, wait_until
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, Member
+from paceline.lab.lab import Member
 
 pytestmark = pytest.mark.lab
 
@@ -45,8 +45,7 @@ esac
 @pytest.fixture(scope="module")
 def node() -> Iterator[Member]:
     """A cluster of one node with agents of our own, fencing off."""
-    need_lab()
-    with Lab(f"agents-{os.getpid()}", nodes=1) as lab:
+    with CheckedLab("agents", nodes=1) as lab:
         set_up(lab, lambda line: None)
         member = lab.node("worker1")
         member.shell("mkdir -p /root/agents").check()
@@ -90,7 +89,6 @@ def test_own_agent_runs_and_its_output_and_failed_tool_call_are_shown(node: Memb
     wait_until(
         lambda: "Own start> my LSN is 0/42" in node.shell("paceline agent-log Own").out,
         "the agent's output",
-        seconds=120,
     )
     assert "has printed anything" in node.shell("paceline agent-log Other").check().out
     node.shell("pcs resource delete Own").check()

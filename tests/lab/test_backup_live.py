@@ -1,12 +1,9 @@
 """A backup brings a cluster back on real nodes that have lost everything."""
 
-import os
-
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab
 
 from paceline.lab.cluster import PASSWORD, set_up
-from paceline.lab.lab import Lab
 
 pytestmark = pytest.mark.lab
 
@@ -37,8 +34,7 @@ SETTINGS = "/etc/paceline/paceline.conf"
 
 
 def test_cluster_comes_back_with_its_secrets_settings_and_agents_by_path() -> None:
-    need_lab()
-    with Lab(f"backup-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("backup", nodes=2) as lab:
         set_up(lab, lambda line: None)
         one, two = lab.nodes
         for node in lab.nodes:

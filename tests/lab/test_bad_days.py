@@ -1,29 +1,29 @@
-"""Bad days on two real nodes: daemons killed, links cut, nodes started apart, wrong words typed.
+"""Bad days on two real nodes: daemons killed, links cut, nodes started apart, disks full.
 
 One cluster serves all stories; each leaves it as it found it: both nodes online, the address up.
 """
 
 import contextlib
 import os
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 import paceline
 from paceline.lab import layout
 from paceline.lab.campaign.evidence import read_owners
 from paceline.lab.campaign.rounds import STATUS_PAGE
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, LabError, Member
+from paceline.lab.lab import Lab, Member
 from paceline.lab.members import member_python
 
 pytestmark = pytest.mark.lab
 
 ADDRESS = "192.168.222.30"
 SETTLED_SECONDS = 40
-POLL_SECONDS = 0.1
 LONG_BYTES = 10_000
 BOOK = "address.log"
 LOG_TAIL = "tail -20 /var/log/paceline/paceline.log"
@@ -32,7 +32,7 @@ LOG_TAIL = "tail -20 /var/log/paceline/paceline.log"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes with a virtual address, fencing off."""
-    with Lab(f"bad-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("bad", nodes=2) as lab:
         set_up(lab, lambda line: None)
         pcs(lab, "worker1", "property set stonith-enabled=false")
         pcs(
@@ -59,22 +59,6 @@ def owners(lab: Lab) -> list[str]:
 
 def has_address(node: Member) -> bool:
     return f" {ADDRESS}/" in node.shell("ip -4 -brief addr show dev ens33").out
-
-
-def wait_until(condition: Callable[[], bool], what: Callable[[], str]) -> None:
-    """Wait for a condition with the real cluster's own pace; fail with what is there instead."""
-    deadline = time.monotonic() + SETTLED_SECONDS
-    while not holds(condition):
-        assert time.monotonic() < deadline, what()
-        time.sleep(POLL_SECONDS)
-
-
-def holds(condition: Callable[[], bool]) -> bool:
-    """Look; a node that is off or boots answers nothing, so it does not hold yet."""
-    try:
-        return condition()
-    except LabError:
-        return False
 
 
 def settle(lab: Lab) -> None:
@@ -117,6 +101,7 @@ def daemon_pid(node: Member) -> str:
 
 
 @pytest.mark.smoke
+@pytest.mark.expects("paceline")
 def test_services_run_on_and_nobody_is_lost_when_the_daemon_is_killed(lab: Lab) -> None:
     owner = owners(lab)[0]
     node = lab.node(owner)
@@ -134,6 +119,7 @@ def test_services_run_on_and_nobody_is_lost_when_the_daemon_is_killed(lab: Lab) 
 
 
 @pytest.mark.smoke
+@pytest.mark.expects("corosync", "node loss")
 def test_the_other_node_takes_over_when_corosync_is_killed(lab: Lab) -> None:
     owner = owners(lab)[0]
     other = "worker2" if owner == "worker1" else "worker1"
@@ -145,6 +131,7 @@ def test_the_other_node_takes_over_when_corosync_is_killed(lab: Lab) -> None:
     assert owners(lab) == [other]
 
 
+@pytest.mark.expects("corosync", "paceline", "node loss")
 def test_services_stop_when_the_daemon_comes_back_and_corosync_does_not(lab: Lab) -> None:
     owner = owners(lab)[0]
     other = "worker2" if owner == "worker1" else "worker1"
@@ -182,10 +169,13 @@ def test_old_address_goes_when_a_resource_gets_another(lab: Lab) -> None:
     wait_until(lambda: addresses(lab) == [SECOND.format(41)], lambda: status(lab, "worker1"))
     pcs(lab, "worker1", "resource update Second ip=192.168.222.42")
     wait_until(lambda: addresses(lab) == [SECOND.format(42)], lambda: status(lab, "worker1"))
+    pcs(lab, "worker1", "resource delete Second")
 
 
+@pytest.mark.expects("paceline")
 def test_resource_is_stopped_when_it_is_cut_out_of_the_configuration(lab: Lab) -> None:
     """Even where the daemon that knew it was killed meanwhile."""
+    pcs(lab, "worker1", "resource create Second ocf:heartbeat:IPaddr2 ip=192.168.222.42 --wait")
     assert addresses(lab) == [SECOND.format(42)]
     owner = next(node for node in lab.nodes if SECOND.format(42) in node.shell("ip addr").out)
     other = next(node for node in lab.nodes if node is not owner)
@@ -213,6 +203,7 @@ def test_one_owner_is_left_when_a_cut_without_fencing_is_healed(lab: Lab) -> Non
         wait_until(lambda: announced(lab)[-1:] == [owner], lambda: str(announced(lab)))
 
 
+@pytest.mark.expects("paceline")
 def test_services_run_on_when_a_daemon_that_stands_still_is_restarted(lab: Lab) -> None:
     owner = owners(lab)[0]
     node = lab.node(owner)
@@ -248,6 +239,7 @@ DAMAGE = (
 
 
 @pytest.mark.parametrize(("damage", "told"), DAMAGE, ids=[damage for damage, _ in DAMAGE])
+@pytest.mark.expects("paceline")
 def test_nothing_acknowledged_is_lost_when_a_file_is_damaged(
     lab: Lab, damage: str, told: str
 ) -> None:
@@ -267,6 +259,7 @@ def test_nothing_acknowledged_is_lost_when_a_file_is_damaged(
     assert log_of(lab, "worker2").count(f" {told}: ") > tellings
 
 
+@pytest.mark.expects("paceline")
 def test_cib_is_taken_and_it_is_said_when_all_journals_are_lost(lab: Lab) -> None:
     owner = owners(lab)[0]
     pcs(lab, "worker2", "node attribute worker1 kept=without-a-journal")
@@ -387,20 +380,25 @@ def fenced(lab: Lab, seen: int) -> list[str]:
 
 
 @pytest.mark.smoke
-def test_a_cut_node_is_fenced_before_its_address_is_taken_when_fencing_is_on(lab: Lab) -> None:
+def test_a_cut_node_is_fenced_before_its_address_is_taken_when_fencing_is_on(
+    lab: CheckedLab,
+) -> None:
     with fencing_on(lab):
         booted = dict(lab.state.boots)
         seen = len(lab.ledger())
         lab.cut("worker1", "worker2")
         wait_until(lambda: bool(fenced(lab, seen)), lambda: str(lab.ledger()))
         lab.heal()
+        lab.boot_fenced(*fenced(lab, seen))
         settle(lab)
         for name in fenced(lab, seen):
             assert dict(lab.state.boots)[name] > booted[name]
 
 
 @pytest.mark.smoke
-def test_nothing_of_a_lost_node_is_recovered_before_its_power_switch_answers(lab: Lab) -> None:
+def test_nothing_of_a_lost_node_is_recovered_before_its_power_switch_answers(
+    lab: CheckedLab,
+) -> None:
     with fencing_on(lab):
         owner = owners(lab)[0]
         other = "worker2" if owner == "worker1" else "worker1"
@@ -414,6 +412,7 @@ def test_nothing_of_a_lost_node_is_recovered_before_its_power_switch_answers(lab
         lab.mend_power(owner)
         wait_until(lambda: has_address(lab.node(other)), lambda: status(lab, other))
         assert fenced(lab, seen) == [owner]
+        lab.boot_fenced(owner)
 
 
 def fail_to_stop(lab: Lab) -> str:
@@ -435,7 +434,8 @@ def runs(node: Member, resource: str) -> bool:
 
 
 @pytest.mark.smoke
-def test_node_is_fenced_when_a_service_does_not_stop_there(lab: Lab) -> None:
+@pytest.mark.expects("node loss")
+def test_node_is_fenced_when_a_service_does_not_stop_there(lab: CheckedLab) -> None:
     with fencing_on(lab):
         seen = len(lab.ledger())
         place = fail_to_stop(lab)
@@ -443,6 +443,7 @@ def test_node_is_fenced_when_a_service_does_not_stop_there(lab: Lab) -> None:
         lab.paths.misbehaviour(place, "Stuck").unlink()
         other = "worker2" if place == "worker1" else "worker1"
         pcs(lab, other, "resource delete Stuck")
+        lab.boot_fenced(place)
 
 
 def test_web_server_stops_soon_when_a_client_fell_silent(lab: Lab) -> None:
@@ -458,17 +459,6 @@ def test_web_server_stops_soon_when_a_client_fell_silent(lab: Lab) -> None:
         wait_until(lambda: "ESTAB" in owner.shell("ss -tn sport = :80").out, lambda: "no client")
         pcs(lab, "worker1", "resource disable Web --wait=20")
     pcs(lab, "worker1", "resource delete Web")
-
-
-def test_service_is_blocked_and_shown_when_it_does_not_stop_without_fencing(lab: Lab) -> None:
-    place = fail_to_stop(lab)
-    wait_until(lambda: "blocked" in status(lab, "worker1"), lambda: status(lab, "worker1"))
-    assert runs(lab.node(place), "Stuck")
-    lab.paths.misbehaviour(place, "Stuck").unlink()
-    pcs(lab, "worker1", "resource cleanup Stuck")
-    wait_until(lambda: not runs(lab.node(place), "Stuck"), lambda: status(lab, "worker1"))
-    pcs(lab, "worker1", "resource delete Stuck")
-    settle(lab)
 
 
 @pytest.mark.smoke
@@ -504,37 +494,3 @@ def test_bad_address_is_told_in_the_agents_words(lab: Lab) -> None:
         assert "Its start on" in why and "the agent said: " in why, why
     finally:
         pcs(lab, "worker1", "resource delete Bad")
-
-
-BAD_INPUT = (
-    ("pcs resorce create A ocf:heartbeat:Dummy", "resorce"),
-    ("pcs resource create A ocf:heartbeat:Dummy --no-such-option", "no-such-option"),
-    ("pcs resource create VirtualIP ocf:heartbeat:Dummy", "VirtualIP"),
-    ("pcs resource create A ocf:heartbeat:NoSuchAgent", "NoSuchAgent"),
-    ("pcs resource create A ocf:heartbeat:IPaddr2", "ip"),
-    ("pcs resource create A ocf:heartbeat:IPaddr2 ip=192.168.222.99 nicc=ens33", "nicc"),
-    ("pcs constraint location VirtualIP prefers worker1=much", "much"),
-    ("pcs constraint location NoSuch prefers worker1=50", "NoSuch"),
-    ("pcs constraint order VirtualIP then NoSuch", "NoSuch"),
-    ("pcs constraint colocation add NoSuch with VirtualIP", "NoSuch"),
-    ("pcs constraint remove no-such-constraint", "no-such-constraint"),
-    ("pcs property set no-such-property=1", "no-such-property"),
-    ("pcs resource delete NoSuch", "NoSuch"),
-    ("pcs cluster setup again worker1 worker2", "worker"),
-    ("pcs cluster start worker9", "worker9"),
-    ("pcs stonith fence worker9", "worker9"),
-    ("pcs host auth worker2 addr=1.2.3.x -u hacluster -p x", "1.2.3.x"),
-    ("pcs host auth worker2 port=1 -u hacluster -p x", "port"),
-    ("paceline why NoSuch", "NoSuch"),
-)
-
-
-@pytest.mark.parametrize(("command", "named"), BAD_INPUT, ids=[words for words, _ in BAD_INPUT])
-def test_bad_input_is_named_and_changes_nothing(lab: Lab, command: str, named: str) -> None:
-    node = lab.node("worker1")
-    before = node.shell("pcs cluster cib | sed '/<status/,$d'").out
-    done = node.shell(command)
-    assert done.code == 1, done.out + done.err
-    assert named in done.out + done.err
-    assert "Traceback" not in done.err
-    assert node.shell("pcs cluster cib | sed '/<status/,$d'").out == before

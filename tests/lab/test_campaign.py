@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import need_lab
 
 from paceline.lab.main import main
 

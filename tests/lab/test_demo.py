@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import need_lab
 
 from paceline.lab.demo.main import main
 

@@ -1,6 +1,5 @@
 """The guide's commands, on the cluster of its tutorial: two nodes with IPMI, and a spare."""
 
-import os
 import re
 from collections.abc import Iterator
 from dataclasses import replace
@@ -8,9 +7,10 @@ from pathlib import Path
 
 import pytest
 from guide_reader import COPY, Reader
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
 from tests.guide_pages import Block, section, without_own_test
+from tests.harness.labs import CheckedLab, need_lab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab
@@ -66,9 +66,8 @@ def power_on(lab: Lab, node: str) -> None:
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """The tutorial, up to its tests. worker3 is prepared in the same way, and is in no cluster."""
-    need_lab()
     need_programs("/usr/bin/ipmi_sim", "/usr/bin/ipmitool", "/usr/sbin/fence_ipmilan")
-    with Lab(f"guide-{os.getpid()}", nodes=3, controllers=True) as lab:
+    with CheckedLab("guide", nodes=3, controllers=True) as lab:
         follow = Reader(tmp_path_factory.mktemp("tutorial"), lab).follow
         follow(section("tutorial", "1. Prepare both hosts"))
         follow(section("tutorial", "3. Start the API service"))
@@ -101,7 +100,9 @@ def test_tune_shows_what_a_new_cluster_has_measured(guide: Reader) -> None:
     assert "tolerated stall" in guide.follow(blocks)
 
 
-def test_tutorial_moves_the_service_and_survives_a_crash(cluster: Lab, guide: Reader) -> None:
+def test_tutorial_moves_the_service_and_survives_a_crash(
+    cluster: CheckedLab, guide: Reader
+) -> None:
     assert "Hello from worker2" in guide.follow(section("tutorial", "9. Test a planned move"))
     wait_for_page(cluster, "worker2")
     before = boots(cluster, "worker2")
@@ -113,13 +114,17 @@ def test_tutorial_moves_the_service_and_survives_a_crash(cluster: Lab, guide: Re
     printed = guide.follow(section("tutorial", "10. Test a crash"), instead=crash)
     assert "Hello from worker1" in printed
     assert "was able to reboot node worker2" in printed
+    cluster.boot_fenced("worker2")
     wait_for_nodes(cluster)
     assert boots(cluster, "worker2") == before + 1
 
 
 @pytest.mark.parametrize("page", OTHER_BLOCKS)
-def test_blocks_that_need_no_special_situation_succeed(page: str, guide: Reader) -> None:
-    guide.follow(OTHER_BLOCKS[page])
+def test_blocks_that_need_no_special_situation_succeed(
+    page: str, cluster: CheckedLab, guide: Reader
+) -> None:
+    with cluster.booting_at_once():
+        guide.follow(OTHER_BLOCKS[page])
 
 
 def test_history_explains_a_move(cluster: Lab, guide: Reader) -> None:
@@ -159,7 +164,7 @@ def test_troubleshooting_fixes_a_wrong_path_and_a_ban(cluster: Lab, guide: Reade
     wait_for_page(cluster)
 
 
-def test_troubleshooting_fixes_a_wrong_bmc_password(cluster: Lab, guide: Reader) -> None:
+def test_troubleshooting_fixes_a_wrong_bmc_password(cluster: CheckedLab, guide: Reader) -> None:
     one = cluster.node("worker1")
     run(one, "pcs resource move web worker2; pcs stonith update ipmi2 password=wrong")
     settle(one)
@@ -170,6 +175,7 @@ def test_troubleshooting_fixes_a_wrong_bmc_password(cluster: Lab, guide: Reader)
     assert "Unable to obtain correct plug status" in run(one, "paceline agent-log ipmi2")
     guide.follow(section("troubleshooting", "A fence device fails"))
     wait_for_page(cluster, "worker1")
+    cluster.boot_fenced("worker2")
 
 
 def test_release_lets_a_resource_start_that_a_stopped_node_left(
@@ -225,7 +231,7 @@ def test_node_is_added_replaced_and_removed(cluster: Lab, guide: Reader) -> None
 
 
 def test_last_of_three_nodes_gets_quorum_and_a_dead_node_is_removed(
-    cluster: Lab, guide: Reader
+    cluster: CheckedLab, guide: Reader
 ) -> None:
     one = cluster.node("worker1")
     run(one, f"pcs host auth worker3 {LOGIN}; pcs cluster node add worker3 --start --wait")
@@ -237,6 +243,7 @@ def test_last_of_three_nodes_gets_quorum_and_a_dead_node_is_removed(
     assert not cluster.client.shell("curl -sm 2 http://192.168.222.30/").is_ok
     guide.follow(section("split-brain", "Lost quorum"))
     wait_for_page(cluster)
+    cluster.boot_fenced("worker2")
     wait_for_nodes(cluster)
     remove, destroy = section("nodes", "Remove a dead node")
     guide.follow([remove])

@@ -2,19 +2,18 @@
 
 import contextlib
 import json
-import os
 import sys
 import threading
 from pathlib import Path
 from random import Random
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab
 
 from paceline.lab.campaign.clients import Clients
 from paceline.lab.campaign.faults import RESOURCES, draw_rounds, find_kinds
 from paceline.lab.campaign.rounds import Campaign
-from paceline.lab.lab import Lab, LabError, Member
+from paceline.lab.lab import LabError, Member
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -30,8 +29,8 @@ def ask(node: Member, *words: str, timeout_s: float) -> list[dict]:
     return json.loads(done.check().out)
 
 
+@pytest.mark.expects("node loss", "corosync", "paceline")
 def test_why_at_says_what_why_said(tmp_path: Path) -> None:
-    need_lab()
     chance, is_over = Random(SEED), threading.Event()
     heard: list[tuple[str, dict]] = []
 
@@ -40,7 +39,7 @@ def test_why_at_says_what_why_said(tmp_path: Path) -> None:
             with contextlib.suppress(LabError, OSError):  # The node is off, or hangs.
                 heard.extend([(node.name, each) for each in ask(node, timeout_s=10)])
 
-    with Lab(f"why-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("why", nodes=2) as lab, lab.booting_at_once():
         names, kinds = lab.spec.node_names, find_kinds([])
         rounds = draw_rounds(SEED, names, 100, kinds=kinds, is_fencing_on=True)
         campaign = Campaign(lab, seed=SEED, is_fencing_on=True, folder=tmp_path, say=print)

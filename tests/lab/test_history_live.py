@@ -1,16 +1,16 @@
 """The past and tests of fencing, on real nodes."""
 
 import json
-import os
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, LabError, Member
+from paceline.lab.lab import Lab, Member
 
 pytestmark = pytest.mark.lab
 
@@ -21,8 +21,7 @@ WORKER = "$(pgrep -f '[a]dapters.history.worker')"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes with fencing; web has a password and likes worker2."""
-    need_lab()
-    with Lab(f"past-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("past", nodes=2) as lab:
         set_up(lab, lambda line: None)
         node = lab.nodes[0]
         run(node, "pcs stonith create power fence_lab && pcs property set stonith-enabled=true")
@@ -43,17 +42,16 @@ def told(node: Member, line: str, words: str) -> str:
 
 
 @pytest.mark.long
-def test_schedule_has_one_node_tested_by_the_other(lab: Lab) -> None:
+@pytest.mark.expects("node loss")
+def test_schedule_has_one_node_tested_by_the_other(lab: CheckedLab) -> None:
     """It stands first: after any fencing the schedule rests."""
     opens, closes = (datetime.now(UTC) + timedelta(hours=hours) for hours in (-1, 1))
     run(lab.nodes[0], f"pcs stonith schedule set every=90d window={opens:%H:%M}-{closes:%H:%M}")
 
     def has_passed() -> bool:
-        try:
-            return any(n.shell("grep -rq 'fencing works' /var/log/lab").is_ok for n in lab.nodes)
-        except LabError:  # One of them is off.
-            return False
+        return any(n.shell("grep -rq 'fencing works' /var/log/lab").is_ok for n in lab.nodes)
 
+    lab.boot_fenced(*wait_until(lambda: lab.state.held, lambda: status(lab)))
     wait_until(has_passed, lambda: status(lab))
     last = json.loads(run(lab.nodes[0], "pcs stonith schedule --json"))["last_fenced"]
     assert sorted(each["is_overdue"] for each in last) == [False, True]
@@ -61,10 +59,12 @@ def test_schedule_has_one_node_tested_by_the_other(lab: Lab) -> None:
 
 
 @pytest.mark.long
-def test_node_is_really_fenced_and_can_tell_of_it_afterwards(lab: Lab) -> None:
+@pytest.mark.expects("node loss")
+def test_node_is_really_fenced_and_can_tell_of_it_afterwards(lab: CheckedLab) -> None:
     one, two = lab.nodes
     told(one, "pcs stonith test worker2 --dry-run", "Would put")  # It may have just booted.
-    assert "worker2: fencing works" in run(one, "pcs stonith test worker2 --yes")
+    with lab.booting_at_once():
+        assert "worker2: fencing works" in run(one, "pcs stonith test worker2 --yes")
     assert "ago)" in run(two, "pcs status --full").splitlines()[-1]
     # It may have kept the beginning itself; the whole of it only the other has.
     name = told(two, "paceline history | grep '^ *worker1/'", "fenced worker2").split()[0]

@@ -1,17 +1,16 @@
 """An idle node runs three processes, and starts the others when they are needed."""
 
-import os
 import sys
-import time
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, wait_until
+from real_things import run, settle
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 import paceline
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, Member
+from paceline.lab.lab import Member
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -38,8 +37,7 @@ print(*sorted(set(sys.modules) - before))
 
 @pytest.fixture(scope="module")
 def node() -> Iterator[Member]:
-    need_lab()
-    with Lab(f"idle-{os.getpid()}", nodes=1, token_ms=10_000) as lab:
+    with CheckedLab("idle", nodes=1) as lab:
         set_up(lab, lambda line: None)
         node = lab.nodes[0]
         run(node, "pcs property set stonith-enabled=false")
@@ -72,10 +70,7 @@ def test_rare_parts_end_and_return(node):
         return api_processes(node) == 1 and not count(node, "[a]dapters.history.worker")
 
     main = run(node, f"echo {MAIN}")
-    deadline = time.monotonic() + 480
-    while not is_at_rest():
-        assert time.monotonic() < deadline, run(node, "ps axf")
-        time.sleep(5)
+    wait_until(is_at_rest, lambda: run(node, "ps axf"), seconds=480)
     assert run(node, f"for n in 1 2 3; do {HEALTH} & done; wait").split() == ["well"] * 3
     run(node, "pcs resource disable web")
     wait_for_event(node, "target-role")
@@ -99,6 +94,7 @@ def test_the_service_loads_itself_anew_when_its_files_are_replaced(node):
     assert run(node, f"echo {MAIN}") == main
 
 
+@pytest.mark.expects("paceline-api")
 def test_no_part_outlives_the_main_process(node):
     run(node, HEALTH)
     parts = run(node, f"pgrep -d, -P {MAIN}").strip()

@@ -3,14 +3,14 @@
 The tests share one lab, and build on each other in this order.
 """
 
-import os
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 
 import pytest
-from lab_needs import need_lab
-from real_things import WAIT_SECONDS_MAX, need_programs, run
+from real_things import need_programs, run
 from terminal_screen import Terminal
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import WAIT_SECONDS_MAX
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab, Member
@@ -29,9 +29,8 @@ ADD = f"paceline init --add worker3 --fence-address bmc3 {LOGIN}"
 
 @pytest.fixture(scope="module")
 def hosts() -> Iterator[Lab]:
-    need_lab()
     need_programs("/usr/sbin/fence_ipmilan", "/usr/bin/ipmi_sim", "/usr/sbin/sshd")
-    with Lab(f"init-{os.getpid()}", nodes=3, controllers=True) as lab:
+    with CheckedLab("init", nodes=3, controllers=True) as lab:
         set_password(lab)
         for name, text in (("password", PASSWORD), ("bmc", controller.PASSWORD), ("bad", "wrong")):
             lab.nodes[0].write_text(f"/root/{name}", text)
@@ -101,7 +100,7 @@ def test_questions_on_a_terminal_make_a_cluster_and_show_no_password(hosts: Lab)
         Terminal(hosts.nodes[0], "trap : INT; paceline init worker1 worker2", "xterm")
     ) as tty:
         for prompt, answer in dialogue:
-            tty.sees(prompt, seconds=WAIT_SECONDS_MAX)
+            tty.sees(prompt)
             tty.press("\x03" if answer is None else f"{answer}\n")
         tty.sees("ended 130 icanon")
     assert controller.PASSWORD.encode() not in tty.sent.replace(b"cibsecret", b"")
@@ -110,8 +109,11 @@ def test_questions_on_a_terminal_make_a_cluster_and_show_no_password(hosts: Lab)
 
 
 @pytest.mark.smoke
-def test_interrupted_run_continues_with_the_fencing_test(hosts: Lab) -> None:
-    said = init(hosts, "paceline init worker1 worker2 --test-fencing")
+@pytest.mark.expects("node loss")
+@pytest.mark.in_order
+def test_interrupted_run_continues_with_the_fencing_test(hosts: CheckedLab) -> None:
+    with hosts.booting_at_once():
+        said = init(hosts, "paceline init worker1 worker2 --test-fencing")
     assert [line for line in said.splitlines() if line.startswith("+ ")] == [
         "+ pcs stonith test worker2 --yes"
     ]
@@ -120,6 +122,7 @@ def test_interrupted_run_continues_with_the_fencing_test(hosts: Lab) -> None:
     assert "Fencing of worker1 was never tested" in said
 
 
+@pytest.mark.in_order
 def test_node_is_added_through_ssh_once_its_port_is_open(hosts: Lab) -> None:
     first, _, new = hosts.nodes
     allow_ssh(first, [new])

@@ -4,17 +4,17 @@ The fence agents, ssh and the quorum device are real. worker3 runs them, or the 
 Redfish BMC, vCenter, Proxmox VE and `virsh`, which switch the lab's power.
 """
 
-import os
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
 from lab_watchdogs import DEVICE, LabWatchdogs
-from real_things import WAIT_SECONDS_MAX, need_programs, run, status, wait_until
+from real_things import need_programs, run, status
 from tests import fence_stand_ins
 from tests.fence_stand_ins import PASSWORD, USER, certificate_command
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import WAIT_SECONDS_MAX, wait_until
 
 from paceline.lab.lab import Lab, Member
 from paceline.lab.ssh import allow_ssh
@@ -43,9 +43,8 @@ WEB_LOGIN = f"--fence-address worker3:8443 --fence-user {USER} --fence-password-
 
 @pytest.fixture
 def hosts() -> Iterator[Lab]:
-    need_lab()
     need_programs("/usr/sbin/fence_pve", "/usr/sbin/sshd", "/usr/bin/corosync-qnetd")
-    with Lab(f"ways-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("ways", nodes=3) as lab:
         allow_ssh(lab.nodes[0], lab.nodes[1:])
         lab.nodes[0].write_text("/root/fence", PASSWORD)
         lab.nodes[0].write_text("/root/bad", "wrong")
@@ -68,8 +67,9 @@ def give_smbios(node: Member, vendor: str, uuid: str) -> None:
     )
 
 
-def check_fencing_works(lab: Lab, options: str) -> None:
-    said = init(lab, f"{options} --test-fencing")
+def check_fencing_works(lab: CheckedLab, options: str) -> None:
+    with lab.booting_at_once():
+        said = init(lab, f"{options} --test-fencing")
     assert said.count("(confirmed by UUID)") == 2, said
     assert [entry.plug for entry in lab.ledger() if entry.verb == "off"] == ["worker2"]
     assert "w0rd" not in said + run(lab.nodes[0], "pcs cluster cib")
@@ -84,6 +84,7 @@ def check_fencing_works(lab: Lab, options: str) -> None:
     ],
     ids=["vmware", "proxmox", "redfish"],
 )
+@pytest.mark.expects("node loss")
 def test_machines_are_found_by_uuid(hosts: Lab, vendor, seen, method, swapped) -> None:
     *nodes, host = hosts.nodes
     for node in nodes:
@@ -106,6 +107,7 @@ def test_machines_are_found_by_uuid(hosts: Lab, vendor, seen, method, swapped) -
         check_fencing_works(hosts, options)
 
 
+@pytest.mark.expects("node loss")
 def test_libvirt_domains_are_found_by_uuid(hosts: Lab) -> None:
     *nodes, host = hosts.nodes
     for node in nodes:

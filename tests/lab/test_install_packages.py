@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import need_lab
 
 pytestmark = pytest.mark.lab
 

@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import wait_until
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
@@ -21,8 +22,6 @@ def running(lab: Lab) -> Iterator[Lab]:
     for name in lab.spec.node_names:
         words = ["pcs", "stonith", "create", f"fence-{name}", "fence_lab"]
         one.run([*words, f"plug={name}", f"pcmk_host_list={name}"]).check()
-    # Otherwise the address would return as soon as a fenced node has rebooted.
-    one.shell("pcs resource defaults update resource-stickiness=100").check()
     address = ["ocf:heartbeat:IPaddr2", f"ip={ADDRESS}", "cidr_netmask=24"]
     one.run(["pcs", "resource", "create", "VirtualIP", *address]).check()
     wait_until(lambda: holder(lab) != "", "the address to be somewhere")
@@ -83,7 +82,7 @@ def test_enabled_node_leaves_cleanly_and_rejoins_when_it_reboots(running: Lab) -
 
 
 @pytest.mark.smoke
-def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: Lab) -> None:
+def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: CheckedLab) -> None:
     wait_until(lambda: online(running, "worker1"), "both nodes to be online")
     wait_until(lambda: holder(running) != "", "the address to be somewhere")
     active, fenced = holder(running), len(running.ledger())
@@ -99,4 +98,5 @@ def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: Lab) ->
     assert (entry.asker, entry.plug, entry.is_done) == (other, active, True)
     (outage,) = probe.outages
     assert outage.ended_ms >= entry.ended_ms
+    running.boot_fenced(active)
     wait_until(lambda: online(running, other), "the fenced node to be back")

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import need_lab
 
 from paceline.commands.dispatch.examples import read_examples
 from paceline.lab.main import _VERBS, _parser

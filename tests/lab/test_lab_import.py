@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab, wait_until
+from tests.harness.labs import need_lab
+from tests.harness.waiting import wait_until
 
 from paceline.cib import tree
 from paceline.cib.xml_text import EMPTY_CIB
@@ -105,7 +106,7 @@ def test_twin_runs_and_moves_what_breaks(twin: Lab) -> None:
     assert "via" not in east.shell("ip route; ip -6 route").check().out
     assert lab("break", "address") == 1
     assert lab("break", "files", "west.example") == 0
-    wait_until(lambda: serves(twin, "worker1"), "the shop to move", seconds=60)
+    wait_until(lambda: serves(twin, "worker1"), "the shop to move")
     times = json.loads(east.shell("paceline history times --output-format=json").check().out)
     assert min(times["of_resources"]["app"]["start"]) >= START_MS
 
@@ -119,9 +120,9 @@ def test_foreseen_double_fault_happens_in_the_twin(twin: Lab) -> None:
         "west.example crashes and fence device pdu fails" in foreseen.partition("recovers from")[0]
     )
     assert lab("break", "pdu") == lab("crash", "west.example") == 0
-    wait_until(lambda: "NOT" in east.shell("paceline why west.example").out, "a try", seconds=60)
+    wait_until(lambda: "NOT" in east.shell("paceline why west.example").out, "a try")
     assert not serves(twin, "worker1")
     assert lab("heal") == 0
-    wait_until(lambda: serves(twin, "worker1"), "the shop to move", seconds=120)
-    wait_until(lambda: "promoted" in east.read_text("/run/stand-in/db"), "db", seconds=60)
+    wait_until(lambda: serves(twin, "worker1"), "the shop to move")
+    wait_until(lambda: "promoted" in east.read_text("/run/stand-in/db"), "db")
     assert ("off", "worker2") in [(each.verb, each.plug) for each in twin.ledger()]

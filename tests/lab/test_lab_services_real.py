@@ -1,7 +1,7 @@
 """Services in real nodes: Corosync, the web server, accounts, boot."""
 
 import pytest
-from lab_needs import wait_until
+from tests.harness.waiting import wait_until
 
 from paceline.lab.lab import Lab, Member
 from paceline.lab.layout import NETWORKS, address

@@ -5,7 +5,8 @@ import re
 import time
 
 import pytest
-from lab_needs import wait_until
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.lab import Lab, LabError, Member
 from paceline.lab.layout import CLIENT, NODE_SHARED_DISK
@@ -227,7 +228,8 @@ def test_poweroff_from_inside_stays_off(lab: Lab) -> None:
     wait_until(lambda: lab.state.power("worker1") == "off", "the node to be off")
 
 
-def test_fence_agent_switches_power_and_the_ledger_knows_who(lab: Lab) -> None:
+@pytest.mark.expects("node loss")
+def test_fence_agent_switches_power_and_the_ledger_knows_who(lab: CheckedLab) -> None:
     two = lab.node("worker2")
     before = len(lab.ledger())
     options = "plug=worker1\nnodename=worker1\n"
@@ -236,6 +238,9 @@ def test_fence_agent_switches_power_and_the_ledger_knows_who(lab: Lab) -> None:
     assert two.run(["fence_lab"], text=f"action=status\n{options}").code == 2
     assert lab.state.power("worker1") == "off"
     assert two.run(["fence_lab", "-o", "on", "-n", "worker1"]).code == 0
+    assert two.run(["fence_lab"], text=f"action=status\n{options}").code == 0
+    assert lab.state.power("worker1") == "off"
+    lab.boot_fenced("worker1")
     entries = lab.ledger()[before:]
     assert [(entry.asker, entry.verb, entry.plug) for entry in entries] == [
         ("worker2", "off", "worker1"),

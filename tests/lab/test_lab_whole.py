@@ -6,7 +6,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab, wait_until
+from tests.harness.labs import need_lab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.lab import Lab, LabError, all_labs
 from paceline.lab.places import end_process, labs_folder, read_record

@@ -4,7 +4,7 @@ import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import need_lab
 
 from paceline.lab.lab import Lab
 from paceline.lab.learn.main import main

@@ -1,13 +1,13 @@
 """Each node notices lost redundancy by itself; the others show it, and one sends the alert."""
 
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
-from real_things import run, wait_until
+from real_things import run
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
@@ -25,8 +25,7 @@ pcs alert webhook http://127.0.0.1:8099/hook --wait=60
 
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
-    need_lab()
-    with Lab(f"spare-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("spare", nodes=2) as lab:
         set_up(lab, lambda _: None)
         for node in lab.nodes:
             node.run(["tee", "/root/hook.py"], text=HOOK.read_text()).check()

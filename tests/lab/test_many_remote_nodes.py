@@ -1,13 +1,11 @@
 """Sixteen remote nodes on two members, of which one dies."""
 
-import os
-
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, status, wait_until
+from real_things import run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
-from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -16,8 +14,7 @@ LOG = "/var/log/paceline/paceline.log"
 
 
 def test_the_other_member_takes_all_over_and_no_service_is_touched() -> None:
-    need_lab()
-    with Lab(f"many-{os.getpid()}", nodes=2 + len(REMOTES)) as lab:
+    with CheckedLab("many", nodes=2 + len(REMOTES)) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         first = lab.node("worker1")

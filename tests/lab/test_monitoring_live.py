@@ -2,7 +2,6 @@
 
 import json
 import math
-import os
 import re
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -10,10 +9,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from lab_needs import need_lab
 from prometheus_client.parser import text_string_to_metric_families
-from real_things import need_programs, run, settle, wait_until
+from real_things import need_programs, run, settle
 from terminal_screen import Terminal
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.families import metric_lines
@@ -49,8 +49,7 @@ DRBD = """[{"name": "r-0", "role": "Primary",
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes with services; each has a webhook's server on its own loopback."""
-    need_lab()
-    with Lab(f"metrics-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("metrics", nodes=2) as lab:
         set_up(lab, lambda _: None)
         for node in lab.nodes:
             serve_hook(node)
@@ -182,12 +181,10 @@ def test_reader_of_events_goes_on_where_he_stopped_until_his_token_ends(lab: Lab
 
 
 @pytest.mark.long
-def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> None:
+def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: CheckedLab) -> None:
     chief = json.loads(run(lab.nodes[0], "pcs status --json"))["coordinator"]
     (other,) = (node for node in lab.nodes if node.name != chief)
     run(other, ALLOW_CLIENT)
-    # The node stays off. If it came back at once, moving Shop back would be a second outage.
-    run(other, "pcs property set stonith-action=off --wait=60")
     lab.crash(chief)
     becomes(lambda: told(other)[-1:] and told(other)[-1]["status"], "resolved")
     assert [each["status"] for each in told(other)] == ["firing", "resolved"], told(other)
@@ -199,8 +196,7 @@ def test_crash_of_the_coordinator_is_one_alarm_one_end_and_figures(lab: Lab) -> 
     assert read[f"paceline_last_fencing_age_seconds node={chief}"] < 300
     board = re.findall(r"(?:paceline|ha_cluster)_\w+", (ROOT / "docs/grafana.json").read_text())
     assert set(board) <= {name.split()[0] for name in read}
-    run(other, "pcs property unset stonith-action")
-    lab.boot(chief)
+    lab.boot_fenced(chief)
     becomes(lambda: code(lab.client, f"https://{chief}:2224/health"), 200)
     settle(other)
 

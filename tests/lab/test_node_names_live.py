@@ -1,7 +1,7 @@
 """Hosts called by their whole names, in capitals: the README's steps on real nodes."""
 
 import pytest
-from lab_needs import wait_until
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab
@@ -21,7 +21,9 @@ def test_a_cluster_is_made_driven_and_renewed_by_whole_names_in_capitals(lab: La
         node.run(["hostname", name]).check()
     first, second = lab.node("worker1"), lab.node("worker2")
     first.shell(f"pcs host auth {' '.join(NAMES)} -u hacluster -p {PASSWORD}").check()
-    first.shell(f"pcs cluster setup shop {' '.join(NAMES)} --start --wait=60").check()
+    first.shell(
+        f"pcs cluster setup shop {' '.join(NAMES)} totem token=5000 --start --wait=60"
+    ).check()
     for node in (first, second):
         node.shell("pcs pcsd sync-certificates").check()
         assert node.shell("pcs pcsd status").out == "".join(f"{name}: Online\n" for name in NAMES)

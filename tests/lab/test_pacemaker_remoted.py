@@ -1,17 +1,17 @@
 """Two members and Debian's unchanged pacemaker-remoted: the tests go on from one another."""
 
-import os
 import sys
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_password
 from paceline.lab.lab import Lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.large]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
 FAR = "worker3"
 PROGRAMS = "/usr/local/lib/pacemaker-remote/usr/sbin"
@@ -57,9 +57,8 @@ SETUP = (
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """A cluster of two, and a third machine."""
-    need_lab()
     need_programs(f"{PROGRAMS}/pacemaker-remoted")
-    with Lab(f"remoted-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("remoted", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         agent = lab.paths.own_agents / "lab" / "Noted"
@@ -244,6 +243,7 @@ def test_the_next_member_goes_on_when_the_holder_dies(lab: Lab) -> None:
     assert FAR not in [each.plug for each in lab.ledger() if each.verb in ("off", "reboot")]
 
 
+@pytest.mark.expects("node loss")
 def test_the_node_is_fenced_when_its_service_is_gone(lab: Lab) -> None:
     _do(lab, "pcs constraint location A avoids worker2")
     _do(lab, f"pcs resource update {FAR} op start timeout=5s")

@@ -4,12 +4,13 @@ import shutil
 import subprocess
 import sys
 import sysconfig
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedSystemdNode
+from two_systemd_nodes import wait_for
 
 from paceline import PACEMAKER_RELEASE
 from paceline.lab.systemd_node import SystemdNode, why_not
@@ -19,7 +20,6 @@ from paceline.lab.upgrade.history import Release
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 CHECKOUT = Path(__file__).resolve().parents[2]
-STEP_SECONDS = 40
 ADDRESS = "192.168.77.30"
 PLACES = (
     "/usr/local/share/man/man8/paceline-resource.8*",
@@ -79,7 +79,7 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[SystemdNod
         pytest.skip(reason)
     with ExitStack() as stack:
         one, two = (
-            stack.enter_context(SystemdNode(tmp_path_factory.mktemp(name), name))
+            stack.enter_context(CheckedSystemdNode(tmp_path_factory.mktemp(name), name))
             for name in ("worker1", "worker2")
         )
         one.connect(two)
@@ -91,13 +91,6 @@ def done(node: SystemdNode, line: str) -> str:
     result = node.run(line)
     assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
     return result.stdout
-
-
-def wait_for(node: SystemdNode, line: str, words: str) -> None:
-    deadline = time.monotonic() + STEP_SECONDS
-    while words not in (text := node.run(line).stdout):
-        assert time.monotonic() < deadline, text + node.run("journalctl --no-pager -n 60").stdout
-        time.sleep(0.2)
 
 
 def make_wheel(folder: Path) -> str:
@@ -176,6 +169,7 @@ def test_the_five_steps_of_the_readme_make_a_cluster_of_machines_with_the_packag
     )
 
 
+@pytest.mark.in_order
 def test_the_package_is_not_removed_from_a_running_node_and_leaves_nothing_when_it_is_stopped(
     nodes: tuple[SystemdNode, SystemdNode],
 ) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedSystemdNode
 from tests.released.old_release import TODAY, old_release
 
 from paceline import __version__
@@ -56,7 +57,7 @@ def machine(tmp_path_factory: pytest.TempPathFactory, package: Path) -> Iterator
         pytest.skip(reason)
     if not Path("/usr/sbin/crm_mon").exists():
         pytest.skip("Pacemaker's tools are not installed")
-    with SystemdNode(tmp_path_factory.mktemp("node")) as made:
+    with CheckedSystemdNode(tmp_path_factory.mktemp("node")) as made:
         # A node without the real pcs and Pacemaker's daemon: there Paceline takes the most names.
         done(made, "rm -f /lib/systemd/system/{pacemaker,pacemaker_remote,pcsd}.service")
         done(made, "rm -f /etc/init.d/{pacemaker,pcsd} /usr/sbin/pcs; systemctl daemon-reload")
@@ -149,6 +150,7 @@ def test_api_service_outlasts_a_slow_downgrade(node: SystemdNode, package: Path)
     assert state == "active\n", log
 
 
+@pytest.mark.expects("paceline-api")
 def test_upgrade_starts_an_api_service_that_gave_up(node: SystemdNode, package: Path) -> None:
     done(node, dpkg("--install", package))
     done(node, "systemctl reset-failed; systemctl enable --now paceline-api")

@@ -1,14 +1,13 @@
 """`cluster patch` on three real nodes, with reboots, while a client pings the virtual address."""
 
-import os
 import re
 
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, wait_until
+from real_things import run, settle
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_password
-from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -43,8 +42,7 @@ def wait_for_progress(node, pattern):
 
 
 def test_a_run_stops_at_a_failure_resumes_and_moves_the_address_once() -> None:
-    need_lab()
-    with Lab(f"patch-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("patch", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         one, two, three = nodes = [lab.node(name) for name in NODES]

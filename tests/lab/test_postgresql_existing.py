@@ -3,19 +3,24 @@
 The tests share three nodes and run in order.
 """
 
-import os
 from collections.abc import Iterator
 
 import paf_guide
 import pytest
-from lab_needs import need_lab
 from real_things import need_programs, run
+from tests.harness.labs import CheckedLab
 
-from paceline.lab.lab import Lab, Member
-from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, TOKEN_MS, Database, wait_for
+from paceline.lab.lab import Member
+from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, Database, wait_for
 from paceline.lab.postgresql.judge import find_violations
 
-pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.large,
+    pytest.mark.long,
+    pytest.mark.extra,
+    pytest.mark.in_order,
+]
 
 DATA = paf_guide.DATA
 ADD = f"paceline service add postgresql db --address {ADDRESS}/24"
@@ -32,9 +37,8 @@ cd / && runuser -u postgres -- psql -c "create table old as select '$(hostname)'
 
 @pytest.fixture(scope="module")
 def database() -> Iterator[Database]:
-    need_lab()
     need_programs(*paf_guide.PROGRAMS)
-    with Lab(f"pge-{os.getpid()}", nodes=3, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+    with CheckedLab("pge", nodes=3, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
         for node in lab.nodes[:2]:

@@ -3,20 +3,25 @@
 The tests share three nodes and run in order. A fenced node stays off until a test boots it.
 """
 
-import os
 import re
 import shlex
 from collections.abc import Iterator
 
 import paf_guide
 import pytest
-from lab_needs import need_lab
 from real_things import need_programs, run
+from tests.harness.labs import CheckedLab
 
-from paceline.lab.lab import Lab, Member
-from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, TOKEN_MS, Database, wait_for
+from paceline.lab.lab import Member
+from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, Database, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.large,
+    pytest.mark.long,
+    pytest.mark.extra,
+    pytest.mark.in_order,
+]
 
 DATA = f"/var/lib/postgresql/{paf_guide.VERSION}/db"
 OPTIONS = ("--synchronous", "--rejoin=auto")
@@ -29,9 +34,8 @@ BULK_LOAD = ("bash", "-c", f"cd / && {shlex.join(PSQL)} <<<{shlex.quote(BULK)} >
 
 @pytest.fixture(scope="module")
 def database() -> Iterator[Database]:
-    need_lab()
     need_programs(*paf_guide.PROGRAMS)
-    with Lab(f"pgq-{os.getpid()}", nodes=3, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+    with CheckedLab("pgq", nodes=3, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
         run(lab.nodes[0], "pcs property set stonith-action=off")

@@ -4,16 +4,14 @@ The tests share three nodes and run in order.
 """
 
 import json
-import os
 from collections.abc import Iterator
 
 import paf_guide
 import pytest
-from lab_needs import need_lab
 from real_things import need_programs, run
+from tests.harness.labs import CheckedLab
 
-from paceline.lab.lab import Lab
-from paceline.lab.postgresql.database import DISK_MIB, TOKEN_MS, Database, wait_for
+from paceline.lab.postgresql.database import DISK_MIB, Database, wait_for
 from paceline.lab.postgresql.faults import Fault, Kind, inject
 from paceline.lab.postgresql.main import play
 
@@ -22,9 +20,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.large]
 
 @pytest.fixture(scope="module")
 def added() -> Iterator[tuple[Database, str]]:
-    need_lab()
     need_programs(*paf_guide.PROGRAMS)
-    with Lab(f"pgs-{os.getpid()}", nodes=3, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+    with CheckedLab("pgs", nodes=3, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
         yield database, database.add("--synchronous", "--rejoin=auto")
@@ -46,18 +43,16 @@ def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
     added: tuple[Database, str],
 ) -> None:
     database = added[0]
-    node, other = database.lab.nodes[:2]
+    node = database.lab.nodes[0]
     # Both standbys are cut off before the power cut, so that the primary diverges.
     power_cut, *others = (Fault(kind=k, hits_primary=True, standby=0, lagging=2) for k in Kind)
-    # It stays off at first: if it were back before the election, it would win again.
-    run(other, "pcs property set stonith-action=off")
     with database.clients():
         database.wait_for_commits()
         inject(database, power_cut, node.name)
         wait_for("a new primary", lambda: database.find_primary(1))
-        run(other, "pcs property set stonith-action=reboot")
-        database.lab.boot(node.name)
-        assert play(database, others, print) == []
+        database.lab.boot_fenced(node.name)
+        with database.lab.booting_at_once():
+            assert play(database, others, print) == []
     assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
 
     def find_shown() -> dict | None:

@@ -3,12 +3,12 @@
 Needs Corosync's own packages of both ends; `./dev test --all` installs them.
 """
 
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, status, wait_until
+from real_things import need_programs, run, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_password
 from paceline.lab.lab import Lab
@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.large]
 
 SETUP = (
     "pcs host auth worker1 worker2 worker3 -u hacluster -p paceline",
-    "pcs cluster setup shop worker1 worker2 --start --wait=30",
+    "pcs cluster setup shop worker1 worker2 totem token=5000 --start --wait=30",
     "pcs property set stonith-enabled=false",
     "pcs resource create A ocf:lab:Witness op monitor interval=10s --wait",
 )
@@ -26,9 +26,8 @@ SETUP = (
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """A cluster of two nodes, and a third machine that arbitrates."""
-    need_lab()
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    with Lab(f"qdevice-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("qdevice", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         run(lab.node("worker3"), "pcs qdevice setup model net --enable --start")

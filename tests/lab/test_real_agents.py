@@ -4,8 +4,9 @@ import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
@@ -35,8 +36,7 @@ DEAFEN = (
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes without resources."""
-    need_lab()
-    with Lab(f"ocf-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("ocf", nodes=2) as lab:
         set_up(lab, lambda line: None)
         run(lab.node("worker1"), "pcs property set stonith-enabled=false")
         yield lab

@@ -12,11 +12,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from real_things import PCS_CODE, need_programs, wait_until
+from real_things import PCS_CODE, need_programs
+from tests.harness.labs import CheckedSystemdNode
+from tests.harness.waiting import wait_until
 
-from paceline.lab.systemd_node import SystemdNode, why_not
+from paceline.lab.systemd_node import SystemdNode
 
-pytestmark = [pytest.mark.lab, pytest.mark.large]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
 ANSIBLE = "/usr/bin/ansible-playbook"
 PLAYBOOKS = Path(__file__).with_name("playbooks")
@@ -61,13 +63,11 @@ class Site:
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """Two machines with Paceline installed; the second is an arbiter too."""
-    if reason := why_not():
-        pytest.skip(reason)
     need_programs(ANSIBLE, "/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
     folder = tmp_path_factory.mktemp("ansible")
     with (
-        SystemdNode(tmp_path_factory.mktemp("one"), "worker1") as one,
-        SystemdNode(tmp_path_factory.mktemp("two"), "worker2") as two,
+        CheckedSystemdNode(tmp_path_factory.mktemp("one"), "worker1") as one,
+        CheckedSystemdNode(tmp_path_factory.mktemp("two"), "worker2") as two,
     ):
         one.connect(two)
         for node in (one, two):
@@ -187,6 +187,7 @@ def test_both_names_of_the_service_go_together(node: SystemdNode) -> None:
         ("kill -s KILL --kill-who=main paceline", True),
     ],
 )
+@pytest.mark.expects("paceline")
 def test_both_names_run_again_after(node: SystemdNode, words: str, is_restarted: bool) -> None:
     show = "systemctl show -p InvocationID paceline"
     before = run(node, show)

@@ -1,16 +1,16 @@
 """Other people's command lines on a Paceline cluster: crmsh, and Debian's pcs over our tools."""
 
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import PCS_CODE, REAL_PCS, need_programs, run, settle, status, wait_until
+from real_things import PCS_CODE, REAL_PCS, need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
 
-pytestmark = [pytest.mark.lab, pytest.mark.large]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
 CRM = "/usr/sbin/crm"
 
@@ -18,8 +18,7 @@ CRM = "/usr/sbin/crm"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes with an address that follows a group, and a promotable clone."""
-    need_lab()
-    with Lab(f"clients-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("clients", nodes=2) as lab:
         set_up(lab, lambda line: None)
         node = lab.node("worker1")
         run(node, "mkdir -p /var/log/crmsh")

@@ -5,8 +5,7 @@ from pathlib import Path
 
 import pytest
 from real_things import need_programs
-
-from paceline.lab.systemd_node import SystemdNode, why_not
+from tests.harness.labs import CheckedSystemdNode
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
@@ -23,10 +22,8 @@ STEPS = (
 
 
 def test_report_holds_the_configuration_and_the_log(tmp_path: Path) -> None:
-    if reason := why_not():
-        pytest.skip(reason)
     need_programs("/usr/sbin/crm")
-    with SystemdNode(tmp_path, "worker1") as node:
+    with CheckedSystemdNode(tmp_path, "worker1") as node:
 
         def run(line: str) -> str:
             done = node.run(f"exec </dev/null 2>&1; export HOME=/tmp; {line}")

@@ -1,10 +1,9 @@
 """MariaDB with Galera under the unchanged agent: after a power cut of all, no row is lost."""
 
-import os
-
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
@@ -51,9 +50,8 @@ def wait_for_members(lab: Lab, *nodes: Member) -> None:
 
 
 def test_node_with_the_last_write_bootstraps_after_a_power_cut_of_all() -> None:
-    need_lab()
     need_programs("/usr/sbin/mariadbd", "/usr/lib/galera/libgalera_smm.so", "/usr/bin/rsync")
-    with Lab(f"galera-{os.getpid()}", nodes=3, token_ms=3000) as lab:
+    with CheckedLab("galera", nodes=3) as lab:
         one, two, three = lab.nodes
         set_up(lab, lambda line: None)
         for node in lab.nodes:

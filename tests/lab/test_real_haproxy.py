@@ -20,7 +20,7 @@ systemctl start paceline-api
 """
 CLUSTER = (
     "host auth worker1 worker2 -u hacluster -p secret",
-    "cluster setup web worker1 worker2 --start --wait",
+    "cluster setup web worker1 worker2 totem token=5000 --start --wait",
     "property set stonith-enabled=false",
     "resource create lb systemd:haproxy op monitor interval=2s clone",
     f"resource create address IPaddr2 ip={ADDRESS} cidr_netmask=24 --disabled",

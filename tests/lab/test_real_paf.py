@@ -4,18 +4,18 @@ The tests share three nodes and run in order. After each fault, every row that t
 committed must be on the primary.
 """
 
-import os
 from collections.abc import Iterator
 
 import paf_guide
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab, Member
 
-pytestmark = [pytest.mark.lab, pytest.mark.large]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
 ADDRESS = "192.168.222.30"
 ROWS_PER_WRITE = 1000
@@ -78,9 +78,8 @@ def set_up_cluster(lab: Lab) -> None:
 
 @pytest.fixture(scope="module")
 def database() -> Iterator[Database]:
-    need_lab()
     need_programs(*paf_guide.PROGRAMS)
-    with Lab(f"paf-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("paf", nodes=3) as lab:
         paf_guide.set_up_replication(lab.nodes, run, ADDRESS, "ens33")
         set_up_cluster(lab)
         database = Database(lab)

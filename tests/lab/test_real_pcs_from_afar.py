@@ -3,18 +3,18 @@
 The tests are one story, in their order.
 """
 
-import os
 from collections.abc import Iterator
 from functools import partial
 
 import pytest
-from lab_needs import need_lab
-from real_things import PCS_CODE, REAL_PCS, need_programs, run, wait_until
+from real_things import PCS_CODE, REAL_PCS, need_programs, run
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import Lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.large]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
 NODES = "worker1 worker2 worker3"
 
@@ -22,9 +22,8 @@ NODES = "worker1 worker2 worker3"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Three nodes that know nobody."""
-    need_lab()
     need_programs(PCS_CODE)
-    with Lab(f"afar-{os.getpid()}", nodes=3, token_ms=3000) as lab:
+    with CheckedLab("afar", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         run(lab.client, "mkdir -p /var/log/pcsd")

@@ -3,13 +3,13 @@
 Every row that a client was told to be committed is there on the promoted standby.
 """
 
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, Member
@@ -44,9 +44,8 @@ def programs() -> Path:
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes; the first holds a fresh database, the second a copy of it."""
-    need_lab()
     folder = programs()
-    with Lab(f"pgsql-{os.getpid()}", nodes=2) as lab:
+    with CheckedLab("pgsql", nodes=2) as lab:
         set_up(lab, lambda line: None)
         first, second = lab.nodes
         for node in lab.nodes:

@@ -1,16 +1,16 @@
 """Two members and a remote node, through their life together: the tests go on from one another."""
 
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, status, wait_until
+from real_things import run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_password
 from paceline.lab.lab import Lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.in_order]
 
 FAR = "worker3"
 AGENT = """#!/bin/sh
@@ -42,8 +42,7 @@ SETUP = (
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """A cluster of two, and a third machine."""
-    need_lab()
-    with Lab(f"remote-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("remote", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         agent = lab.paths.own_agents / "lab" / "Told"
@@ -152,6 +151,7 @@ def test_services_are_untouched_when_the_connection_moves(lab: Lab) -> None:
     assert "demote" not in _tasks(lab, "P")
 
 
+@pytest.mark.expects("paceline-remote")
 def test_a_killed_service_and_a_short_cut_cost_nothing(lab: Lab) -> None:
     count = "grep -c remote-line-back /var/log/paceline/paceline.log"
     run(lab.node(FAR), "kill -9 $(cat /run/paceline/daemon.lock)")
@@ -164,7 +164,7 @@ def test_a_killed_service_and_a_short_cut_cost_nothing(lab: Lab) -> None:
     assert (_tasks(lab, "A"), _shots(lab)) == (["start"], 0)
 
 
-def test_a_start_goes_on_and_counts_when_the_holder_dies(lab: Lab) -> None:
+def test_a_start_goes_on_and_counts_when_the_holder_dies(lab: CheckedLab) -> None:
     run(lab.node(FAR), "touch /run/slow; rm /run/told.A")  # Its monitor notices.
     _wait_for(lab, FAR, "cat /run/told.A.log", "stop\nstart")
     lab.crash("worker2")
@@ -174,6 +174,8 @@ def test_a_start_goes_on_and_counts_when_the_holder_dies(lab: Lab) -> None:
     assert (_tasks(lab, "A"), _shots(lab)) == (["start", "stop", "start"], 0)
     assert _tasks(lab, "A", "worker1") == []
     assert "demote" not in _tasks(lab, "P")
+    lab.boot_fenced("worker2")
+    _wait_for(lab, "worker1", "crm_mon -1", "Online: [ worker1 worker2 ]")
 
 
 def test_a_node_that_leaves_is_emptied_and_not_fenced(lab: Lab) -> None:
@@ -185,7 +187,7 @@ def test_a_node_that_leaves_is_emptied_and_not_fenced(lab: Lab) -> None:
     assert _shots(lab) == 0
 
 
-def test_a_node_that_stays_silent_is_fenced_before_recovery(lab: Lab) -> None:
+def test_a_node_that_stays_silent_is_fenced_before_recovery(lab: CheckedLab) -> None:
     lab.break_power(FAR)
     lab.cut(FAR)
     _wait_for(lab, "worker1", "cat /var/log/paceline/paceline.log", f"{FAR} could not be fenced")
@@ -193,6 +195,7 @@ def test_a_node_that_stays_silent_is_fenced_before_recovery(lab: Lab) -> None:
     lab.mend_power(FAR)
     _wait_for(lab, "worker1", "cat /run/told.A", "0")
     lab.heal()
+    lab.boot_fenced(FAR)
     _wait_until_on(lab, "A", FAR)
 
 

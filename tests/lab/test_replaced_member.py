@@ -1,13 +1,11 @@
 """A member is reinstalled in a cluster that has a remote node."""
 
-import os
-
 import pytest
-from lab_needs import need_lab
-from real_things import run, settle, status, wait_until
+from real_things import run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_password
-from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -29,8 +27,7 @@ DROP_KEY = "rm -f /var/lib/paceline/cluster/remote-authkey /etc/pacemaker/authke
 
 
 def test_reinstalled_member_gets_its_keys_and_without_them_no_remote_node_is_fenced() -> None:
-    need_lab()
-    with Lab(f"replaced-{os.getpid()}", nodes=3) as lab:
+    with CheckedLab("replaced", nodes=3) as lab:
         lab.wait_for_node_services()
         set_password(lab)
         first, rebuilt = lab.node("worker1"), lab.node("worker2")

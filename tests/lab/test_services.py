@@ -48,7 +48,7 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nodes]:
         for node in (one, two):
             run(node, PREPARE)
         run(one, "paceline host auth worker1 worker2 -u hacluster -p secret")
-        run(one, "paceline cluster setup web worker1 worker2 --start --wait")
+        run(one, "paceline cluster setup web worker1 worker2 totem token=5000 --start --wait")
         run(one, "paceline property set stonith-enabled=false")
         yield one, two
 

@@ -4,18 +4,18 @@ The tests share one node, and the last one shuts it down.
 """
 
 import sys
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedSystemdNode
+from tests.harness.waiting import wait_until
 
-from paceline.lab.systemd_node import SystemdNode, why_not
+from paceline.lab.systemd_node import SystemdNode
 
 pytestmark = pytest.mark.lab
 
 PROGRAMS = Path(sys.executable).parent
-WAIT_SECONDS = 100
 LOG = "/var/log/paceline/paceline.log"
 SLEEPS = "[Service]\nExecStart=/bin/sleep infinity\n"
 RECORDS_ITS_STOP = "ExecStop=/bin/sh -c '{}echo %n >> /run/stopped'\n"
@@ -68,10 +68,7 @@ def write(files: dict[str, str]) -> str:
 
 
 def wait_for(node: SystemdNode, condition: str) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS
-    while node.run(condition).returncode:
-        assert time.monotonic() < deadline, f"{condition}\n{tail(node)}"
-        time.sleep(0.2)
+    wait_until(lambda: not node.run(condition).returncode, lambda: f"{condition}\n{tail(node)}")
 
 
 def create(node: SystemdNode, more: str = "", **agents: str) -> None:
@@ -86,14 +83,12 @@ def check_nothing_failed(node: SystemdNode, *names: str) -> None:
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SystemdNode]:
-    if reason := why_not():
-        pytest.skip(reason)
     files = {f"/etc/systemd/system/{name}": text for name, text in UNITS.items()} | {
         "/usr/sbin/fence_record": FENCE_AGENT,
         "/etc/sysconfig/pacemaker": "https_proxy=http://proxy:3128\nPCMK_fail_fast=yes\n",
         "/etc/systemd/system/paceline.service.d/a.conf": "[Service]\nEnvironment=no_proxy=.lan\n",
     }
-    with SystemdNode(tmp_path_factory.mktemp("systemd")) as node:
+    with CheckedSystemdNode(tmp_path_factory.mktemp("systemd")) as node:
         done(node, f"{write(files)}{PROGRAMS}/paceline install")
         done(node, "echo hacluster:secret | chpasswd && systemctl start paceline-api disk")
         done(node, "paceline host auth sdnode -u hacluster -p secret")

@@ -5,18 +5,16 @@ The troubles are in `troubles.py`. They share one cluster of three nodes with IP
 """
 
 import json
-import os
 import re
-import time
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 import pytest
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 from troubles import ALL_ONLINE, TROUBLES, Step, Trouble
 
 from paceline.lab.cluster import fence_device_command, set_up
-from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -33,23 +31,15 @@ T = TypeVar("T")
 
 
 class Cluster:
-    """The shared lab. It is made again after a test that did not leave it healthy."""
+    """The shared lab, with a fence device for each node."""
 
-    def __init__(self) -> None:
-        self.lab = Lab(f"trouble-{os.getpid()}", nodes=3, token_ms=5000, controllers=True)
-        self.is_healthy = False
-
-    def begin(self) -> None:
-        if not self.is_healthy:
-            self.end()
-            self.lab.up()
-            set_up(self.lab, lambda line: None)
-            devices = (fence_device_command(node) for node in self.lab.spec.node_names)
-            self.run("\n".join(devices) + " pcmk_monitor_timeout=10s")
-            self.run(f"crm_resource --wait; pcs cluster cib >{BASE}")
-            self.lab.node("worker2").write_text("/etc/httpd/conf.d/status.conf", STATUS_PAGE)
-        self.is_healthy = False
-        self.run(TIDY, "worker2")
+    def __init__(self, lab: CheckedLab) -> None:
+        self.lab = lab
+        set_up(lab, lambda line: None)
+        devices = (fence_device_command(node) for node in lab.spec.node_names)
+        self.run("\n".join(devices) + " pcmk_monitor_timeout=10s")
+        self.run(f"crm_resource --wait; pcs cluster cib >{BASE}")
+        lab.node("worker2").write_text("/etc/httpd/conf.d/status.conf", STATUS_PAGE)
 
     def restore(self) -> None:
         self.wait(lambda: self.succeeds(ALL_ONLINE, "worker1"), "all nodes are online")
@@ -58,11 +48,6 @@ class Cluster:
             pcs cluster cib-push {BASE} --config; crm_resource --wait
             crm_resource --cleanup; crm_resource --wait
         """)
-        self.is_healthy = True
-
-    def end(self) -> None:
-        if self.lab.is_up:
-            self.lab.down()
 
     def run(self, script: str, node: str = "worker1") -> str:
         done = self.lab.node(node).shell(f"set -e\n{script}", timeout_s=2 * WAIT_SECONDS)
@@ -98,21 +83,13 @@ class Cluster:
         return list(json.loads(self.run("paceline overview --json"))["concerns"])
 
     def wait(self, find: Callable[[], T | None], what: str) -> T:
-        deadline = time.monotonic() + WAIT_SECONDS
-        while not (found := find()):
-            assert time.monotonic() < deadline, f"never: {what}\n{self.screen()}"
-            time.sleep(0.5)
-        return found
+        return wait_until(find, lambda: f"{what}\n{self.screen()}")
 
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
-    need_lab()
-    made = Cluster()
-    try:
-        yield made
-    finally:
-        made.end()
+    with CheckedLab("trouble", nodes=3, controllers=True) as lab:
+        yield Cluster(lab)
 
 
 def unwrapped(text: str) -> str:
@@ -156,7 +133,8 @@ def follow_first_advice(cluster: Cluster, trouble: Trouble, concern: Concern) ->
 
 
 def as_case(trouble: Trouble) -> object:
-    marks = () if trouble.is_in_long_suite else (pytest.mark.extra,)
+    marks = [] if trouble.is_in_long_suite else [pytest.mark.extra]
+    marks += [pytest.mark.expects("node loss")] if trouble.is_fenced else []
     return pytest.param(trouble, id=re.sub(r"\W+", "-", trouble.name), marks=marks)
 
 
@@ -164,7 +142,7 @@ def as_case(trouble: Trouble) -> object:
 def test_overview_names_impact_and_cause_and_its_first_advice_cures(
     cluster: Cluster, trouble: Trouble
 ) -> None:
-    cluster.begin()
+    cluster.run(TIDY, "worker2")
     for step in trouble.before:
         cluster.do(step)
     if trouble.service:
@@ -174,6 +152,8 @@ def test_overview_names_impact_and_cause_and_its_first_advice_cures(
 
     concern = cluster.wait(lambda: find_explained(cluster, trouble), "impact, cause and advice")
     follow_first_advice(cluster, trouble, concern)
+    if trouble.is_fenced:
+        cluster.lab.boot_fenced("worker2")
 
     cluster.wait(lambda: cluster.succeeds(trouble.works, trouble.works_on), trouble.works)
     cluster.wait(

@@ -1,12 +1,12 @@
 """`paceline tune` on real Corosync, and `fence_ipmilan` on a node that hangs."""
 
 import json
-import os
 from collections.abc import Iterator
 
 import pytest
-from lab_needs import need_lab
-from real_things import need_programs, run, settle, status, wait_until
+from real_things import need_programs, run, settle, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import fence_device_command, set_up
 from paceline.lab.lab import Lab
@@ -21,8 +21,7 @@ APPLY = "paceline tune --apply --force --without-fencing --watch"
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     """Two nodes with so long a token that a quicker one is advised on the slowest host."""
-    need_lab()
-    with Lab(f"tune-{os.getpid()}", token_ms=10_000) as lab:
+    with CheckedLab("tune", token_ms=10_000) as lab:
         set_up(lab, print)
         run(lab.nodes[0], "pcs property set stonith-enabled=false")
         run(lab.nodes[0], "pcs resource create A ocf:lab:Witness --wait")
@@ -56,9 +55,9 @@ def test_trial_is_taken_back_without_a_lost_node_and_the_next_one_knows_better(l
     assert max(map(int, seen(lab)["standstills"])) >= 2000
 
 
+@pytest.mark.expects("node loss")
 def test_corosync_does_not_wait_for_the_token_of_a_node_that_was_switched_off() -> None:
-    need_lab()
-    with Lab(f"hurry-{os.getpid()}", token_ms=3000) as lab:
+    with CheckedLab("hurry") as lab:
         set_up(lab, print)
         one = lab.nodes[0]
         run(one, "pcs stonith create power fence_lab --wait")
@@ -69,9 +68,8 @@ def test_corosync_does_not_wait_for_the_token_of_a_node_that_was_switched_off() 
 
 @pytest.mark.machines
 def test_hung_node_is_fenced_by_an_off_and_gets_its_power_back() -> None:
-    need_lab()
     need_programs("/usr/bin/ipmi_sim", "/usr/bin/ipmitool", "/usr/sbin/fence_ipmilan")
-    with Lab(f"ipmi-{os.getpid()}", controllers=True) as lab:
+    with CheckedLab("ipmi", controllers=True) as lab:
         set_up(lab, print)
         one = lab.nodes[0]
         run(one, fence_device_command("worker2"))

@@ -1,36 +1,27 @@
 """Paceline under a real systemd: installed, started, enabled, stopped, removed."""
 
 import sys
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedSystemdNode
+from tests.harness.waiting import wait_until
+from two_systemd_nodes import wait_for
 
-from paceline.lab.systemd_node import SystemdNode, why_not
+from paceline.lab.systemd_node import SystemdNode
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.in_order]
 
 PROGRAMS = Path(sys.executable).parent
-START_SECONDS = 30
 
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SystemdNode]:
-    if reason := why_not():
-        pytest.skip(reason)
-    with SystemdNode(tmp_path_factory.mktemp("systemd")) as node:
+    with CheckedSystemdNode(tmp_path_factory.mktemp("systemd")) as node:
         done = node.run(f"{PROGRAMS}/paceline install")
         assert done.returncode == 0, done.stdout + done.stderr
         yield node
-
-
-def wait_for(node: SystemdNode, line: str, words: str) -> str:
-    deadline = time.monotonic() + START_SECONDS
-    while words not in (text := node.run(line).stdout):
-        assert time.monotonic() < deadline, text + node.run("journalctl --no-pager -n 60").stdout
-        time.sleep(0.2)
-    return text
 
 
 def test_the_node_service_starts_under_its_own_name_and_its_alias(node: SystemdNode) -> None:
@@ -70,15 +61,15 @@ def test_a_systemd_unit_is_a_resource(node: SystemdNode) -> None:
 
 
 @pytest.mark.smoke
+@pytest.mark.expects("paceline")
 def test_services_are_adopted_when_systemd_restarts_the_killed_daemon(node: SystemdNode) -> None:
     show = "systemctl show -p MainPID --value "
     before = node.run(show + "paceline.service").stdout
     sleeper = node.run(show + "lab-sleep.service").stdout
     node.run(f"kill -9 {before}")
-    deadline = time.monotonic() + START_SECONDS
-    while node.run(show + "paceline.service").stdout in (before, "0\n"):
-        assert time.monotonic() < deadline
-        time.sleep(0.2)
+    wait_until(
+        lambda: node.run(show + "paceline.service").stdout not in (before, "0\n"), "a new daemon"
+    )
     wait_for(node, "paceline status", "Started sdnode")
     assert node.run(show + "lab-sleep.service").stdout == sleeper
 

@@ -1,12 +1,11 @@
 """Three real nodes without a fence device: their watchdogs fence them."""
 
-import os
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
-from lab_needs import need_lab
 from lab_watchdogs import DEVICE, LabWatchdogs
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab, LabError
@@ -15,15 +14,13 @@ pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 RESET_SECONDS = 10
 """Long enough for a machine that has much else to do."""
-WAIT_SECONDS = 120.0
 SETTINGS = f"PACELINE_WATCHDOG={DEVICE}\nPACELINE_WATCHDOG_TIMEOUT={RESET_SECONDS}\n"
 
 
 @pytest.fixture(scope="module")
 def guarded() -> Iterator[tuple[Lab, LabWatchdogs]]:
     """Three nodes with a watchdog each, and a service that runs on one of them."""
-    need_lab()
-    with Lab(f"dogs-{os.getpid()}", nodes=3) as lab, LabWatchdogs(lab, RESET_SECONDS) as dogs:
+    with CheckedLab("dogs", nodes=3) as lab, LabWatchdogs(lab, RESET_SECONDS) as dogs:
         for node in lab.nodes:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=SETTINGS).check()
         set_up(lab, lambda line: None)
@@ -32,22 +29,13 @@ def guarded() -> Iterator[tuple[Lab, LabWatchdogs]]:
         assert short.code == 1 and "must be at least 20s" in short.err
         first.shell("pcs property set stonith-watchdog-timeout=20s").check()
         first.shell("pcs resource create service ocf:lab:Witness").check()
-        wait_until(lab, lambda: bool(place(lab, "worker1")))
-        wait_until(lab, lambda: "count: worker1, worker2, worker3" in internals(lab))
+        wait_for(lab, lambda: bool(place(lab, "worker1")))
+        wait_for(lab, lambda: "count: worker1, worker2, worker3" in internals(lab))
         yield lab, dogs
 
 
-def wait_until(lab: Lab, is_so: Callable[[], bool]) -> None:
-    """Wait at the real cluster's own pace; a node that boots answers nothing."""
-    deadline = time.monotonic() + WAIT_SECONDS
-    while True:
-        try:
-            if is_so():
-                return
-        except LabError:
-            pass
-        assert time.monotonic() < deadline, "".join(said(lab, node.name) for node in lab.nodes)
-        time.sleep(0.1)
+def wait_for(lab: Lab, is_so: Callable[[], bool]) -> None:
+    wait_until(is_so, lambda: "".join(said(lab, node.name) for node in lab.nodes))
 
 
 def said(lab: Lab, name: str) -> str:
@@ -78,12 +66,12 @@ def test_frozen_node_is_reset_and_only_then_its_service_starts_elsewhere(
     assert "No stonith devices" not in said(lab, other)
     before = len(dogs.resets)
     lab.freeze(owner)
-    wait_until(lab, lambda: place(lab, other) not in ("", owner))
+    wait_for(lab, lambda: place(lab, other) not in ("", owner))
     assert dogs.resets[before:] == [owner], "it was reset before"
     history = lab.node(other).shell("pcs stonith history show").out
     assert owner in history and "watchdog" in history
     lab.boot(owner)
-    wait_until(lab, lambda: all_online(lab, other))
+    wait_for(lab, lambda: all_online(lab, other))
 
 
 def test_node_that_is_cut_off_stops_its_service_and_is_not_reset_for_nothing(
@@ -95,10 +83,10 @@ def test_node_that_is_cut_off_stops_its_service_and_is_not_reset_for_nothing(
     before = len(dogs.resets)
     lab.cut(owner)
     try:
-        wait_until(lab, lambda: place(lab, other) not in ("", owner))
+        wait_for(lab, lambda: place(lab, other) not in ("", owner))
     finally:
         lab.heal()
-    wait_until(lab, lambda: all_online(lab, other))
+    wait_for(lab, lambda: all_online(lab, other))
     assert dogs.resets[before:] == []
 
 

@@ -1,14 +1,12 @@
 """Watchdogs that would not outlast a quorum device's vote are refused, by every way in."""
 
-import os
-
 import pytest
-from lab_needs import need_lab
 from lab_watchdogs import DEVICE, LabWatchdogs
-from real_things import need_programs, run, status, wait_until
+from real_things import need_programs, run, status
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import Shape, set_up
-from paceline.lab.lab import Lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
@@ -17,9 +15,8 @@ ADD = "pcs quorum device add model net host=worker4 algorithm=lms"
 
 
 def test_device_and_short_watchdog_times_never_come_together() -> None:
-    need_lab()
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    with Lab(f"qdogs-{os.getpid()}", nodes=4) as lab, LabWatchdogs(lab, 10):
+    with CheckedLab("qdogs", nodes=4) as lab, LabWatchdogs(lab, 10):
         first, members = lab.node("worker1"), lab.nodes[:3]
         for node in members:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=SETTINGS).check()

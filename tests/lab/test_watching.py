@@ -11,8 +11,8 @@ from contextlib import closing
 
 import pytest
 from browser import Browser
-from lab_needs import need_lab
 from terminal_screen import DOWN, Terminal
+from tests.harness.labs import CheckedLab
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
@@ -38,8 +38,7 @@ WELL = "No problems found"
 
 @pytest.fixture(scope="module")
 def made() -> Iterator[Lab]:
-    need_lab()
-    with Lab(f"watch-{os.getpid()}", nodes=2, token_ms=3000) as lab:
+    with CheckedLab("watch", nodes=2) as lab:
         cluster.set_up(lab, lambda line: None)
         run(lab, SHOP)
         yield lab
@@ -93,7 +92,8 @@ def do(page: Browser, thing: str, action: str, foreseen: str) -> str:
     return command
 
 
-def forget_fencing(lab: Lab, page: Browser) -> None:
+def forget_fencing(lab: CheckedLab, page: Browser) -> None:
+    lab.boot_fenced("worker2")
     page.sees("#verdict", "worker2 was fenced on .*has rejoined.*2 of 2 nodes online")
     run(lab, "pcs stonith history cleanup worker2")
     page.sees("#verdict", WELL)
@@ -174,6 +174,7 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.expects("node loss")
 def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     assert do(page, "Backup", "Start", r"Start\s+Backup") == "pcs resource enable Backup"
     page.sees("#nodes .item", "Backup.*started")

@@ -1,20 +1,18 @@
 """The page in labs of their own: during the demo, and on a host that knows a second cluster."""
 
-import os
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 from browser import Browser
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab, need_lab
 
 from paceline.lab import cluster
 from paceline.lab.demo import story
 from paceline.lab.demo.main import make_scene
 from paceline.lab.demo.scene import PASSWORD
 from paceline.lab.demo.troubles import find_active, other_node
-from paceline.lab.lab import Lab
 from paceline.lab.page import PageDoors
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
@@ -29,7 +27,7 @@ def page(tmp_path: Path) -> Iterator[Browser]:
 
 
 def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
-    with Lab(f"shown-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
+    with CheckedLab("shown", nodes=2) as lab, lab.booting_at_once(), PageDoors(lab, 0) as doors:
         scene = make_scene(lab)
         *before, fail_over, _remote_node = story.CHAPTERS
         for chapter in before:
@@ -59,7 +57,7 @@ def test_page_alone_tells_what_happened_in_the_demo(page: Browser) -> None:
 
 
 def test_clusters_stand_side_by_side(page: Browser) -> None:
-    with Lab(f"sides-{os.getpid()}", nodes=2) as lab, PageDoors(lab, 0) as doors:
+    with CheckedLab("sides", nodes=2) as lab, PageDoors(lab, 0) as doors:
         cluster.set_password(lab)
         auth = f"pcs host auth -u hacluster -p {cluster.PASSWORD}"
         lab.shell_everywhere(

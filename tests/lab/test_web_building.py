@@ -600,8 +600,6 @@ def test_cluster_is_built_by_clicks_and_a_crash_is_explained(bare: Lab, page: Br
     assert "WebService with VirtualIP (score:INFINITY)" in shown
     assert_served_by(bare, page, "worker2")
 
-    # Without stickiness the service would return as soon as the fenced node has rebooted.
-    run(bare, "pcs resource defaults update resource-stickiness=100")
     bare.crash("worker2")
     assert_served_by(bare, page, "worker1")
     page.click("#sections a", "^Overview$")

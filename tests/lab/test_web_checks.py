@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 from browser import Browser
+from tests.harness.labs import CheckedLab
 from web_ui import signed_in, web_lab
 
 from paceline.lab import cluster
@@ -144,12 +145,14 @@ def test_reader_gets_no_logs_and_no_controls(lab: Lab) -> None:
         assert not reader.value("document.querySelector('#view button')")
 
 
-def test_fencing_test_reboots_another_node(lab: Lab, browser: Browser) -> None:
+@pytest.mark.expects("node loss")
+def test_fencing_test_reboots_another_node(lab: CheckedLab, browser: Browser) -> None:
     browser.go("#fencing")
     browser.sees("tbody tr", "^worker1.*This node serves the page")
     browser.sees("tbody tr", "^worker3.*power3.*Never")
     browser.click("button[aria-label='Check and test worker3']")
-    assert "worker3: fencing works" in confirm(browser, "reboot it by fencing")
+    with lab.booting_at_once():
+        assert "worker3: fencing works" in confirm(browser, "reboot it by fencing")
     browser.sees("tbody tr", r"^worker3.*power3.*ago\)")
     browser.click("summary", "schedule")
     browser.fill("[name=every]", "90d")
@@ -159,8 +162,8 @@ def test_fencing_test_reboots_another_node(lab: Lab, browser: Browser) -> None:
     browser.check_view("fencing")
 
 
+@pytest.mark.in_order
 def test_node_is_removed_and_added_again(lab: Lab, browser: Browser) -> None:
-    run(lab, "timeout 90 sh -c 'until pcs status pcsd worker3; do sleep 0.5; done'")
     browser.go("#remove-node/worker1")
     browser.sees("#view", "cannot remove itself")
     browser.go("#remove-node/worker3")

@@ -1,11 +1,11 @@
 """On real nodes: what tools report without a majority, and a node that fences itself."""
 
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from lab_needs import need_lab, wait_until
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import set_up
 from paceline.lab.lab import Lab
@@ -20,8 +20,7 @@ WRITERS = (
 
 @contextmanager
 def cluster(nodes: int, script: str) -> Iterator[Lab]:
-    need_lab()
-    with Lab(f"minority-{os.getpid()}", nodes=nodes, token_ms=3000) as lab:
+    with CheckedLab("minority", nodes=nodes) as lab:
         set_up(lab, lambda line: None)
         lab.node("worker1").shell(f"{script} && crm_resource --wait", timeout_s=120).check()
         yield lab
@@ -32,7 +31,7 @@ def test_tools_succeed_only_when_their_change_is_as_safe_as_it_can_be() -> None:
         node = lab.node("worker1")
         lab.break_power("worker2")
         lab.crash("worker2")
-        wait_until(lambda: "UNCLEAN" in node.shell("crm_mon -1").out, "the loss", seconds=60)
+        wait_until(lambda: "UNCLEAN" in node.shell("crm_mon -1").out, "the loss")
         together = " ".join(f"({line}; echo $?) &" for line in WRITERS)
         done = node.shell(f"{together} wait", timeout_s=90)
         assert done.out.split() == ["124", "124"], done.err
@@ -52,8 +51,8 @@ def test_node_that_loses_quorum_resets_itself_when_nobody_can_fence_it() -> None
         before = dict(lab.state.boots)
         lab.break_power("worker3")
         lab.cut("worker3")
-        wait_until(lambda: dict(lab.state.boots) != before, "a reset", seconds=60)
+        wait_until(lambda: dict(lab.state.boots) != before, "a reset")
         assert dict(lab.state.boots) == {**before, "worker3": before["worker3"] + 1}
         log = "grep -c self-fencing /var/log/paceline/paceline.log"
-        wait_until(lambda: lab.state.power("worker3") == "on", "the boot", seconds=60)
+        wait_until(lambda: lab.state.power("worker3") == "on", "the boot")
         assert lab.node("worker3").shell(log).out.strip() == "1"

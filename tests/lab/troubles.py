@@ -39,11 +39,12 @@ class Trouble:
 
     `impact`, `cause` and `advice` are patterns. `by_hand` does what the first advice says, if that
     has no complete command; `{pid}` is the process that the advice names. `works` succeeds on the
-    node `works_on` once the trouble is cured.
+    node `works_on` once the trouble is cured. With `is_fenced`, worker2 boots after the advice.
     """
 
     name: str
     is_in_long_suite: bool = False
+    is_fenced: bool = False
     before: tuple[Step, ...] = ()
     service: str = ""
     is_pinned: bool = True
@@ -430,6 +431,7 @@ TROUBLES = (
     ),
     Trouble(
         name="node crashed, and its fence password is wrong",
+        is_fenced=True,
         service=DUMMY,
         is_pinned=False,
         after=(
@@ -444,6 +446,7 @@ TROUBLES = (
     ),
     Trouble(
         name="busy mount, fenced and left off",
+        is_fenced=True,
         before=("pcs property set stonith-action=off",),
         service=BUSY,
         after=(HOLD_MOUNT, on("worker1", "pcs resource update shop options=size=2m")),

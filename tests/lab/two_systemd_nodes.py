@@ -1,29 +1,27 @@
 """Two connected nodes with a real systemd, for tests of other people's units and programs."""
 
 import sys
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from tests.harness.labs import CheckedSystemdNode
+from tests.harness.waiting import wait_until
 
-from paceline.lab.systemd_node import SystemdNode, why_not
+from paceline.lab.systemd_node import SystemdNode
 
 ADDRESS = "192.168.77.30"
 """A free address in their network."""
 DEVICE = "service0"
 INSTALL = f"{Path(sys.executable).parent}/paceline install"
-WAIT_SECONDS_MAX = 300
 
 
 @contextmanager
 def two_nodes(folders: pytest.TempPathFactory) -> Iterator[tuple[SystemdNode, SystemdNode]]:
-    if reason := why_not():
-        pytest.skip(reason)
     with (
-        SystemdNode(folders.mktemp("worker1"), "worker1") as one,
-        SystemdNode(folders.mktemp("worker2"), "worker2") as two,
+        CheckedSystemdNode(folders.mktemp("worker1"), "worker1") as one,
+        CheckedSystemdNode(folders.mktemp("worker2"), "worker2") as two,
     ):
         one.connect(two)
         yield one, two
@@ -38,7 +36,7 @@ def run(node: SystemdNode, line: str) -> str:
 
 def wait_for(node: SystemdNode, line: str, text: str) -> None:
     """Run a shell line until it prints the text."""
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while text not in (printed := node.run(line).stdout):
-        assert time.monotonic() < deadline, printed + node.run("crm_mon -1 -r -A -f").stdout
-        time.sleep(0.5)
+    wait_until(
+        lambda: text in node.run(line).stdout,
+        lambda: f"{text!r} in:\n" + node.run(f"{line}\ncrm_mon -1 -r -A -f").stdout,
+    )

@@ -3,21 +3,19 @@
 What runs is read from the log of `ocf:lab:Service` and the power switch, never from the cluster.
 """
 
-import os
 import time
 from collections.abc import Callable
 
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
+
 from paceline.lab.campaign.copies import Copy, find_copies, overlaps
 from paceline.lab.campaign.evidence import Mark, read_all_marks, read_fencings
-from paceline.lab.campaign.hands import Hands
 from paceline.lab.cluster import set_up
-from paceline.lab.lab import Lab, LabError
+from paceline.lab.lab import LabError
 
 SERVICE = "ocf:lab:Service"
-TOKEN_MS = 2000
-"""Longer than a lab's default, so that a busy machine does not look like a lost node."""
 WAIT_SECONDS = 60
-POLL_SECONDS = 0.2
 EMPTY_CIB = "/root/empty.xml"
 NEW_CIB = "/root/new.xml"
 DAEMON_PID = "pgrep -o -f bin/paceline-daemon"
@@ -26,19 +24,16 @@ DAEMON_PID = "pgrep -o -f bin/paceline-daemon"
 class WatchedCluster:
     """Commands are typed on worker1, which no test takes down unless it stops all nodes."""
 
-    def __init__(self, name: str) -> None:
-        self.lab = Lab(f"{name}-{os.getpid()}", nodes=3, token_ms=TOKEN_MS)
-        self.hands = Hands(self.lab, print)
+    def __init__(self, lab: CheckedLab) -> None:
+        self.lab = lab
         self._since_ms = 0
+        set_up(lab, lambda line: None)
+        self.run(f"pcs stonith create power fence_lab && pcs cluster cib {EMPTY_CIB}")
 
     # ---- before and after a test ----
 
     def begin(self) -> None:
-        """Provide a cluster with fencing and no services; make it if there is none."""
-        if not self.lab.is_up:
-            self.lab.up()
-            set_up(self.lab, lambda line: None)
-            self.run(f"pcs stonith create power fence_lab && pcs cluster cib {EMPTY_CIB}")
+        """Forget what happened in earlier tests."""
         self._since_ms = time.time_ns() // 1_000_000
 
     def empty(self) -> None:
@@ -117,31 +112,25 @@ class WatchedCluster:
         return [m.at_ms for m in self.marks() if (m.resource, m.event) == (resource, event)]
 
     def copies(self) -> list[Copy]:
-        return find_copies(self.marks(), self.hands.power_losses + read_fencings(self.lab))
+        return find_copies(self.marks(), read_fencings(self.lab))
 
     def _lasting(self) -> list[Copy]:
         return [copy for copy in self.copies() if copy.ended_ms is None]
 
-    def nodes_of(self, resource: str, *, is_promoted: bool = False) -> list[str]:
-        wanted = (resource, is_promoted)
-        return sorted(c.node for c in self._lasting() if (c.resource, c.is_promoted) == wanted)
+    def nodes_of(self, resource: str) -> list[str]:
+        return sorted(c.node for c in self._lasting() if c.resource == resource)
 
     def services(self) -> list[str]:
-        return sorted(str(copy) for copy in self._lasting() if not copy.is_promoted)
+        return sorted(str(copy) for copy in self._lasting())
 
     def fenced(self) -> list[str]:
         return [loss.node for loss in read_fencings(self.lab) if loss.begun_ms >= self._since_ms]
 
-    def failed_fencings(self) -> int:
-        entries = [entry for entry in self.lab.ledger() if entry.begun_ms >= self._since_ms]
-        return sum(not entry.is_done and entry.verb in ("off", "reboot") for entry in entries)
-
-    def check_never_twice(self, *clones: str) -> None:
-        """Fail if anything ever had a second copy; `clones` may run everywhere, promoted once."""
+    def check_never_twice(self) -> None:
+        """Fail if anything ever had a second copy."""
         twice = [
-            f"{'promoted ' * copy.is_promoted}{copy} beside {', '.join(map(str, others))}"
+            f"{copy} beside {', '.join(map(str, others))}"
             for copy, others in overlaps(self.copies())
-            if copy.is_promoted or copy.resource not in clones
         ]
         assert not twice, self.story(f"ran twice: {twice}")
 
@@ -151,10 +140,7 @@ class WatchedCluster:
         assert not found, self.story(found)
 
     def wait(self, is_so: Callable[[], object], what: str) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS
-        while not is_so():
-            assert time.monotonic() < deadline, self.story(f"waited in vain for {what}")
-            time.sleep(POLL_SECONDS)
+        wait_until(is_so, lambda: self.story(what))
 
     def story(self, problem: str) -> str:
         """Return a failure's message: the problem, the agents' log, and the cluster's view."""

@@ -1,27 +1,22 @@
 """A cluster and signed-in browsers for the tests of the web UI."""
 
-import os
 import tempfile
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
 from browser import Browser
-from lab_needs import need_lab
+from tests.harness.labs import CheckedLab
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
 from paceline.lab.page import PageDoors
 
-TOKEN_MS = 5000
-"""Chromium can keep the processors busy for seconds, and no node is to be lost because of it."""
-
 
 @contextmanager
 def web_lab(name: str, *, nodes: int = 1, script: str = "") -> Iterator[Lab]:
     """Make a cluster, and run a script on its first node. `name` has at most 8 characters."""
-    need_lab()
-    with Lab(f"{name}-{os.getpid()}", nodes=nodes, token_ms=TOKEN_MS) as lab:
+    with CheckedLab(name, nodes=nodes) as lab:
         cluster.set_up(lab, lambda _: None)
         lab.nodes[0].shell(f"set -e\n{script}").check()
         yield lab

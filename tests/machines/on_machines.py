@@ -1,13 +1,15 @@
 """What tests on machines share. A machine is slow: a module makes one lab, and waits patiently."""
 
-import os
 import re
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
+
+from tests.harness import waiting
+from tests.harness.labs import CheckedLab
 
 from paceline.lab import cluster
-from paceline.lab.lab import Lab, LabError, Member
+from paceline.lab.lab import Lab, Member
 
 PATIENCE_S = 420.0
 POLL_S = 1.0
@@ -28,7 +30,7 @@ systemctl enable --now softdog"""
 
 def machines(nodes: int = 2, *, is_installed: bool = True) -> Lab:
     """Return machines without a cluster, for a `with`."""
-    return Lab(f"m-{os.getpid()}", nodes=nodes, machines=True, is_installed=is_installed)
+    return CheckedLab("m", nodes=nodes, machines=True, is_installed=is_installed)
 
 
 @contextmanager
@@ -48,31 +50,21 @@ def done(node: Member, script: str) -> str:
     return result.out
 
 
-def wait_until(is_so: Callable[[], object], what: str) -> None:
-    """Look again and again until it is so; fail with what was waited for."""
-    deadline = time.monotonic() + PATIENCE_S
-    while not is_so():
-        assert time.monotonic() < deadline, f"waited in vain for: {what}"
-        time.sleep(POLL_S)
+wait_until = partial(waiting.wait_until, seconds=PATIENCE_S, pause_s=POLL_S)
 
 
 def wait_for(node: Member, script: str, pattern: str) -> str:
     """Run lines until what they print matches, also through a reboot; return that."""
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
-        try:
-            result = node.shell(script)
-            text = result.out + result.err
-        except LabError as error:
-            text = str(error)
-        else:
-            if re.search(pattern, text, re.MULTILINE):
-                return text
-        assert time.monotonic() < deadline, (
-            f"{node.name}: {script}: no /{pattern}/ in\n{text}\n"
-            + node.shell("pcs status --full; journalctl --no-pager -n 80").out
-        )
-        time.sleep(POLL_S)
+    text = ""
+
+    def matches() -> object:
+        nonlocal text
+        result = node.shell(script, timeout_s=PATIENCE_S)
+        text = result.out + result.err
+        return re.search(pattern, text, re.MULTILINE)
+
+    wait_until(matches, lambda: f"{node.name}: {script}: no /{pattern}/ in\n{text}")
+    return text
 
 
 def boots(lab: Lab, name: str) -> int:

@@ -16,7 +16,7 @@ from on_machines import boots, cluster_of_machines, done, wait_for
 import paceline
 from paceline.lab.lab import Lab, Member
 
-pytestmark = [pytest.mark.machines, pytest.mark.long]
+pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.in_order]
 
 PREPARE = """
 ln -sf iptables-legacy /usr/sbin/iptables; ln -sf ip6tables-legacy /usr/sbin/ip6tables
@@ -116,6 +116,7 @@ def test_a_service_inside_is_promoted_through_pacemakers_remoted(lab: Lab) -> No
     _check_own_key(lab.nodes[0], "podman exec db-podman-0", "db-0")
 
 
+@pytest.mark.expects("paceline")
 def test_containers_run_on_when_the_daemon_is_killed(lab: Lab) -> None:
     first, containers = lab.nodes[0], "pgrep -o -x busybox; pgrep -o -x pacemaker-remot"
     before = done(first, containers)

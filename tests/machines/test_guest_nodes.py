@@ -12,7 +12,7 @@ from on_machines import boots, done, machines, wait_for, wait_until
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
 
-pytestmark = [pytest.mark.machines, pytest.mark.long]
+pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.in_order]
 
 GUEST = "worker3"
 PATIENT = "op start timeout=120s stop timeout=120s monitor timeout=120s"

@@ -11,7 +11,7 @@ from on_machines import LOAD_SOFTDOG, SOFTDOG, boots, done, machines, wait_for, 
 from paceline.lab.cluster import PASSWORD
 from paceline.lab.lab import Lab, Member
 
-pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.extra]
+pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.extra, pytest.mark.in_order]
 
 WEB, PAGES = "192.168.222.30", "192.168.222.40"
 AS_INSTALLED = f"""set -e

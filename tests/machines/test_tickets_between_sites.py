@@ -13,7 +13,7 @@ from on_machines import done, machines, wait_for, wait_until
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
 
-pytestmark = [pytest.mark.machines, pytest.mark.long]
+pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.in_order]
 
 EAST, WEST, ARBITRATOR = "192.168.222.41", "192.168.222.42", "192.168.222.34"
 SHOPS = {EAST: "192.168.222.51", WEST: "192.168.222.52"}
