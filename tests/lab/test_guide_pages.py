@@ -119,7 +119,10 @@ def test_tutorial_moves_the_service_and_survives_a_crash(
     assert boots(cluster, "worker2") == before + 1
 
 
-@pytest.mark.parametrize("page", OTHER_BLOCKS)
+FENCES = {"fencing": pytest.mark.expects("node loss")}
+
+
+@pytest.mark.parametrize("page", [pytest.param(x, marks=FENCES.get(x, ())) for x in OTHER_BLOCKS])
 def test_blocks_that_need_no_special_situation_succeed(
     page: str, cluster: CheckedLab, guide: Reader
 ) -> None:
