@@ -28,6 +28,7 @@ from paceline.api.tls import ServerTls
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
 from paceline.ports.cib_store import CibStore
+from paceline.ports.daemon import Daemon
 from paceline.ports.node import Node
 from paceline.ports.node_calls import (
     Authenticate,
@@ -105,6 +106,7 @@ class LoopbackNode:
         ports = RoutePorts(
             node=self.node,
             cib=cast(CibStore, Stopped()),
+            daemon=cast(Daemon, Stopped()),
             read_quorum=lambda: "votes",
             trade_tokens=lambda lent: self.peers.trade_tokens(lent),
         )

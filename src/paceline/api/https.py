@@ -98,6 +98,7 @@ def _make_server(node: Node, tls: ServerTls, environment: Mapping[str, str]) -> 
     ports = RoutePorts(
         node=node,
         cib=LiveCib(DaemonClient(environment), user="root", client="pcsd"),
+        daemon=DaemonClient(environment),
         read_quorum=QuorumTool(environment).quorum_text_for_programs,
         trade_tokens=lambda lent: make_peers(environment).trade_tokens(lent),
     )

@@ -2,7 +2,7 @@
 
 from paceline import PCS_RELEASE
 from paceline.api.pcsd.contract import Call, as_json
-from paceline.commands.peers.readiness import find_missing
+from paceline.commands.peers.readiness import find_missing_in_cluster
 from paceline.model.corosync_conf import parse_corosync_conf
 from paceline.model.errors import UnreachableError, refusal
 from paceline.ports.node_calls import (
@@ -54,9 +54,9 @@ def _service(*, version: str, is_enabled: bool, is_running: bool) -> dict[str, s
 def show_node(call: Call) -> str:
     """Say whether this node is ready: what `--wait` asks again and again."""
     try:
-        missing, status = find_missing(call.ports), call.ports.cib.read().status
+        status, missing = call.ports.cib.read().status, find_missing_in_cluster(call.ports.daemon)
     except UnreachableError:
-        missing, status = None, None
+        status, missing = None, None
     own = [node for node in status.nodes if node.name == status.local_node] if status else []
     if status is None or not own:
         return as_json({"pacemaker_not_running": True})

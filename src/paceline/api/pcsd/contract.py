@@ -9,6 +9,7 @@ import msgspec
 
 from paceline.model.errors import check, refusal
 from paceline.ports.cib_store import CibStore
+from paceline.ports.daemon import Daemon
 from paceline.ports.node import Node
 from paceline.ports.node_calls import KnownHost, NodeRequest
 from paceline.ports.peers import AnswerT, PeerProblem
@@ -26,6 +27,7 @@ class RoutePorts:
 
     node: Node
     cib: CibStore
+    daemon: Daemon
     read_quorum: Callable[[], str]
     trade_tokens: Callable[[Sequence[KnownHost]], Mapping[str, KnownHost | PeerProblem]]
     """See `NodePeers.trade_tokens`."""

@@ -25,6 +25,7 @@ from paceline.commands.request.watchdog import watched_nodes
 from paceline.model.errors import UnreachableError
 from paceline.model.node_name import is_address
 from paceline.model.status import ClusterStatus
+from paceline.ports.daemon import Daemon
 from paceline.ports.node_calls import ReadServices, ReadStatus, ServicesRead, StatusRead
 from paceline.ports.peers import PeerProblem, Trouble
 from paceline.replica.member.settings import read_settings
@@ -94,10 +95,18 @@ def wait_until_ready(
 
 
 def find_missing(
-    ports: Ports, names: Sequence[str] = (), timeout_ms: int = ANSWER_MS_MAX
+    ports: Ports, names: Sequence[str], timeout_ms: int = ANSWER_MS_MAX
 ) -> Missing | None:
     """Look once, through this node's daemon. Raises UnreachableError."""
-    state = ports.daemon.state("configuration", "status", with_history=False, timeout_ms=timeout_ms)
+    missing = find_missing_in_cluster(ports.daemon, names, timeout_ms)
+    return missing or (_find_silent_api(ports, names, timeout_ms) if names else None)
+
+
+def find_missing_in_cluster(
+    daemon: Daemon, names: Sequence[str] = (), timeout_ms: int = ANSWER_MS_MAX
+) -> Missing | None:
+    """Check all that a daemon knows, which is all but the API service. Raises UnreachableError."""
+    state = daemon.state("configuration", "status", with_history=False, timeout_ms=timeout_ms)
     if not state.status:
         return Missing(part=Part.DAEMON)
     status = convert(state.status, ClusterStatus)
@@ -107,11 +116,11 @@ def find_missing(
         return missing
     settings = read_settings(state.configuration, status.now_ms)
     if settings.is_fencing_on and settings.watchdog_timeout_ms > 0:
-        configuration, watched = read_configuration(state.configuration), watched_nodes(ports)
+        configuration, watched = read_configuration(state.configuration), watched_nodes(daemon)
         unwatched = [name for name in joined if name.lower() in wanted and name not in watched]
         if nodes := tuple(name for name in unwatched if not levels_for(configuration, name, ())):
             return Missing(part=Part.WATCHDOG, nodes=nodes)
-    return _find_silent_api(ports, names, timeout_ms) if names else None
+    return None
 
 
 def _look(ports: Ports, names: Sequence[str], timeout_ms: int) -> tuple[Missing | None, int]:

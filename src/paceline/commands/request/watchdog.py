@@ -2,6 +2,7 @@
 
 from paceline.commands.request.contract import Ports
 from paceline.model.errors import UnreachableError
+from paceline.ports.daemon import Daemon
 
 
 def own_watchdog_ms(ports: Ports) -> int:
@@ -15,6 +16,6 @@ def own_watchdog_ms(ports: Ports) -> int:
     return int(word) if word.isdecimal() else 0
 
 
-def watched_nodes(ports: Ports) -> list[str]:
+def watched_nodes(daemon: Daemon) -> list[str]:
     """Return the nodes whose watchdogs the running cluster counts as fencing."""
-    return ports.daemon.internals().values.get("watchdogs-that-count", "").split(", ")
+    return daemon.internals().values.get("watchdogs-that-count", "").split(", ")

@@ -48,7 +48,7 @@ def with_cluster(site: Site, document: bytes) -> Site:
     """Return the site with the running cluster's devices, and only the targets that have none."""
     configuration = read_configuration(document)
     watchdog_ms = read_settings(document, site.ports.now_ms()).watchdog_timeout_ms
-    watched = watched_nodes(site.ports) if watchdog_ms else ()
+    watched = watched_nodes(site.ports.daemon) if watchdog_ms else ()
 
     def is_covered(node: str) -> bool:
         return node in watched or bool(levels_for(configuration, NodeName(node), ()))

@@ -80,7 +80,7 @@ def plan_watchdog(site: Site) -> FencingPlan:
             # A healthy node that is fenced resets after twice its timeout, and must then be missed.
             wait_s = 2 * timeout_s() + min(stall_s(), NOTICED_S_MAX)
             site.steps.run("property", "set", f"stonith-watchdog-timeout={wait_s}s")
-        _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports))))
+        _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports.daemon))))
 
     return FencingPlan(quorum_host=host, before_start=write_settings, after_start=switch_on)
 
