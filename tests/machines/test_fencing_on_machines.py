@@ -136,6 +136,7 @@ def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab)
     assert run(three, f"OCF_ROOT=/usr/lib/ocf unshare --uts bash -c '{ask}'") == "worker1\n"
 
 
+@pytest.mark.expects("paceline")  # A daemon that learns of its own fencing restarts.
 def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_once(lab: Lab) -> None:
     lab.shell_everywhere("printf on >/run/liar")
     create(lab, liar=f"fence_dummy status_file=/run/liar pcmk_host_list={VICTIM}")
@@ -244,6 +245,7 @@ def test_sbd_resets_a_node_that_is_cut_off_before_its_service_moves(lab: Lab) ->
     wait_for_history(lab, rf"was able to reboot node worker3 .*: pill: reboot took {TIME}$")
 
 
+@pytest.mark.expects("corosync", "paceline", "node loss")
 def test_node_is_reset_when_sbd_stops_while_its_service_runs(lab: Lab) -> None:
     """sbd is enabled by the test above. It stops with Corosync, and then reads no message."""
     victim = lab.node(VICTIM)
