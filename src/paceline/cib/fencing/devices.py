@@ -31,6 +31,7 @@ from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_name import find_name, is_same_name
 from paceline.model.numbers import clamped_int
+from paceline.model.patterns import parse_pattern
 from paceline.model.scores import add_scores
 from paceline.model.status import FencingRecord
 
@@ -317,8 +318,8 @@ def _is_about(constraint: LocationConstraint, device: FenceDevice) -> bool:
 
 def _matches(pattern: str, name: str) -> bool:
     try:
-        return re.search(pattern, name) is not None
-    except re.error:
+        return parse_pattern(pattern).search(name) is not None
+    except ValueError:
         return False
 
 

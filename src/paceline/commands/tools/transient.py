@@ -9,6 +9,7 @@ from typing import NamedTuple
 from paceline.commands.tools.contract import Facts, ToolPorts, check_accepted, own_node
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_USAGE
 from paceline.commands.tools.options import Given, Option, ToolError
+from paceline.model.patterns import parse_pattern
 
 NOT_FOUND = "Error performing operation: No such device or address"
 WAIT = Option(
@@ -54,8 +55,8 @@ def pattern_of(given: Given) -> re.Pattern[str] | None:
     for name, members in _POSIX_CLASSES.items():
         text = text.replace(f"[:{name}:]", members)
     try:
-        return re.compile(text)
-    except re.error as problem:
+        return parse_pattern(text)
+    except ValueError as problem:
         message = f"'{given.get('pattern')}' is not a regular expression: {problem}"
         raise ToolError(message, EXIT_USAGE) from problem
 

@@ -6,7 +6,6 @@ between actions in `ordering`, when there are actions; here is only said what th
 """
 
 import itertools
-import re
 
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.rule_evaluation import RuleContext, expand_submatches, is_rule_true, pick_values
@@ -19,6 +18,7 @@ from paceline.model.configuration import (
     Rule,
 )
 from paceline.model.node_name import find_name
+from paceline.model.patterns import parse_pattern
 from paceline.model.scores import MINUS_INFINITY, add_scores
 from paceline.scheduler.state.location_scores import add_location_score
 from paceline.scheduler.state.resources import add_colocation
@@ -107,8 +107,8 @@ def _read_pattern(work: Work, constraint: LocationConstraint) -> None:
     if text.startswith("!"):
         text, is_inverted = text[1:], True
     try:
-        pattern = re.compile(text)
-    except re.error:
+        pattern = parse_pattern(text)
+    except ValueError:
         work.note(
             "error", "bad-pattern", f"'{text}' in {constraint.id} is not a valid regular expression"
         )

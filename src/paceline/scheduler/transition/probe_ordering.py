@@ -7,6 +7,7 @@ it.
 """
 
 import itertools
+from collections.abc import Iterator
 
 from paceline.scheduler.actions import INVERSE, tie
 from paceline.scheduler.transition.ordering import ANY_OF_SET, then_actions
@@ -153,18 +154,26 @@ def _stops_before_in_group(member: Resource) -> list[Action]:
     return before.actions_of("stop") if before is not None else []
 
 
-def _pass_on(
-    probe: Action, action: Action, seen: set[tuple[int, bool]], *, is_needed: bool = False
-) -> None:
+def _pass_on(probe: Action, action: Action, seen: set[tuple[int, bool]]) -> None:
+    """Walk depth first through what follows `action`. A chain may be too long for recursion."""
+    path: list[Iterator[tuple[Action, bool]]] = [iter([(action, False)])]
+    while path:
+        if (step := next(path[-1], None)) is None:
+            path.pop()
+        elif (key := (id(step[0]), step[1])) not in seen:
+            seen.add(key)
+            path.append(_tie_followers(probe, step[0], is_needed=step[1]))
+
+
+def _tie_followers(
+    probe: Action, action: Action, *, is_needed: bool
+) -> Iterator[tuple[Action, bool]]:
     """Whoever waits for `action` may have to restart after it: its stop waits for the probe.
 
     A start needs no tie of its own: it waits for `action` anyway, where that happens at all. A stop
     that fencing implies happens whatever the probe finds. With `is_needed` the action is the
-    beginning of a collective that must start anew: so must its parts.
+    beginning of a collective that must start again: so must its parts. Yield each follower.
     """
-    if (id(action), is_needed) in seen:
-        return
-    seen.add((id(action), is_needed))
     for then, kind in list(action.before):
         if then.kind in ("fence", "cluster") or then.task not in _FORWARD_TASKS:
             continue
@@ -177,4 +186,4 @@ def _pass_on(
                     if not down.is_pseudo:
                         tie(probe, down, Tie.ORDER | Tie.PROBE)
         is_bundle = then.resource is not None and then.resource.kind is Kind.BUNDLE
-        _pass_on(probe, then, seen, is_needed=then.is_summary and requires and not is_bundle)
+        yield then, then.is_summary and requires and not is_bundle
