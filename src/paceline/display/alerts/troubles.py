@@ -28,9 +28,9 @@ class Downtime(Struct, frozen=True, kw_only=True):
 class Troubles(Struct, frozen=True, kw_only=True):
     """One look at the cluster, which `monitoring troubles` prints as JSON.
 
-    `broken` and `remarks` repeat the critical `problems` and the warnings as text. `mishaps` are
-    on record, and show what healed between two looks. `unreported` are the members whose hosts
-    nothing is known about.
+    `broken` and `remarks` repeat the critical `problems` and the warnings as text, followed by
+    their consequences. `mishaps` are on record, and show what healed between two looks.
+    `unreported` are the members whose hosts nothing is known about.
     """
 
     cluster: str = ""
@@ -68,7 +68,9 @@ def troubles_of(
     """Return the look, with the problems that the finder found."""
     here = view.node(status.local_node)
     broken: dict[str, str] = {}
-    for each in critical_of(problems):
+    consequences = (x for root in problems if not root.acknowledged for x in root.consequences)
+    listed = [*problems, *flattened(consequences)]
+    for each in critical_of(listed):
         key = f"{_KEYS.get(each.code, each.subject.kind)} {each.subject.name}"
         broken[each.id if key in broken else key] = _text(each)
     reporting = {each.node for each in status.reports}
@@ -83,7 +85,7 @@ def troubles_of(
         is_busy=any(each.severity is Severity.BUSY for each in flattened(problems)),
         broken=broken,
         mishaps=dict(_mishaps(view)),
-        remarks=tuple(map(_text, warnings_of(problems))),
+        remarks=tuple(map(_text, warnings_of(listed))),
         problems=tuple(problems),
         downtimes=tuple(_downtimes(view, episodes[-RECENT_EPISODES:])),
         unreported=tuple(name for name in members if name not in reporting),

@@ -115,7 +115,7 @@ def filled(*sections: Section) -> tuple[Section, ...]:
 def _problems(overview: Overview, *subjects: Subject) -> Section:
     """Return in full the incidents that a thing is part of."""
     lines: list[str] = []
-    for root in overview.concerns:
+    for root in overview.roots:
         own = [each for each in root.consequences if each.subject in subjects]
         if own or root.subject in subjects:
             lines += [root.what, *filter(None, (e.why for e in (root, *own)))]

@@ -55,7 +55,8 @@ class Concern(Struct, frozen=True, kw_only=True):
 
     `what` is `impact` ("shop is DOWN") and `title` in one sentence. `command` is that of the first
     safe remedy, and `offer` runs it, if it is one of the web UI's actions. `remedy_offers` has the
-    same for each of the `remedies`.
+    same for each of the `remedies`. `root` is the id of the concern that has this one among its
+    `consequences`, in the copy that `Overview.concerns` lists for scripts.
     """
 
     subject: Subject
@@ -76,6 +77,7 @@ class Concern(Struct, frozen=True, kw_only=True):
     remedy_offers: tuple[Offer | None, ...] = ()
     consequences: tuple["Concern", ...] = ()
     acknowledged: Acknowledgement | None = None
+    root: str = ""
 
 
 class Item(Struct, frozen=True, kw_only=True):
@@ -134,6 +136,11 @@ class Overview(Struct, frozen=True, kw_only=True):
     inactive: tuple[Item, ...] = ()
     happenings: tuple[Happening, ...] = ()
     is_read_only: bool = False
+
+    @property
+    def roots(self) -> list[Concern]:
+        """The concerns that no other one explains. The consequences are listed after them."""
+        return [each for each in self.concerns if not each.root]
 
 
 class Row(Struct, frozen=True, kw_only=True):

@@ -1,7 +1,9 @@
 """The first look: one line that says whether all is well, the concerns, and what runs where."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
 
 from paceline.display.overview.offers import find_offer
 from paceline.display.overview.records import Column, Concern, Item, Level, Overview, worst
@@ -10,7 +12,7 @@ from paceline.display.problems import down_since_ms, headline, impact_text, prob
 from paceline.display.status.entries import count_text
 from paceline.display.status.view import places
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity
+from paceline.model.problem import Problem, Remedy, Severity, flattened
 from paceline.model.state import NodeState
 
 NOWHERE = ""
@@ -31,7 +33,7 @@ def overview_of(now: Situation, problems: Sequence[Problem]) -> Overview:
         level=worst(each.level for each in concerns if not each.acknowledged),
         headline=headline(problems),
         facts=_facts(now),
-        concerns=concerns,
+        concerns=(*concerns, *_consequences(problems)),
         columns=tuple(_column(now, node, items.get(node.name, ())) for node in now.view.nodes),
         inactive=tuple(dict.fromkeys(items.get(NOWHERE, ()))),
     )
@@ -49,6 +51,14 @@ def overview_without_cluster(node: str, title: str, cause: str = "", *remedies: 
     return Overview(
         cluster="", node=node, level=Level.BROKEN, headline=title, concerns=(_concern(problem),)
     )
+
+
+def _consequences(problems: Sequence[Problem]) -> Iterator[Concern]:
+    """A script looks for its resource among the concerns, whatever has caused its outage."""
+    for root in problems:
+        for each in flattened(root.consequences):
+            acknowledged = each.acknowledged or root.acknowledged
+            yield replace(_concern(replace(each, acknowledged=acknowledged)), root=root.id)
 
 
 def _concern(problem: Problem) -> Concern:

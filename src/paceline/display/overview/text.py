@@ -97,7 +97,7 @@ def overview_lines(overview: Overview, shown: Shown, width: int, now_ms: int) ->
     first = _in_headline(overview)
     blocks = [
         list(_explained(first, width)) if first else [],
-        *(list(_concern(each, width, now_ms)) for each in overview.concerns if each is not first),
+        *(list(_concern(each, width, now_ms)) for each in overview.roots if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
         list((_by_node if shown.is_by_node else _by_resource)(overview.columns, shown, width)),
     ]

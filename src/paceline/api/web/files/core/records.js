@@ -29,6 +29,7 @@
  * @property {string[]} evidence
  * @property {Remedy[]} remedies
  * @property {Concern[]} consequences
+ * @property {string} [root] The id of the problem that explains this one.
  * @property {{until_ms: number, note: string} | null} acknowledged
  */
 

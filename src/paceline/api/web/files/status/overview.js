@@ -34,7 +34,8 @@ export function open(place, _address, signal) {
   ].map(([id, label]) => make("section", { id, "aria-label": label }));
   place.append(make("div", { id: "picture" }, top, problems, nodes, stopped, past, others));
 
-  onOverview(({ level, headline, facts, concerns, columns, inactive }) => {
+  onOverview(({ level, headline, facts, concerns: all, columns, inactive }) => {
+    const concerns = all.filter((each) => !each.root);
     const first = concerns[0]?.title && !concerns[0].acknowledged ? concerns[0] : null;
     const count = columns.reduce((sum, each) => sum + each.items.length, inactive.length);
     const isLarge = count > SMALL_CLUSTER_MAX;
