@@ -34,7 +34,7 @@ class Served(LoopbackNode, Daemon):
     def __init__(self, folder: Path) -> None:
         super().__init__("n1", folder)
         self.ran: list[str] = []
-        self.mark = "1"
+        self.mark, self.configuration = "1", ""
         self.has_begun, self.may_end = threading.Semaphore(0), threading.Event()
         login = PamLogin(
             ask=lambda user, password, service: (0 if password == PASSWORD else 7, ""),
@@ -57,7 +57,7 @@ class Served(LoopbackNode, Daemon):
         return Onlooker(run, self)
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
-        return {"mark": self.mark}
+        return {"mark": self.mark, "configuration": self.configuration}
 
     def link(self) -> closing[HTTPSConnection]:
         return closing(
@@ -243,3 +243,29 @@ def test_many_sessions_displace_only_their_users_own() -> None:
     assert sum(book.find(each) is not None for each in own) == sessions.SESSIONS_OF_USER_MAX
     assert not all(book.begin(f"user{n}", may_act=True) for n in range(sessions.SESSIONS_MAX))
     assert book.find(other)
+
+
+@pytest.mark.parametrize(
+    ("words", "status"),
+    [
+        ("resource describe ocf:heartbeat:../../../../../srv/a.sh", 403),
+        ("resource describe ocf:..:a", 403),
+        ("resource describe lsb:/srv/a.sh", 403),
+        ("stonith describe ../../srv/a.sh", 403),
+        ("stonith describe external/ipmi", 200),
+        ("resource describe systemd:app@one", 200),
+        ("resource list ocf:", 200),
+    ],
+)
+def test_read_does_not_run_an_agent_that_is_given_by_a_path(node: Served, words, status) -> None:
+    assert node.post("read", node.sign_in(may_act=False), {"words": words.split()})[0] == status
+    assert bool(node.ran) == (status == 200)
+
+
+def test_secret_of_the_configuration_is_masked_in_reads_and_actions(node: Served) -> None:
+    node.mark, token = "it said s3cr3t-word", node.sign_in()
+    node.configuration = '<cib><configuration><nvpair name="password" value="s3cr3t-word"/>'
+    node.configuration += "</configuration></cib>"
+    reads = [("read", {"words": words}) for words in (["doctor"], ["doctor", "--json"])]
+    for name, body in (*reads, ("foresee", STOP), ("act", STOP)):
+        assert "it said ********" in json.dumps(node.post(name, token, body)[1])

@@ -104,6 +104,10 @@ class Secrets:
             return self.mask(value)
         if type(value) is tuple:
             return tuple(map(self._mask_inside, value))
+        if type(value) is list:
+            return list(map(self._mask_inside, value))
+        if type(value) is dict:
+            return {name: self._mask_inside(each) for name, each in value.items()}
         if isinstance(value, Struct):
             fields = {name: self._mask_inside(each) for name, each in asdict(value).items()}
             return replace(value, **fields)

@@ -13,12 +13,16 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Protocol
 
-from msgspec import Struct
+from msgspec import Struct, convert
 
 from paceline.adapters.clients.command_socket import connect, run_command
+from paceline.cib.access.masking import find_secrets
+from paceline.cib.tree import parse_cib
 from paceline.display.overview.records import Subject
 from paceline.model.errors import UnreachableError
+from paceline.model.masking import Secrets
 from paceline.model.plain_text import as_plain_text
+from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import PREFIX
 
@@ -159,7 +163,7 @@ class Onlooker:
         daemon: Daemon,
         find_shared: Callable[[], Pictures | None] = lambda: None,
     ) -> None:
-        """Run the user's commands by `run`; `daemon` is only asked whether something has changed.
+        """Run the user's commands by `run`; `daemon` is asked for changes and secrets.
 
         `find_shared` returns the pictures of all users with full rights, if this is one of them.
         It is asked again whenever the cluster has changed, and every `FRESH_S`.
@@ -178,13 +182,33 @@ class Onlooker:
             self._chosen_mark, self._chosen_until_s = mark, time.monotonic() + FRESH_S
         return self._pictures.get(mark, self.run)
 
+    def read_secrets(self) -> Secrets:
+        """Return the secrets that the user may read. Masking others would confirm a guess."""
+        try:
+            state = self._daemon.state("configuration", "status", with_history=False)
+        except UnreachableError:
+            return Secrets()
+        if not state.configuration:
+            return Secrets()
+        status = convert(state.status, ClusterStatus) if state.status else None
+        return find_secrets(parse_cib(state.configuration), status)
+
+    def run_masked(
+        self, words: Sequence[str], answers: Sequence[str] = (), listener: Listener | None = None
+    ) -> Said:
+        """Run a command that prints text, and mask the cluster's secrets in it."""
+        secrets = self.read_secrets()
+        masking = (lambda text: listener(secrets.mask(text))) if listener else None
+        return secrets.mask_record(self.run(words, answers, masking))
+
     def detail(self, subject: Subject) -> Said:
         """Return a `Detail` as JSON."""
         return self.run(("overview", AS_JSON, "--", subject.kind, *filter(None, [subject.name])))
 
     def foresee(self, words: Sequence[str]) -> Said:
         """Return what the cluster would do after a command, and how long that takes."""
-        return self.run(("--dry-run", *words))  # At the end, it could be taken for an argument.
+        # At the end, the option could be taken for an argument.
+        return self.run_masked(("--dry-run", *words))
 
 
 def watch(daemon: Daemon, seen: str, wait_ms: int) -> str:

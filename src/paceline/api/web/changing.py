@@ -209,7 +209,9 @@ class Changing:
             told = as_record(await self._run("read", ("--dry-run", "--json", *whole)))
         elif _has_preview(command, asked.words):
             words = ("--dry-run", *asked.words)
-            said = await self._begin("afar", lambda: self._onlooker.run(words, asked.answers))
+            said = await self._begin(
+                "afar", lambda: self._onlooker.run_masked(words, asked.answers)
+            )
             told = Told(is_ok=said.is_ok, lines=run.masked_lines(said))
         return {"line": run.line, "told": told}
 
@@ -224,7 +226,7 @@ class Changing:
         def work() -> None:
             is_ok = False
             try:
-                is_ok = self._onlooker.run(words, asked.answers, run.add).is_ok
+                is_ok = self._onlooker.run_masked(words, asked.answers, run.add).is_ok
                 if is_ok and applied and asked.words == applied.undo_words():
                     self._draft.applied = None
             finally:
@@ -258,7 +260,7 @@ class Changing:
             said = await self._begin("read", lambda: self._onlooker.foresee(words))
         else:
             self._log(words)
-            said = await self._run("act", words)
+            said = await self._begin("act", lambda: self._onlooker.run_masked(words))
         return Told(is_ok=said.is_ok, lines=Run("", words, ()).masked_lines(said))
 
 

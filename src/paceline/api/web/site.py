@@ -14,6 +14,7 @@ requests of foreign pages, and show it to every other port of the node.
 """
 
 import asyncio
+import json
 import logging
 import time
 from collections import Counter
@@ -28,13 +29,13 @@ import msgspec
 from aiohttp import web
 from msgspec import Struct
 
-from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.clients.daemon import ActingDaemon, DaemonClient
 from paceline.api.asker import find_asker
 from paceline.api.places import source_of
 from paceline.api.sites import Visit
 from paceline.api.web.answers import NOT_LISTED, RefusedError, Told, as_lines, as_record
 from paceline.api.web.changing import REQUESTS, Asked, Changing
-from paceline.api.web.reads import is_read, wants_json
+from paceline.api.web.reads import is_about_agents, is_read, wants_json
 from paceline.api.web.sessions import Sessions
 from paceline.display.overview.records import Kind, Subject
 from paceline.model.errors import InvalidRequestError
@@ -216,7 +217,7 @@ def make_page(node: Node, environment: Mapping[str, str]) -> PageSite:
 
     def make_onlooker(user: str) -> Onlooker:
         run = partial(run_in_service, environment, user)
-        return Onlooker(run, daemon, partial(find_shared, user))
+        return Onlooker(run, ActingDaemon(daemon, user), partial(find_shared, user))
 
     return PageSite(node, make_onlooker)
 
@@ -237,7 +238,13 @@ def _run_read(onlooker: Onlooker, words: tuple[str, ...]) -> Told:
     """Run a command that changes nothing."""
     if not is_read(words):
         raise RefusedError(HTTPStatus.FORBIDDEN, NOT_LISTED)
-    return (as_record if wants_json(words) else as_lines)(onlooker.run(words))
+    said, is_json = onlooker.run(words), wants_json(words)
+    if not is_about_agents(words) and (secrets := onlooker.read_secrets()):
+        out = secrets.mask_record(said.out)
+        if is_json and out != said.out:  # Only in strings: a number may equal a password.
+            out = (json.dumps(secrets.mask_record(json.loads("".join(said.out)))),)
+        said = Said(is_ok=said.is_ok, out=out, err=secrets.mask_record(said.err))
+    return (as_record if is_json else as_lines)(said)
 
 
 def _shown(said: Said) -> Told:
