@@ -2,9 +2,16 @@
 
 import shlex
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
 from paceline.model.masking import Secrets
-from paceline.model.secret_names import MASK, is_web_url, secret_values, webhook_secrets
+from paceline.model.secret_names import (
+    MASK,
+    holds_secret,
+    is_web_url,
+    secret_values,
+    webhook_secrets,
+)
 from paceline.model.secret_word import SECRET_WORD
 
 
@@ -20,6 +27,16 @@ def command_secrets(words: Sequence[str]) -> Iterator[str]:
 def masked_command(words: Sequence[str], program: str = "pcs") -> str:
     """Return a command as it can be typed, with its passwords, keys and webhook URLs masked."""
     return " ".join((program, *(_masked(words, word) for word in words)))
+
+
+def masked_program(argv: Sequence[str]) -> str:
+    """Return the command line of any program, in which `--password VALUE` is masked too."""
+    return " ".join(
+        MASK
+        if before.startswith("--") and "=" not in before and holds_secret(before)
+        else _masked(argv, word)
+        for before, word in pairwise(("", *argv))
+    )
 
 
 def _masked(words: Sequence[str], word: str) -> str:

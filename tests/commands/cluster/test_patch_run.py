@@ -97,3 +97,9 @@ def test_each_objection_is_given_once_and_names_its_node(cluster: Cluster) -> No
     assert "a cannot run on any other node than node1" in cluster.run(PATCH, 1)
     cluster.run("paceline node maintenance node3")
     assert cluster.run(PATCH, 1).count("node3 is in maintenance mode") == 1
+
+
+def test_password_of_the_command_is_not_printed(cluster: Cluster) -> None:
+    said = cluster.run(f"{PATCH.replace('--yes', '--dry-run')} --password=CANARY --token CANARY")
+    assert "update --password=******** --token ********" in said
+    assert "CANARY" not in said

@@ -1,6 +1,7 @@
 """Composite commands: their steps and their questions."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from tests.commands.command_line import CommandLine
@@ -9,6 +10,7 @@ from paceline.commands import storage
 from paceline.commands.request.contract import Command, Needs, Outcome
 from paceline.commands.request.questions import ask_secret, ask_value, ask_yes_no
 from paceline.commands.request.steps import Steps
+from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 
 ADDRESS = ("resource", "create", "vip", "IPaddr2", "ip=10.0.0.9")
@@ -121,3 +123,10 @@ def test_secret_is_the_first_line_of_its_file(composite):
         return ask_secret(request, ports, "password-file", "Password")
 
     assert composite(pcs, body, "--password-file pw")[1] == " two words\n"
+
+
+def test_huge_password_file_is_refused() -> None:
+    request = SimpleNamespace(value=lambda _option: "huge")
+    ports = SimpleNamespace(files=SimpleNamespace(read=lambda _path: "x" * 100_000))
+    with pytest.raises(InvalidRequestError, match="huge is not a password file"):
+        ask_secret(request, ports, "password-file", "Password")

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
+from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import DISK, RUNNING, install
 from tests.commands.system_in_memory import MemorySystem
 
@@ -335,3 +336,22 @@ def test_kinds_declare_their_options_as_data(cluster: Cluster) -> None:
     options = {each["name"]: each for each in web["options"]}
     assert (options["address"]["type"], options["address"]["is_required"]) == ("address", True)
     assert options["server"]["choices"] == ["apache", "nginx", "haproxy"]
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        (f"{WEB} --port {'9' * 5000}", "is not a port from 1 to 65535"),
+        ("paceline service add web --address 'fd00::1%x y/64'", "cannot be a virtual IP"),
+        ("paceline service add unit --unit 'x;touch F'", "systemctl cat 'x;touch F'"),
+    ],
+    ids=["port", "scope", "unit"],
+)
+def test_odd_answer_is_refused_and_stays_text(cluster: Cluster, line, message) -> None:
+    assert message in cluster.refused(line)
+
+
+def test_clients_with_a_scope_are_refused(cluster: Cluster) -> None:
+    install_postgresql(cluster)
+    line = "paceline service add postgresql --address 192.168.222.40/24 --dry-run"
+    assert "is not a network" in cluster.refused(f"{line} --clients 'fd00::%x trust #/64'")

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.errors import InvalidRequestError, refusal
 
+SECRETS_LENGTH_MAX = 64 << 10
 ATTEMPTS_MAX = 3
 ASK = "-"
 """In place of a password file: ask, also without a terminal."""
@@ -78,7 +79,7 @@ def ask_secret(request: Request, ports: Ports, option: str, question: str) -> st
     if path is None and not request.is_terminal:
         raise _unanswered(question, f"--{option} FILE")
     path = None if path == ASK else path
-    secret = request.ask(f"{question}: ", True) if path is None else ports.files.read(path)
+    secret = request.ask(f"{question}: ", True) if path is None else _read_secrets(ports, path)
     if not (line := secret.partition("\n")[0].removesuffix("\r")):
         raise refusal("invalid-answer", f"{path or question}: the password is empty")
     return line
@@ -95,11 +96,19 @@ def ask_secrets(request: Request, ports: Ports, option: str, questions: Sequence
         for question in questions[1:]:
             secrets.append(request.ask(f"{question} [the same]: ", True) or secrets[-1])
         return secrets
-    lines = [line.removesuffix("\r") for line in ports.files.read(path).rstrip("\r\n").split("\n")]
+    text = _read_secrets(ports, path)
+    lines = [line.removesuffix("\r") for line in text.rstrip("\r\n").split("\n")]
     if not all(lines) or len(lines) not in (1, len(questions)):
         each = f", or {len(questions)} lines with one each" * (len(questions) > 1)
         raise refusal("invalid-answer", f"{path} must have one line with the password{each}")
     return lines * (len(questions) // len(lines))
+
+
+def _read_secrets(ports: Ports, path: str) -> str:
+    if len(text := ports.files.read(path)) > SECRETS_LENGTH_MAX:
+        message = f"{path} is not a password file: it is larger than {SECRETS_LENGTH_MAX >> 10} KiB"
+        raise refusal("invalid-answer", message)
+    return text
 
 
 def _ask_until_valid(

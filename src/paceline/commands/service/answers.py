@@ -49,7 +49,8 @@ def find_problem(option: Option, nodes: Sequence[str], value: str) -> str:
     if option.type is OptionType.ADDRESS:
         return _find_address_problem(value)
     if option.type is OptionType.PORT:
-        is_port = value.isascii() and value.isdecimal() and 0 < int(value) <= PORT_MAX
+        is_number = value.isascii() and value.isdecimal() and len(value) <= len(str(PORT_MAX))
+        is_port = is_number and 0 < int(value) <= PORT_MAX
         return "" if is_port else f"'{value}' is not a port from 1 to {PORT_MAX}"
     if option.type is OptionType.PATH:
         # The agents are shell scripts that do not quote paths.
@@ -71,6 +72,6 @@ def _find_address_problem(value: str) -> str:
         return f"'{value}' is not an IP address such as 192.168.222.30/24"
     if has_prefix and not prefix.isdecimal():
         return f"give the netmask as a prefix length: {ip_interface(value)}"
-    if address.is_multicast or address.is_loopback or address.is_unspecified:
+    if "%" in value or address.is_multicast or address.is_loopback or address.is_unspecified:
         return f"{address} cannot be a virtual IP"
     return ""

@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from shlex import quote
 
 from paceline.commands.service import disk as disks
 from paceline.commands.service.recipe import (
@@ -42,7 +43,7 @@ def plan(job: Job) -> Plan:
             job.error(
                 "not-installed",
                 f"the unit {unit} is not installed on {node}, or is masked",
-                f"Install it there. To check, run on {node}: systemctl cat {unit}",
+                f"Install it there. To check, run on {node}: systemctl cat {quote(unit)}",
             )
     disk = None
     if any(answers[name] for name in ("device", "drbd", "directory", "format")):

@@ -1,6 +1,5 @@
 """`cluster patch`: check, confirm, and patch one node after another."""
 
-import shlex
 from collections.abc import Mapping, Sequence
 from itertools import dropwhile, takewhile
 
@@ -40,7 +39,7 @@ from paceline.commands.request.snapshots import cluster_of, status_of, view_of_s
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.model.errors import refusal
-from paceline.model.masked_command import masked_command
+from paceline.model.masked_command import masked_command, masked_program
 from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.model.status import NodeKind
@@ -169,7 +168,7 @@ def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
             show(f"+ {masked_command(words)}")
         for line in _outage_lines(run.steps.read("node", "standby", node, "--dry-run").out):
             show(f"  {line}")
-        show(f"+ {node}: {shlex.join(run.command)}")
+        show(f"+ {node}: {masked_program(run.command)}")
         if run.reboots:
             show(f"+ pcs cluster stop {node}\n+ {node}: systemctl reboot")
             show(f"+ pcs cluster start {node} --wait")
@@ -189,7 +188,7 @@ def _begin(run: Run, names: Sequence[str]) -> None:
     reboot = " and reboot it" * run.reboots
     request.progress(
         f"This will drain each of {', '.join(names)} in turn, run "
-        f"'{shlex.join(run.command)}' there as root{reboot}."
+        f"'{masked_program(run.command)}' there as root{reboot}."
     )
     if not request.has("yes") and not says_yes(request, "Continue? [y/N] "):
         raise refusal("not-confirmed", "canceled")

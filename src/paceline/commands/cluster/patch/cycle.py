@@ -1,6 +1,5 @@
 """Patch one node: drain it, run the command, reboot it, and wait until all is healthy again."""
 
-import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
@@ -28,6 +27,7 @@ from paceline.commands.request.waiting import wait_until_idle
 from paceline.display.dates import length_text
 from paceline.foresight.draining import Objection, objections_before, objections_when_empty
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.masked_command import masked_program
 from paceline.model.problem import Severity
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
@@ -200,7 +200,7 @@ def _drain(run: Run, node: str) -> None:
 def _run_command(run: Run, node: str) -> None:
     """After an interruption, a command that is still running or has ended is not run again."""
     job = Job(run.request, run.ports, node, "patch")
-    run.request.progress(f"+ {node}: {shlex.join(run.command)}")
+    run.request.progress(f"+ {node}: {masked_program(run.command)}")
     if job.state() is not State.ENDED:
         job.start(run.command)
     if failure := job.follow(run.wait_ms):

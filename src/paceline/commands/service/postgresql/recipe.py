@@ -85,10 +85,12 @@ def _clients(job: Job) -> str:
     if not given and (job.answers["from"] or "/" not in address):
         return "" if job.answers["from"] else "samenet"
     try:
-        return str(ipaddress.ip_network(given or address, strict=False))
+        network = str(ipaddress.ip_network(given or address, strict=False))
     except ValueError:
+        network = ""
+    if not network or "%" in given:  # The scope of an IPv6 address may be any text.
         job.error("bad-network", f"--clients: '{given}' is not a network such as 10.0.0.0/8")
-        return ""
+    return network
 
 
 def _commands(job: Job, found: Survey) -> list[Words]:
