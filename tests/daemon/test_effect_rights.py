@@ -165,7 +165,7 @@ GUARDED: list[tuple[Edit | Ask, str]] = [
     (_property("stonith-enabled", "false"), "'stonith-enabled'"),
     (_property("fencing-watchdog-timeout", "10"), "'fencing-watchdog-timeout'"),
     (_property("no-quorum-policy", "suicide"), "'no-quorum-policy'"),
-    (_property("paceline-fence-tests", "every=1d"), "the schedule of fencing tests"),
+    (_property("paceline-fence-tests", "every=1d"), "'paceline-fence-tests'"),
     (
         _into("A", '<operations><op id="N" name="start" on-fail="fence"/></operations>'),
         "on-fail=fence for start of 'A'",

@@ -101,4 +101,4 @@ def test_schedule_of_fencing_tests_needs_write_on_everything() -> None:
     running = CIB.replace(b'kind="deny"', b'kind="write"')
     pair = '<nvpair id="t" name="paceline-fence-tests" value="every=1d"/></cluster_property_set>'
     wanted = _configure(running.decode().replace("</cluster_property_set>", pair))
-    assert "the schedule of fencing tests" in find_refusal("ann", running, wanted)
+    assert "'paceline-fence-tests'" in find_refusal("ann", running, wanted)

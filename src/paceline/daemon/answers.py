@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from paceline.adapters.remote.frames import Question
+from paceline.cib.access.own_values import find_invalid_attribute
 from paceline.cib.access.remote_scope import (
     OwnWork,
     find_own_work,
@@ -450,6 +451,8 @@ class Answerer:
                 return refusal("held", HELD)
             if TERMINATE in ask.configuration:
                 await self._name_askers(ask, peer)
+        if isinstance(ask, AskSetAttributes) and (problem := find_invalid_attribute(ask.values)):
+            return refusal("invalid", problem)
         request = self._to_request(ask, peer)
         name = ask.request_id or self._next_id()
         limit_ms = FENCE_MS_MAX if isinstance(ask, AskFence | AskShutdown) else ANSWER_MS_MAX

@@ -5,6 +5,7 @@ errors that the running configuration has not. An old error is no reason to refu
 """
 
 from paceline.cib.access.acl import new_unenforceable
+from paceline.cib.access.own_values import invalid_values
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
@@ -19,7 +20,9 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
     A forced one has only to be readable, and to bring in no permission that cannot be enforced.
     """
     try:
-        read_configuration(submitted)
+        configuration = read_configuration(submitted)
+        invalid = {} if is_forced else invalid_values(configuration)
+        old = invalid_values(read_configuration(running)) if invalid else {}
         found = () if is_forced else new_errors(parse_cib(running), parse_cib(submitted))
         has_acls = b"<acl_role" in submitted or b"<acl_user" in submitted
         broken = new_unenforceable(parse_cib(running), parse_cib(submitted)) if has_acls else ()
@@ -27,7 +30,8 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
         return str(problem)
     except ValueError as problem:
         return f"the configuration cannot be read: {problem}"
-    return "\n".join((*(each.message for each in found), *(each.fault for each in broken)))
+    own = (message for key, message in invalid.items() if key not in old)
+    return "\n".join((*(each.message for each in found), *(each.fault for each in broken), *own))
 
 
 def check_watchdog_timeout(

@@ -30,6 +30,7 @@ from paceline.cib.access.authorize import (
 )
 from paceline.cib.access.effect_facts import State
 from paceline.cib.access.effects import Change, find_unpermitted
+from paceline.cib.access.own_values import may_be_own
 from paceline.cib.access.remote_scope import OwnWork
 from paceline.cib.options.node_attributes import SHUTDOWN, TERMINATE
 from paceline.cib.tree import Element, parse_cib, serialize
@@ -162,7 +163,10 @@ def find_refusal(user: str, running: bytes, ask: Ask, status: ClusterStatus = _N
     if isinstance(ask, StatusAsk):
         after = State(root=root, status=_status_after(status, ask))
         closed = _find_closed(before, after, permissions, ask)
-        return _refusal(user, closed, Change(before=before, after=after, permissions=permissions))
+        before = _with_deleted(before, ask)
+        return _refusal(
+            closed, Change(before=before, after=after, permissions=permissions, user=user)
+        )
     if isinstance(ask, AskSubscribe) and not reads_all_status(user, running):
         return (
             f"user '{user}' has no permission to read the full status, which the log would reveal"
@@ -173,7 +177,8 @@ def find_refusal(user: str, running: bytes, ask: Ask, status: ClusterStatus = _N
 def may_have_effect(running: bytes, ask: Ask) -> bool:
     """Say, without parsing, whether `find_remote_effect` need be asked: agents write often."""
     if isinstance(ask, AskSetAttributes):
-        return b"target-attribute" in running or not {TERMINATE, SHUTDOWN}.isdisjoint(ask.values)
+        is_guarded = any(name in (TERMINATE, SHUTDOWN) or may_be_own(name) for name in ask.values)
+        return is_guarded or b"target-attribute" in running
     return isinstance(ask, AskConfigure)
 
 
@@ -186,11 +191,14 @@ def find_remote_effect(node: NodeName, running: bytes, ask: Ask, status: Cluster
     if isinstance(ask, AskConfigure):
         after = State(root=parse_cib(ask.configuration.encode()), status=status)
     elif isinstance(ask, AskSetAttributes):
-        changed = _status_after(status, replace(ask, node=ask.node or node))
-        after = State(root=before.root, status=changed)
+        ask = replace(ask, node=ask.node or node)
+        after = State(root=before.root, status=_status_after(status, ask))
+        before = _with_deleted(before, ask)
     # Its share was checked already, so a permission may follow what it writes there.
     own_work = (Permission(access=Access.WRITE, path="/cib/configuration/nodes"),)
-    effect = find_unpermitted(Change(before=before, after=after, permissions=own_work))
+    active = active_on(status, node)
+    change = Change(before=before, after=after, permissions=own_work, own_resources=active)
+    effect = find_unpermitted(change)
     return f"the remote node {node} has no permission to {effect}" if effect else ""
 
 
@@ -230,10 +238,19 @@ def _caller(user: str) -> Caller:
     return Caller(user=user, groups=groups_of(user))
 
 
-def _refusal(user: str, denied: str, change: Change) -> str:
+def _with_deleted(state: State, ask: StatusAsk) -> State:
+    """Assume that Paceline's attributes exist if they are deleted: a status lacks private ones."""
+    if not isinstance(ask, AskSetAttributes):
+        return state
+    deleted = {name: "" for name, value in ask.values.items() if value is None and may_be_own(name)}
+    status = with_attributes(state.status, _node_name(state.status, ask.node), deleted)
+    return State(root=state.root, status=status) if deleted else state
+
+
+def _refusal(denied: str, change: Change) -> str:
     """Return a sentence for the write that is denied and one for the effect that is, if any."""
     found = (denied, find_unpermitted(change))
-    return "\n".join(f"user '{user}' has no permission to {each}" for each in found if each)
+    return "\n".join(f"user '{change.user}' has no permission to {each}" for each in found if each)
 
 
 def _find_configure_refusal(
@@ -249,9 +266,8 @@ def _find_configure_refusal(
         denied = find_denied(before.root, new, permissions)
         after = State(root=new, status=before.status)
         return _refusal(
-            user,
             denied and f"{denied}: this needs write permission on that element",
-            Change(before=before, after=after, permissions=permissions),
+            Change(before=before, after=after, permissions=permissions, user=user),
         )
     except (InvalidRequestError, ValueError) as problem:
         return f"the configuration cannot be read: {problem}"

@@ -18,6 +18,7 @@ from paceline.daemon.driver import Driver
 from paceline.daemon.self_check import SelfCheck
 from paceline.model.identifiers import RequestId
 from paceline.model.node_report import CLOCK_APART_MS, REPORT_ATTRIBUTE, NodeReport
+from paceline.model.stored_json import parse_stored
 from paceline.ports.clock import Clock
 from paceline.replica.identity import Identity
 from paceline.replica.member.status import SharedReports
@@ -58,8 +59,8 @@ class ReportExchange:
             if node in before and before[node][0] == text:
                 self._received[node] = before[node]
                 continue
-            with contextlib.suppress(msgspec.DecodeError):
-                report = replace(msgspec.json.decode(text, type=NodeReport), node=node)
+            with contextlib.suppress(ValueError):
+                report = replace(parse_stored(text, NodeReport), node=node)
                 self._received[node] = text, report
                 self._booted_ms[node] = report.sent_ms - now_ms
         self._received = {

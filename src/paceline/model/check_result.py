@@ -9,6 +9,8 @@ from collections.abc import Iterable
 import msgspec
 
 from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.secret_names import masked_url
+from paceline.model.stored_json import parse_stored
 
 RESULT_PREFIX = "paceline-check-"
 """Followed by the resource's id, this is the attribute's name."""
@@ -18,7 +20,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     """What one node has seen since `since_ms`, by its clock.
 
     `problem` is empty while the service answers. `is_local` means that this node runs the
-    resource, so the request may have crossed no network.
+    resource, so the request may have crossed no network. Secrets in `url` are masked.
     """
 
     resource: str
@@ -35,9 +37,11 @@ def results_in(attributes: Iterable[tuple[str, str]]) -> list[CheckResult]:
     for name, value in attributes:
         if name.startswith(RESULT_PREFIX):
             try:
-                found.append(msgspec.json.decode(value, type=CheckResult))
-            except (msgspec.DecodeError, RecursionError):
+                result = parse_stored(value, CheckResult)
+            except ValueError:
                 continue
+            # A node of 0.3.0 publishes the URL with its secrets.
+            found.append(msgspec.structs.replace(result, url=masked_url(result.url)))
     return found
 
 
@@ -45,6 +49,6 @@ def runs_checks(attributes: Iterable[tuple[str, str]]) -> bool:
     """Say whether a node's API service, which runs the checks, is up as far as it reports."""
     try:
         text = dict(attributes).get(REPORT_ATTRIBUTE)
-        return not text or not msgspec.json.decode(text, type=NodeReport).api_down_since_ms
-    except (msgspec.DecodeError, RecursionError):
+        return not text or not parse_stored(text, NodeReport).api_down_since_ms
+    except ValueError:
         return True

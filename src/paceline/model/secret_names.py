@@ -86,6 +86,16 @@ def embedded_secrets(text: str) -> Iterator[str]:
             yield value
 
 
+def masked_url(url: str) -> str:
+    """Return a URL without the values of its secret parameters, such as `?token=...`."""
+    parts = []
+    for part in re.split("([?&;#])", url):
+        name, _, value = part.partition("=")
+        is_secret = value and is_secret_name(unquote(name).rpartition("/")[2])
+        parts.append(f"{name}={MASK}" if is_secret else part)
+    return "".join(parts)
+
+
 def is_web_url(text: str) -> bool:
     """Say whether an alert could post to this address."""
     return text.lower().startswith(("http://", "https://"))

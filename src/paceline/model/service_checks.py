@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from paceline.model.check_result import CheckResult
+from paceline.model.secret_names import masked_url
 from paceline.model.status import ClusterStatus
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
@@ -61,12 +62,16 @@ class ServiceCheck:
     timeout_ms: int = TIMEOUT_MS
     fault: str = ""
 
+    @property
+    def shown_url(self) -> str:
+        """The URL without its secrets, for results and all output."""
+        return masked_url(self.url)
+
 
 def results_of(status: ClusterStatus, check: ServiceCheck) -> list[CheckResult]:
     """Return the nodes' results of a check. Those for an earlier URL do not count."""
-    return [
-        each for each in status.checks if (each.resource, each.url) == (check.resource, check.url)
-    ]
+    wanted = check.resource, check.shown_url
+    return [each for each in status.checks if (each.resource, each.url) == wanted]
 
 
 def verdict_of(results: Sequence[CheckResult]) -> CheckResult | None:
@@ -119,7 +124,7 @@ class Observer:
             self._result = CheckResult(
                 node=self._node,
                 resource=self._check.resource,
-                url=self._check.url,
+                url=self._check.shown_url,
                 since_ms=since_ms,
                 problem=problem,
                 is_local=is_local,

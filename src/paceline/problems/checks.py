@@ -51,7 +51,7 @@ def _failed(
         code="check-failed",
         severity=Severity.OUTAGE,
         subject=resource(check.resource),
-        title=f"{check.url} does not answer clients ({verdict.problem})",
+        title=f"{check.shown_url} does not answer clients ({verdict.problem})",
         cause=f"{check.resource} is running on {', '.join(nodes)} according to its monitor, but "
         f"its end-to-end check fails from {verdict.node}. The cluster does not act on this check.",
         evidence=tuple(map(check_text, results)),
@@ -78,7 +78,7 @@ def _partly_failed(
         code="check-partly-failed",
         severity=Severity.WARNING,
         subject=resource(check.resource),
-        title=f"{failed.node} cannot reach {check.url}",
+        title=f"{failed.node} cannot reach {check.shown_url}",
         cause=f"The service answers other nodes, so the network or firewall of {failed.node} is "
         "the likely cause. Clients may not reach the service if it moves there.",
         evidence=tuple(map(check_text, results)),
@@ -94,16 +94,19 @@ def _partly_failed(
 
 
 def _outdated(check: ServiceCheck, url: str) -> Problem:
+    command = f"pcs resource meta {check.resource} {quote(f'{CHECK}={url}')}"
+    if check.shown_url != check.url:
+        command = f"pcs resource meta {check.resource} {CHECK}=URL"
     return Problem(
         code="check-invalid",
         severity=Severity.WARNING,
         subject=resource(check.resource),
         title=f"the end-to-end check of {check.resource} asks its former address",
-        cause=f"The virtual IP was changed, and the check still asks {check.url}.",
+        cause=f"The virtual IP was changed, and the check still asks {check.shown_url}.",
         remedies=(
             Remedy(
                 text="Give the check the new address",
-                command=f"pcs resource meta {check.resource} {quote(f'{CHECK}={url}')}",
+                command=command,
             ),
         ),
     )

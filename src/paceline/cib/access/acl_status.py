@@ -2,12 +2,13 @@
 
 The status is kept as records. To apply XPaths, it is rendered as the `<status>` section that
 `cibadmin --query` shows. A denial of a resource in the configuration also denies its history,
-fail counts and promotion scores.
+fail counts, promotion scores, end-to-end check, and the attributes that are named after it.
 """
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from copy import deepcopy
+from itertools import islice
 
 from msgspec.structs import replace
 
@@ -15,10 +16,13 @@ from paceline.cib.access.acl import Access, Permission, View, with_status_place
 from paceline.cib.access.acl_paths import stays_in_configuration
 from paceline.cib.diff.write_status import status_element
 from paceline.cib.edit.resources import RESOURCE_TAGS
-from paceline.cib.options.node_attributes import resource_of
+from paceline.cib.options.node_attributes import find_sharing_clone, resource_of
+from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, iterate_ids
+from paceline.model.check_result import RESULT_PREFIX
 from paceline.model.identifiers import NodeName, ResourceId, base_name
+from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plain_text import as_plain_record
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 
@@ -63,6 +67,13 @@ class StatusView:
         denied = [pair for each in permission_sets for pair in _denied_resources(root, each)]
         self._denied = {name for name, _ in denied}
         self._bundles = {name for name, may_be_bundle in denied if may_be_bundle}
+        self._resources = {each.get("id", "") for each in root.iter(*RESOURCE_TAGS)} | self._denied
+        self._denied_checks = {
+            owner.get("id", "")
+            for pair in whole.iterfind(f"configuration/resources//nvpair[@name='{CHECK}']")
+            if any(view.find_denial(pair) is not None for view in self._views)
+            for owner in islice(pair.iterancestors(*RESOURCE_TAGS), 1)
+        }
         self._states = dict(zip((node.name for node in status.nodes), self._section, strict=False))
         self._closed = {each for part in self._parts_of_denied() for each in part.iter()}
 
@@ -75,12 +86,24 @@ class StatusView:
         part = _PART_OF_BUNDLE.fullmatch(resource) if self._bundles else None
         return base_name(resource) in self._denied or bool(part and part[1] in self._bundles)
 
+    def _is_of_denied(self, attribute: str) -> bool:
+        if attribute == REPORT_ATTRIBUTE:  # It may name any resource.
+            return bool(self._denied)
+        if attribute.startswith(RESULT_PREFIX):
+            resource = attribute.removeprefix(RESULT_PREFIX)
+            return resource in self._denied_checks or self._is_denied(resource)
+        if resource := resource_of(attribute):
+            return self._is_denied(resource)
+        # The second search is slow, and only tells `db-2-problem` from `db-problem`.
+        is_like = find_sharing_clone(attribute, self._denied) is not None
+        return is_like and find_sharing_clone(attribute, sorted(self._resources)) in self._denied
+
     def _parts_of_denied(self) -> Iterator[Element]:
         for name, state in self._states.items():
             if state.get("remote_node") and self._is_denied(name):
                 yield state
             for pair in state.iterfind(_PAIRS):
-                if self._is_denied(resource_of(pair.get("name", ""))):
+                if self._is_of_denied(pair.get("name", "")):
                     yield pair
             for box in state.iterfind(_BOXES):
                 if self._is_denied(box.get("id", "")) or self._is_denied(box.get("container", "")):
@@ -110,6 +133,12 @@ class StatusView:
             behind=tuple(filter(self._shows_node, status.behind)),
             refusals=tuple(
                 each for each in status.refusals if self._shows_resource(each.node, each.resource)
+            ),
+            checks=tuple(
+                each
+                for each in status.checks
+                if each.resource not in self._denied_checks
+                and self._shows_resource(NodeName(each.node), each.resource)
             ),
             repetitions=tuple(
                 # The cause may name any attribute or resource.
@@ -222,7 +251,7 @@ def readable_status(
 ) -> ClusterStatus | None:
     """Return what each of the sets of permissions allows to be read; None if that is nothing."""
     if not all(map(is_uniform, permission_sets)):
-        return StatusView(root, replace(status, checks=()), *permission_sets).readable()
+        return StatusView(root, status, *permission_sets).readable()
     is_open = all(may_in_status(root, each, Access.READ) for each in permission_sets)
     return status if is_open else None
 

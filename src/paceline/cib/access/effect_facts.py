@@ -10,13 +10,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from paceline.cib.edit.cluster_options import (
-    FENCE_TESTS,
-    FORMAT,
-    HOLD,
-    MONITORING_FROM,
-    MONITORING_TOKENS,
-)
+from paceline.cib.access.own_values import OwnValue, own_values
 from paceline.cib.edit.remote_nodes import GUEST_ADDRESS, GUEST_NAME
 from paceline.cib.features import adoption_freeze as hold
 from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK
@@ -76,6 +70,11 @@ class State:
     def resources(self) -> tuple[Placed, ...]:
         """All resources, at every depth."""
         return tuple(_walk(self.configuration.resources, (), ()))
+
+    @cached_property
+    def own_values(self) -> list[OwnValue]:
+        """What Paceline's own properties and attributes hold."""
+        return own_values(self.configuration, self.status.nodes)
 
     @property
     def primitives(self) -> Iterator[tuple[Primitive, Placed]]:
@@ -234,8 +233,6 @@ def _properties(state: State, *names: str) -> Iterator[Fact]:
 
 def fencing_properties(state: State) -> Iterator[Fact]:
     """Yield the cluster properties that decide whether nodes are fenced."""
-    for _, value in _properties(state, FENCE_TESTS):
-        yield "change the schedule of fencing tests", value
     yield from _properties(state, *_FENCING_PROPERTIES)
     # All values count if one of them fences: removing another may bring that one into force.
     policies = _settings(
@@ -327,13 +324,7 @@ def remote_connections(state: State) -> Iterator[Fact]:
     yield from _meta_attributes(state, *_GUEST_META)
 
 
-def monitoring_readers(state: State) -> Iterator[Fact]:
-    """Yield the properties that let other hosts read metrics and events."""
-    return _properties(state, MONITORING_FROM, MONITORING_TOKENS)
-
-
-def software_switches(state: State) -> Iterator[Fact]:
-    """Yield the stored format, and the hold of a move from or to Pacemaker."""
-    yield from _properties(state, FORMAT, HOLD)
+def adoption_hold(state: State) -> Iterator[Fact]:
+    """Yield the hold of a move from or to Pacemaker."""
     if hold.is_intact(state.root):
         yield "change the hold of 'paceline adopt'", True

@@ -8,33 +8,32 @@ templates, references, tags and defaults resolved, so it does not matter which t
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
-from enum import Enum
-from functools import cached_property
+from functools import cached_property, partial
 
 from paceline.cib.access import acl, effect_facts
 from paceline.cib.access.acl import Access, Permission, View
 from paceline.cib.access.effect_facts import Fact, State
+from paceline.cib.access.needs import Need
+from paceline.cib.access.own_names import FEATURES, Feature, Place
+from paceline.cib.edit.cluster_options import ACKNOWLEDGED
+from paceline.cib.features import acknowledgements
 from paceline.cib.tree import find_section
-
-
-class Need(Enum):
-    """A right that an effect needs in addition to write on the elements that change."""
-
-    NO_MORE = "no more"
-    READ_ALL = "read on everything (`read xpath /cib`, no denial)"
-    RESOURCES = "write on `/cib/configuration/resources`"
-    ACLS = "write on `/cib/configuration/acls`"
-    EVERYTHING = "write on everything (`write xpath /cib`, no denial)"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Change:
-    """A change that somebody with these permissions asks for."""
+    """A change that somebody with these permissions asks for.
+
+    `own_resources` are those whose agents ask, from a remote node.
+    """
 
     before: State
     after: State
     permissions: Collection[Permission]
+    user: str = ""
+    own_resources: Collection[str] = ()
 
     @cached_property
     def view(self) -> View:
@@ -42,15 +41,23 @@ class Change:
         return View(self.before.root, self.permissions)
 
     def has(self, need: Need) -> bool:
-        """Say whether the author has this right."""
+        """Say whether the author has this right, for whichever resource it is needed."""
         root = self.before.root
-        if need in (Need.READ_ALL, Need.EVERYTHING):
+        if need in (Need.READ_ALL, Need.ITS_RESOURCE, Need.EVERYTHING):
             wanted = Access.READ if need is Need.READ_ALL else Access.WRITE
             return acl.has_all(root, self.permissions, wanted)
         if need is Need.NO_MORE:
             return True
         section = find_section(root, "acls" if need is Need.ACLS else "resources")
         return section is not None and self.view.may(section, Access.WRITE)
+
+    def may_write(self, resource: str) -> bool:
+        """Say whether the author may write a primitive, or create it if there is none."""
+        if resource in self.own_resources:
+            return True
+        primitives = self.before.root.iterfind("configuration/resources//primitive")
+        found = next((each for each in primitives if each.get("id") == resource), None)
+        return self.has(Need.RESOURCES) if found is None else self.view.may(found, Access.WRITE)
 
 
 Finder = Callable[[Change], Iterable[str]]
@@ -98,6 +105,33 @@ def _added_or_changed(facts: Facts) -> Finder:
 
 def _changed(facts: Facts) -> Finder:
     return _compare(facts, if_added=False, if_removed=False)
+
+
+def _own_changes(feature: Feature, change: Change) -> Iterable[str]:
+    """Find the changes to a feature's names. Meta attributes may go with their resource."""
+    kept = {"", *(each.resource.id for each in change.after.resources)}
+
+    def facts(state: State) -> Iterator[Fact]:
+        for each in (one for one in state.own_values if one.feature is feature):
+            is_deleted = each.declared.place is Place.META and each.resource not in kept
+            is_permitted = feature.need is Need.ITS_RESOURCE and change.may_write(each.resource)
+            if not (is_deleted or is_permitted):
+                yield f"change {each.label}", (each.text, each.conditions)
+
+    return _compare(facts, if_added=True, if_removed=not feature.is_free_to_remove)(change)
+
+
+def _forged_acknowledgements(change: Change) -> Iterable[str]:
+    def facts(state: State) -> Iterator[Fact]:
+        for stored in (each for each in state.own_values if each.declared.name == ACKNOWLEDGED):
+            with suppress(ValueError):  # Such a value acknowledges nothing.
+                for name, one in acknowledgements.parse(stored.text).items():
+                    if one.user != change.user:
+                        yield f"acknowledge '{name}' as '{one.user}'", one
+                    elif acknowledgements.lasts_too_long(one, state.status.now_ms):
+                        yield f"acknowledge '{name}' for more than a year", one
+
+    return _added_or_changed(facts)(change)
 
 
 def _turns_acls_off(change: Change) -> Iterator[str]:
@@ -180,8 +214,8 @@ EFFECTS: tuple[Effect, ...] = (
     ),
     Effect(
         write="change `stonith-enabled`, `stonith-action`, `stonith-watchdog-timeout` (or their "
-        "`fencing-` names), `have-watchdog`, `startup-fencing`, `node-pending-timeout`, the "
-        "schedule of fencing tests, or `no-quorum-policy` to or from `ignore`, `suicide`, `fence`",
+        "`fencing-` names), `have-watchdog`, `startup-fencing`, `node-pending-timeout`, or "
+        "`no-quorum-policy` to or from `ignore`, `suicide`, `fence`",
         effect="decides whether and when nodes are fenced",
         need=Need.EVERYTHING,
         finders=(_any_change(effect_facts.fencing_properties),),
@@ -218,18 +252,23 @@ EFFECTS: tuple[Effect, ...] = (
         need=Need.READ_ALL,
         finders=(_added_or_changed(effect_facts.ready_alerts),),
     ),
-    # Who may do what
-    Effect(
-        write="`pcs monitoring allow`, `deny` and `token`, or the properties that they set",
-        effect="decides who reads all metrics and events without a role",
-        need=Need.EVERYTHING,
-        finders=(_any_change(effect_facts.monitoring_readers),),
+    # Paceline's own properties and attributes
+    *(
+        Effect(write=x.write, effect=x.effect, need=x.need, finders=(partial(_own_changes, x),))
+        for x in FEATURES
     ),
     Effect(
-        write="`paceline upgrade finish` and `undo`; begin or end the hold of `paceline adopt`",
+        write="store an acknowledgement in another user's name, or for more than a year",
+        effect="hides who silenced a problem, or that it is due for review",
+        need=Need.EVERYTHING,
+        finders=(_forged_acknowledgements,),
+    ),
+    # Who may do what
+    Effect(
+        write="begin or end the hold of `paceline adopt`",
         effect="decides which software may run the cluster",
         need=Need.EVERYTHING,
-        finders=(_any_change(effect_facts.software_switches),),
+        finders=(_any_change(effect_facts.adoption_hold),),
     ),
     Effect(
         write="add, repeat or remove an id that an `id-ref` refers to",
@@ -268,8 +307,8 @@ EFFECTS: tuple[Effect, ...] = (
         need=Need.NO_MORE,
     ),
     Effect(
-        write="change meta attributes, defaults, constraints, tags, other properties, other node "
-        "attributes (`standby`) or tickets; clean up; remove a resource or an alert",
+        write="change other meta attributes, properties and node attributes (`standby`), defaults, "
+        "constraints, tags or tickets; clean up; remove a resource or an alert",
         effect="starts, stops and moves resources, also to remote nodes. A stop that fails or "
         "times out, for example by a short default timeout, fences its node",
         need=Need.NO_MORE,

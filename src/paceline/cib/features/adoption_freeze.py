@@ -10,7 +10,7 @@ import copy
 import hashlib
 from collections.abc import Iterator
 
-from msgspec import DecodeError, Struct, json
+from msgspec import Struct, json
 
 from paceline.cib.edit.cluster_options import HOLD
 from paceline.cib.nvsets import add_set, pairs_of
@@ -18,6 +18,7 @@ from paceline.cib.tree import Element, get_configuration, get_section, parse_cib
 from paceline.model.booleans import parse_flag
 from paceline.model.errors import refusal
 from paceline.model.status import TicketStatus
+from paceline.model.stored_json import parse_stored
 
 CLIENT = "adopt"
 """The one client that may end the hold."""
@@ -106,8 +107,8 @@ def find_origin(root: Element) -> Origin | None:
     """Return what the hold keeps, None without one. Raises InvalidRequestError if it is garbled."""
     mark = _find_mark(root)
     try:
-        return None if mark is None else json.decode(mark.get("value", ""), type=Origin)
-    except DecodeError as problem:
+        return None if mark is None else parse_stored(mark.get("value", ""), Origin)
+    except ValueError as problem:
         raise refusal(
             "hold-garbled",
             f"the cluster property '{HOLD}' was changed ({problem}): restore the value that it has"

@@ -43,6 +43,11 @@ def token_digest(token: str) -> str:
     return hashlib.sha256(token.encode(errors="replace")).hexdigest()
 
 
+def parse_networks(text: str) -> list[IPv4Network | IPv6Network]:
+    """Return the networks of a list. Raises ValueError."""
+    return [ip_network(word) for word in text.split()]
+
+
 def read_readers(root: Element) -> Readers:
     """Return who may read; a word that is not understood lets nobody in."""
 
@@ -52,6 +57,6 @@ def read_readers(root: Element) -> Readers:
     networks = []
     for word in words(MONITORING_FROM):
         with suppress(ValueError):
-            networks.append(ip_network(word))
+            networks += parse_networks(word)
     tokens = dict(word.partition(":")[::2] for word in words(MONITORING_TOKENS))
     return Readers(networks=tuple(networks), tokens=tokens)

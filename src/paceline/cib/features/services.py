@@ -23,6 +23,7 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.durations import parse_duration_ms
+from paceline.model.errors import refusal
 from paceline.model.identifiers import ResourceId
 from paceline.model.service_checks import (
     DURATION_MS_MAX,
@@ -84,12 +85,35 @@ def read_services(configuration: Configuration) -> dict[str, Service]:
     return found
 
 
+def find_ambiguous(configuration: Configuration) -> dict[str, str]:
+    """Return a message for each service that several resources claim to be, by its name."""
+    claims: dict[str, list[str]] = {}
+    for each in with_inner(configuration.resources):
+        claims.setdefault(own_meta(each).get(SERVICE, ""), []).append(each.id)
+    return {
+        name: f"service '{name}' is recorded on several resources: {', '.join(sorted(ids))}"
+        for name, ids in claims.items()
+        if name and len(ids) > 1
+    }
+
+
+def check_unambiguous(configuration: Configuration, name: str) -> None:
+    """Raise InvalidRequestError if it is unclear which record of a service to act on."""
+    if message := find_ambiguous(configuration).get(name):
+        advice = f"  to remove the wrong record:  pcs resource meta RESOURCE {SERVICE}="
+        raise refusal("service-ambiguous", message, advice=advice)
+
+
+def parse_answers(text: str) -> dict[str, str]:
+    """Return the options that a service was added with. Raises ValueError."""
+    return {name: value for name, _, value in (word.partition("=") for word in shlex.split(text))}
+
+
 def _read_answers(text: str) -> dict[str, str]:
     try:
-        words = shlex.split(text)
+        return parse_answers(text)
     except ValueError:
         return {}
-    return {name: value for name, _, value in (word.partition("=") for word in words)}
 
 
 def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
@@ -132,17 +156,18 @@ def make_check(resource: str, url: str, interval: str = "", timeout: str = "") -
         return ServiceCheck(
             resource=resource,
             url=url,
-            interval_ms=_duration_ms("interval", interval, INTERVAL_MS),
-            timeout_ms=_duration_ms("timeout", timeout, TIMEOUT_MS),
+            interval_ms=parse_check_duration(interval, "interval") if interval else INTERVAL_MS,
+            timeout_ms=parse_check_duration(timeout, "timeout") if timeout else TIMEOUT_MS,
         )
     except ValueError as error:
         # The URL is not kept: it may hold a password.
         return ServiceCheck(resource=resource, url="", fault=str(error))
 
 
-def _duration_ms(what: str, text: str, default_ms: int) -> int:
+def parse_check_duration(text: str, what: str = "value") -> int:
+    """Return the interval or timeout of a check in milliseconds. Raises ValueError."""
     try:
-        duration_ms = parse_duration_ms(text) if text else default_ms
+        duration_ms = parse_duration_ms(text)
     except ValueError:
         duration_ms = 0
     if not DURATION_MS_MIN <= duration_ms <= DURATION_MS_MAX:

@@ -5,7 +5,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from msgspec import to_builtins
 
 from paceline.cib.edit.option_edits import set_own_properties
-from paceline.cib.features.acknowledgements import as_properties, read_acknowledgements
+from paceline.cib.features.acknowledgements import (
+    DURATION_MS_MAX,
+    as_properties,
+    read_acknowledgements,
+)
 from paceline.cib.parse.options import option_sets_of
 from paceline.cib.tree import Element
 from paceline.commands.problems.gather import gather
@@ -28,8 +32,7 @@ from paceline.model.problem import Acknowledgement, Problem, Severity, flattened
 from paceline.model.rights import Right
 from paceline.problems.finder import find_problems
 
-DURATION_MS_MIN, DURATION_MS_MAX = 1_000, 366 * 86_400_000
-"""Every acknowledgement comes up for review at least once a year."""
+DURATION_MS_MIN = 1_000
 TEXT_LENGTH_MAX = 200
 ACKNOWLEDGEMENTS_MAX = 100
 _LIST = "  to list the problems and their ids:  paceline problem list"

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from functools import partial
 
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
-from paceline.cib.features.services import read_services, record_of
+from paceline.cib.features.services import check_unambiguous, read_services, record_of
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
 from paceline.cib.names import check_id_form
 from paceline.cib.options.service_meta import CHECK
@@ -58,7 +58,7 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
     if len(request.arguments) > 1:
         raise UsageError()
     root, nodes, options = read_cib(ports), cluster_names(ports), (*recipe.options, NODES)
-    services = read_services(read_configuration(root))
+    configuration = read_configuration(root)
     name = request.arguments[0] if request.arguments else ""
     answers = None
     if not name and recipe.default_name is not None:
@@ -67,7 +67,8 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
     name = name or recipe.kind
     if faults := check_id_form(name, "service name"):
         raise InvalidRequestError(*faults)
-    service = services.get(name)
+    check_unambiguous(configuration, name)
+    service = read_services(configuration).get(name)
     if service is None and has_id(root, name):
         raise refusal(
             "name-in-use",

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from paceline.cib.features.services import read_services
+from paceline.cib.features.services import check_unambiguous, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.peers.members import cluster_names
@@ -39,7 +39,9 @@ def make_job(
 
 def find_job(request: Request, ports: Ports, name: str) -> tuple[Job, Service]:
     """Return a configured service and its job. Raises InvalidRequestError."""
-    services = read_services(read_configuration(read_cib(ports)))
+    configuration = read_configuration(read_cib(ports))
+    check_unambiguous(configuration, name)
+    services = read_services(configuration)
     if name not in services:
         raise unknown_service(request, name)
     service = services[name]

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from paceline.cib.features.services import read_services
+from paceline.cib.features.services import check_unambiguous, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
@@ -55,7 +55,9 @@ def extend_services(request: Request, ports: Ports, node: str) -> None:
 
 
 def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
-    for each in read_services(read_configuration(read_cib(ports))).values():
+    configuration = read_configuration(read_cib(ports))
+    for each in read_services(configuration).values():
+        check_unambiguous(configuration, each.name)
         if each.kind in RECIPES:
             yield each, make_job(request, ports, each.name, each.answers, is_configured=True)
 

@@ -108,7 +108,12 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "nodes": list(shown.nodes),
         "resources": list(service.resources),
         "options": dict(service.answers),
-        "check": {**asdict(check), "state": shown.check_state, "results": results}
+        "check": {
+            **asdict(check),
+            "url": check.shown_url,
+            "state": shown.check_state,
+            "results": results,
+        }
         if check
         else None,
     }
@@ -128,7 +133,7 @@ def list_services(request: Request, ports: Ports) -> Outcome:
     rows = [("NAME", "KIND", "STATE", "NODE", "CHECK", "URL")]
     rows += [
         (each.service.name, each.service.kind or "-", each.state, ",".join(each.nodes) or "-",
-         each.check_state, each.check.url if each.check else "")
+         each.check_state, each.check.shown_url if each.check else "")
         for each in found
     ]  # fmt: skip
     return Outcome(text="\n".join(columns(rows)))
@@ -168,7 +173,8 @@ def _check_lines(shown: Shown, now_ms: int) -> list[str]:
         f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"
         for each in shown.results
     ]
-    return lines if shown.results else [*lines, f"  {check.url} is checked while the service runs"]
+    waiting = f"  {check.shown_url} is checked while the service runs"
+    return lines if shown.results else [*lines, waiting]
 
 
 def list_kinds(request: Request, _ports: Ports) -> Outcome:

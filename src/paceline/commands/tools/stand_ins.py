@@ -84,7 +84,7 @@ class RestrictedFile:
             return "change the configuration without permission to read all of it"
         status = status_of(snapshot, self._ports.now_ms())
         before, after = State(root=old, status=status), State(root=new, status=status)
-        change = Change(before=before, after=after, permissions=permissions)
+        change = Change(before=before, after=after, permissions=permissions, user=self._caller.user)
         return find_denied(old, new, permissions) or find_unpermitted(change)
 
     def _denied(self, what: str) -> ToolError:

@@ -1,0 +1,185 @@
+"""Paceline's own properties and attributes, each with its parser, size limit and required right.
+
+A feature that stores something declares it here. A `paceline-*` name that is not declared may mean
+anything to another release, so it needs the right to everything. `effects` enforces the rights, and
+`own_values` the parsers and limits.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from enum import Enum
+from functools import partial
+
+from paceline.cib.access.needs import Need
+from paceline.cib.edit.cluster_options import (
+    ACKNOWLEDGED,
+    FENCE_TESTS,
+    FORMAT,
+    HOLD,
+    MONITORING_FROM,
+    MONITORING_TOKENS,
+)
+from paceline.cib.features import acknowledgements, fence_tests, monitoring_access, services
+from paceline.cib.features.adoption_freeze import Origin
+from paceline.cib.options import service_meta
+from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.model import postgresql
+from paceline.model.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.service_checks import parse_target
+from paceline.model.stored_json import parse_stored
+
+PREFIX = "paceline-"
+WORD, LINE, RECORD = 256, 16 << 10, 256 << 10
+"""Size limits in characters."""
+
+
+class Place(Enum):
+    """Where a name is stored. A node attribute may be permanent, transient or private."""
+
+    PROPERTY = "property"
+    META = "meta attribute"
+    NODE = "attribute"
+
+
+@dataclass(frozen=True, slots=True)
+class OwnName:
+    """A name, in which `*` stands for a resource's id. `parse` raises ValueError."""
+
+    place: Place
+    name: str
+    length_max: int
+    parse: Callable[[str], object] = str
+
+    def find_resource(self, name: str) -> str | None:
+        """Return what `*` stands for in a name, or "" without a `*`; None if it does not match."""
+        before, star, after = self.name.partition("*")
+        if not star:
+            return "" if name == self.name else None
+        is_match = name.startswith(before) and name.endswith(after)
+        return name.removeprefix(before).removesuffix(after) if is_match else None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Feature:
+    """The names of one feature. `write`, `effect` and `need` are its row among the effects.
+
+    With `agent`, the names count only if `*` is a resource of that agent.
+    """
+
+    write: str
+    effect: str
+    need: Need
+    names: tuple[OwnName, ...]
+    is_free_to_remove: bool = False
+    agent: str = ""
+
+
+FEATURES = (
+    Feature(
+        write="change the meta attributes `paceline-service*`",
+        effect="decides what root's `service`, `init --add` and `cluster node replace` run, ban "
+        "and delete",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.META, service_meta.SERVICE, WORD),
+            OwnName(Place.META, service_meta.KIND, WORD),
+            OwnName(Place.META, service_meta.RESOURCES, LINE),
+            OwnName(Place.META, service_meta.OPTIONS, LINE, services.parse_answers),
+        ),
+    ),
+    Feature(
+        write="add or change an end-to-end check (`paceline-check*`)",
+        effect="makes the nodes send requests to any address, also their own loopback",
+        need=Need.RESOURCES,
+        is_free_to_remove=True,
+        names=(
+            OwnName(Place.META, service_meta.CHECK, LINE, parse_target),
+            OwnName(Place.META, service_meta.CHECK_INTERVAL, WORD, services.parse_check_duration),
+            OwnName(Place.META, service_meta.CHECK_TIMEOUT, WORD, services.parse_check_duration),
+        ),
+    ),
+    # For any name: consent that is given before a database is added would apply to it.
+    Feature(
+        write="set a database's node attribute `NAME-replace-data`, `-accept-data-loss` or "
+        "`-may-rejoin`",
+        effect="lets its agent replace or lose data",
+        need=Need.ITS_RESOURCE,
+        is_free_to_remove=True,
+        names=(
+            OwnName(Place.NODE, f"*-{postgresql.REPLACE_DATA}", WORD),
+            OwnName(Place.NODE, f"*-{postgresql.MAY_LOSE}", WORD),
+            OwnName(Place.NODE, f"*-{postgresql.MAY_REJOIN}", WORD),
+        ),
+    ),
+    Feature(
+        write="change a database's node attribute `NAME-election`, `-rejoined`, `-standbys` or "
+        "`-problem`",
+        effect="decides which copy of the data counts as the newest, and what is reported of it",
+        need=Need.ITS_RESOURCE,
+        agent=postgresql.AGENT,
+        names=(
+            OwnName(Place.NODE, f"*-{postgresql.ELECTION}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.REJOINED}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.STANDBYS}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.PROBLEM}", LINE),
+        ),
+    ),
+    Feature(
+        write="change the schedule of fencing tests, or the node attribute `paceline-fence-test`",
+        effect="decides when nodes are fenced as a test",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.PROPERTY, FENCE_TESTS, WORD, fence_tests.parse_schedule),
+            OwnName(Place.NODE, fence_tests.PROBLEM_ATTRIBUTE, RECORD),
+        ),
+    ),
+    Feature(
+        write="change the node attribute `paceline-patch`",
+        effect="decides which nodes `cluster patch` skips or reboots",
+        need=Need.EVERYTHING,
+        names=(OwnName(Place.NODE, PATCH_PROGRESS, LINE),),
+    ),
+    Feature(
+        write="change the node attribute `paceline-report` or `paceline-check-*`",
+        effect="forges or hides what a node reports, and the commands that root is advised to run",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.NODE, REPORT_ATTRIBUTE, RECORD, partial(parse_stored, kind=NodeReport)),
+            OwnName(
+                Place.NODE, f"{RESULT_PREFIX}*", RECORD, partial(parse_stored, kind=CheckResult)
+            ),
+        ),
+    ),
+    Feature(
+        write="`pcs monitoring allow`, `deny` and `token`, or the properties that they set",
+        effect="decides who reads all metrics and events without a role",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.PROPERTY, MONITORING_FROM, LINE, monitoring_access.parse_networks),
+            OwnName(Place.PROPERTY, MONITORING_TOKENS, LINE),
+        ),
+    ),
+    Feature(
+        write="`paceline upgrade finish` and `undo`; change the property `paceline-adopt`",
+        effect="decides which software may run the cluster",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.PROPERTY, FORMAT, WORD, int),
+            OwnName(Place.PROPERTY, HOLD, RECORD, partial(parse_stored, kind=Origin)),
+        ),
+    ),
+    Feature(
+        write="acknowledge a problem, or remove an acknowledgement",
+        effect="keeps that problem out of the headline and the alerts, unless it is an outage",
+        need=Need.NO_MORE,
+        names=(OwnName(Place.PROPERTY, ACKNOWLEDGED, RECORD, acknowledgements.parse),),
+    ),
+    Feature(
+        write="change any other property, meta attribute or node attribute `paceline-*`",
+        effect="may mean anything to another release",
+        need=Need.EVERYTHING,
+        names=tuple(OwnName(place, f"{PREFIX}*", RECORD) for place in Place),
+    ),
+)
+"""A name belongs to the first feature that it matches, and with `PREFIX` only to such a name."""

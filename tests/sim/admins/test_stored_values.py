@@ -1,0 +1,70 @@
+"""A stored value that is unreadable, ambiguous or secret costs only its own feature."""
+
+import json
+import shlex
+
+import pytest
+from calm_cluster import calm_cluster
+
+DUMMY = "ocf:heartbeat:Dummy"
+DEEP = '{"a":{"z":' + "[" * 1500 + "]" * 1500 + "}}"
+FOR_EVER = json.dumps({"node-standby:node3": {"until_ms": 200_000_000_000_000, "user": "root"}})
+
+
+@pytest.fixture
+def cluster():
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.change(f"pcs resource create web {DUMMY}")
+        yield cluster
+        assert cluster.violations() == []
+
+
+@pytest.mark.parametrize("value", [DEEP, FOR_EVER], ids=["nested", "for-ever"])
+def test_unacceptable_acknowledgement_acknowledges_nothing(cluster, value):
+    cluster.do(f"pcs property set paceline-acknowledged={shlex.quote(value)} --force")
+    cluster.change("pcs node standby node3")
+    assert json.loads(cluster.do("paceline overview --json"))["headline"] == "node3 is in standby"
+    assert "Started" in cluster.do("pcs status")
+
+
+@pytest.mark.parametrize("pattern", ["backup{202612290000}", "(" * 600 + ")" * 600], ids=len)
+def test_pattern_that_cannot_be_compiled_does_not_prevent_a_recovery(cluster, pattern):
+    location = f'<rsc_location id="bad" rsc-pattern="{pattern}" node="node1" score="-INFINITY"/>'
+    cluster.do(f"cibadmin --create -o constraints --xml-text '{location}'")
+    (before,) = cluster.nodes_of("web")
+    cluster.change(f"pcs node standby {before}")
+    assert cluster.nodes_of("web") not in ([], [before])
+
+
+def test_service_with_two_records_is_not_acted_on(cluster):
+    cluster.do("pcs resource meta web paceline-service=shop paceline-service-kind=unit")
+    cluster.do(f"pcs resource create app {DUMMY} meta paceline-service=shop --force")
+    for line in ("remove shop", "add unit shop --dry-run"):
+        assert "several resources: app, web" in cluster.run(f"paceline service {line}").err
+
+
+def test_secret_in_the_url_of_a_check_is_in_no_output(cluster):
+    url = "http://192.0.2.1/health?token=CANARY&deep=1"
+    cluster.do(f"paceline service check add web '{url}'")
+    # As a node of 0.3.0 publishes it.
+    result = {"resource": "web", "node": "node1", "url": url, "since_ms": 1, "problem": "503"}
+    cluster.change(f"attrd_updater -p -n paceline-check-web -U '{json.dumps(result)}'")
+    for line in ("service show web", "service list", "problem list", "monitoring troubles"):
+        for option in ("", "--json"):
+            said = cluster.do(f"paceline {line} {option}")
+            assert "token=********&deep=1" in said, line
+            assert "CANARY" not in said, line
+
+
+def test_script_finds_a_resource_that_is_down_because_another_is(cluster):
+    cluster.change(
+        f"pcs resource create app {DUMMY}",
+        "pcs constraint colocation add app with web",
+        "pcs constraint location web avoids node1 node2 node3",
+    )
+    concerns = json.loads(cluster.do("paceline overview --json"))["concerns"]
+    broken = {each["subject"]["name"]: each for each in concerns if each["level"] == "broken"}
+    assert broken["app"]["root"] == broken["web"]["id"]
+    assert [each["id"] for each in broken["web"]["consequences"]] == [broken["app"]["id"]]
+    troubles = json.loads(cluster.do("paceline monitoring troubles --json"))
+    assert troubles["broken"].keys() == {"resource web", "resource app"}
