@@ -166,7 +166,9 @@ def test_result_of_a_lost_node_does_not_count(cluster: ExampleCluster) -> None:
 
 
 def test_check_that_was_broken_by_hand_is_reported(cluster: ExampleCluster) -> None:
-    cluster.run("paceline resource meta website paceline-check=ftp://192.0.2.10")
+    line = "paceline resource meta website paceline-check=ftp://192.0.2.10"
+    assert "--force" in cluster.run(line, 1)
+    assert "Warning: the meta attribute 'paceline-check'" in cluster.run(f"{line} --force")
     assert list(concerns(cluster)) == ["check-invalid"]
 
 

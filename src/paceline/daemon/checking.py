@@ -5,7 +5,7 @@ errors that the running configuration has not. An old error is no reason to refu
 """
 
 from paceline.cib.access.acl import new_unenforceable
-from paceline.cib.access.own_values import invalid_values
+from paceline.cib.access.own_values import new_invalid_values
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
@@ -21,8 +21,7 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
     """
     try:
         configuration = read_configuration(submitted)
-        invalid = {} if is_forced else invalid_values(configuration)
-        old = invalid_values(read_configuration(running)) if invalid else {}
+        own = () if is_forced else new_invalid_values(running, configuration)
         found = () if is_forced else new_errors(parse_cib(running), parse_cib(submitted))
         has_acls = b"<acl_role" in submitted or b"<acl_user" in submitted
         broken = new_unenforceable(parse_cib(running), parse_cib(submitted)) if has_acls else ()
@@ -30,7 +29,6 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
         return str(problem)
     except ValueError as problem:
         return f"the configuration cannot be read: {problem}"
-    own = (message for key, message in invalid.items() if key not in old)
     return "\n".join((*(each.message for each in found), *(each.fault for each in broken), *own))
 
 

@@ -3,7 +3,10 @@
 Those of the programs (`simulate`, `lab`, ...) and of the low-level tools have files of their own.
 """
 
+import re
+import shlex
 from collections.abc import Callable, Mapping
+from copy import deepcopy
 from pathlib import Path
 
 import pytest
@@ -16,6 +19,7 @@ from tests.commands.service.hosts_with_servers import install
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.examples import examples_by_command, read_examples
+from paceline.commands.dispatch.reading import implied_options, read_words
 from paceline.commands.dispatch.table import AREAS, PROGRAMS, SUMMARIES, all_commands
 from paceline.ports.node_calls import Service
 
@@ -259,7 +263,9 @@ def test_every_example_belongs_to_a_command() -> None:
 @pytest.mark.parametrize(
     "line", [line for line in LINES if line.split()[0] in set(AREAS) - {"adopt"}]
 )
-def test_example_succeeds(line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_example_succeeds_and_its_dry_run_changes_nothing(
+    line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     if (
         line.startswith(("stonith", "init", "foresee"))
         and not Path("/usr/sbin/fence_ipmilan").exists()
@@ -268,7 +274,21 @@ def test_example_succeeds(line: str, tmp_path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.chdir(tmp_path)
     cluster = ExampleCluster(tmp_path)
     prepare(cluster, line)
+    command = read_words(shlex.split(line))[1].command
+    has_dry_run = "dry-run" in {*command.options, *implied_options(command.needs)}
+    if has_dry_run and "--dry-run" not in line and line != "tune":  # That needs --apply for it.
+        before = state_of(cluster)
+        cluster.run(f"paceline --dry-run {re.sub(' --wait[^ ]*', '', line)}")
+        assert state_of(cluster) == before, "the dry run changed something"
     assert "Error: " not in cluster.run(f"paceline {line}")
+
+
+def state_of(cluster: ExampleCluster) -> object:
+    hosts = [(x.files, x.more_files, x.active, x.enabled) for x in cluster.network.nodes.values()]
+    read = cluster.replicas.pcs.read()
+    return deepcopy(
+        (read.version, read.status.nodes, read.status.tickets, hosts, cluster.files.texts)
+    )
 
 
 def test_examples_of_adopt_migrate_a_cluster() -> None:

@@ -100,3 +100,12 @@ def test_option_makes_no_watchdog_and_status_says_so(cluster):
     assert "have-watchdog=true has no effect" in cluster.run("crm_verify -L -V").err
     cluster.do("crm_attribute -t crm_config -n have-watchdog -v false")
     assert "watchdog fencing" not in cluster.do("pcs status --full")
+
+
+def test_dry_run_of_a_push_shows_the_stop_and_changes_nothing(cluster):
+    cluster.change(f"pcs resource create Agent {DUMMY}")
+    cluster.do("pcs cluster cib new.xml", "pcs -f new.xml resource disable Agent")
+    said = cluster.do("pcs cluster cib-push new.xml --config --dry-run")
+    cluster.wait(10)
+    assert len(cluster.nodes_of("Agent")) == 1
+    assert "Stop Agent" in " ".join(said.split())

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from paceline.cib.access.own_names import FEATURES, PREFIX, Feature, OwnName, Place
 from paceline.cib.features.services import find_ambiguous, primitives_in, with_inner
+from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import AttributeSet, Configuration
 from paceline.model.status import NodeStatus
 
@@ -78,7 +79,14 @@ def _declaration(
                 return
 
 
-def invalid_values(configuration: Configuration) -> dict[object, str]:
+def new_invalid_values(running: bytes, configuration: Configuration) -> list[str]:
+    """Return a message for each invalid value that the running configuration does not have."""
+    found = _invalid_values(configuration)
+    old = _invalid_values(read_configuration(running)) if found else {}
+    return [message for key, message in found.items() if key not in old]
+
+
+def _invalid_values(configuration: Configuration) -> dict[object, str]:
     """Return a message for each invalid value, by a key that stays while the value does."""
     found: dict[object, str] = {text: text for text in find_ambiguous(configuration).values()}
     for each in own_values(configuration):

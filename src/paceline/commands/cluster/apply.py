@@ -305,6 +305,8 @@ def export(request: Request, ports: Ports) -> Outcome:
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):
         message = f"'{path}' already exists"
         raise refusal("file-exists", message, is_forceable=True)
+    if request.has("dry-run"):
+        return Outcome(text=f"Would write the configuration to '{path}'.")
     is_new = not ports.files.exists(path)
     ports.files.write(path, text)
     if next(secrets_of_document(root), None) is not None:

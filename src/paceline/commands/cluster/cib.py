@@ -24,7 +24,13 @@ from paceline.cib.tree import (
 from paceline.cib.validate import new_errors
 from paceline.cib.xml_text import XmlTextError, parse_text
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import ATTEMPTS_MAX, edit_cib, tell_upgrade
+from paceline.commands.request.edit import (
+    ATTEMPTS_MAX,
+    check_own_values,
+    edit_cib,
+    preview,
+    tell_upgrade,
+)
 from paceline.commands.request.snapshots import with_live_status
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.stonith.level import check_levels
@@ -83,6 +89,8 @@ def show(request: Request, ports: Ports) -> Outcome:
     text = serialize(element).decode().rstrip("\n")
     if not file:
         return Outcome(text=text)
+    if request.has("dry-run"):
+        return Outcome(text=f"Would write the CIB to '{file}'.")
     try:
         ports.files.write(file, text + "\n")
     except OSError as problem:
@@ -118,6 +126,11 @@ def push(request: Request, ports: Ports) -> Outcome:
             _count_on(root, snapshot.document)
         elif (status := root.find("status")) is not None:
             remove(status)
+        if ports.cib.is_live:
+            check_own_values(request, snapshot.document, serialize(root))
+        if request.has("dry-run"):
+            preview(request, ports, snapshot, serialize(root))
+            return Outcome()
         brought = Brought(_part_of(text, options.get("scope", "")), replaces=base is None)
         try:
             outcome = ports.cib.push(

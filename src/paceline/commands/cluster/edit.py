@@ -67,7 +67,7 @@ def edit(request: Request, ports: Ports) -> Outcome:
         parent = old.getparent()
         if parent is not None:
             parent.replace(old, new)
-        return "CIB updated"
+        return "" if request.has("dry-run") else "CIB updated"
 
     text = edit_cib(request, ports, change, Brought(after.encode(), replaces=True))
     wait_if_asked(request, ports)

@@ -68,11 +68,10 @@ def edit_cib(
             tell_upgrade(request, upgraded)
             after = serialize(root)
         is_forced = _check_valid(request, before, root, stored) or request.is_forced
+        if ports.cib.is_live:
+            is_forced |= check_own_values(request, before, after, is_restored=stored is not None)
         if request.has("dry-run"):
-            check_may_push(ports, snapshot, after)
-            request.progress(_difference(before, after))
-            steps = [_edited(before, first), parse_cib(after), _edited(after, then)]
-            _show_what_follows(request, ports, snapshot, [s for s in steps if s is not None])
+            preview(request, ports, snapshot, after, first=first, then=then)
             return text
         if not ports.cib.is_live:
             count_up(root, before)
@@ -90,6 +89,45 @@ def edit_cib(
         f"the configuration was changed by others {ATTEMPTS_MAX} times while this "
         "change was being made; nothing was changed, try again",
     )
+
+
+def preview(
+    request: Request,
+    ports: Ports,
+    snapshot: CibSnapshot,
+    after: bytes,
+    *,
+    first: Change | None = None,
+    then: Change | None = None,
+) -> None:
+    """Show for `--dry-run` what a push of `after` would change, and what the cluster would do."""
+    check_may_push(ports, snapshot, after)
+    before = serialize(parse_cib(snapshot.document))
+    request.progress(_difference(before, after))
+    steps = [_edited(before, first), parse_cib(after), _edited(after, then)]
+    _show_what_follows(request, ports, snapshot, [s for s in steps if s is not None])
+
+
+def check_own_values(
+    request: Request, before: bytes, after: bytes, *, is_restored: bool = False
+) -> bool:
+    """Refuse new invalid values of Paceline's own names, as the daemon would without `--force`.
+
+    Say whether there are any. Those that a restore brings back are only warned about.
+    """
+    if b'name="paceline-' not in after:
+        return False
+    from paceline.cib.access.own_values import new_invalid_values  # slow to load
+    from paceline.cib.parse.document import read_configuration
+
+    found = new_invalid_values(before, read_configuration(after))
+    for message in found:
+        if is_restored:
+            request.findings.warn("invalid-value", f"Restored with an error: {message}")
+        else:
+            request.findings.error("invalid-value", message, is_forceable=True)
+    request.findings.stop_if_errors()
+    return bool(found)
 
 
 def check_permitted(ports: Ports, change: Callable[[Element], object]) -> None:
