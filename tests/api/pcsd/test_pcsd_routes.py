@@ -5,12 +5,14 @@ import logging
 from types import SimpleNamespace
 
 import pytest
+from msgspec import to_builtins
 from msgspec.structs import replace
 from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 
 from paceline.api.pcsd.cluster import show_node
 from paceline.api.pcsd.routes import LOGIN, ROUTES
 from paceline.api.server import OPEN_REQUEST_BYTES_MAX
+from paceline.cib.xml_text import EMPTY_CIB
 from paceline.model.status import ClusterStatus, NodeStatus
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import FILE_BYTES_MAX, FileName, FilesRead, GetFiles, Service
@@ -139,7 +141,9 @@ def test_node_without_quorum_is_joining_for_a_while(
         now_ms=10**9 + up_ms, is_quorate=is_quorate, local_node="one", nodes=(node,)
     )
     cib = SimpleNamespace(read=lambda: CibSnapshot(document=b"", version="", status=status))
-    answer = json.loads(show_node(SimpleNamespace(ports=SimpleNamespace(cib=cib))))
+    state = SimpleNamespace(configuration=EMPTY_CIB, status=to_builtins(status))
+    daemon = SimpleNamespace(state=lambda *_, **__: state)
+    answer = json.loads(show_node(SimpleNamespace(ports=SimpleNamespace(cib=cib, daemon=daemon))))
     assert answer == {"name": "one", "online": True, "pending": is_pending}
 
 
