@@ -91,6 +91,7 @@ def test_setup_continues_after_an_interruption_and_a_restart_of_the_primary(
     wait_until_shown(node, "worker1  primary")
     succeed(node, "pcs node standby worker1 --wait=300 && pcs node unstandby --all")
     wait_until_shown(node, "Restart of the primary on worker1")
+    succeed(node, "crm_resource --wait")  # The primary serves, and the standbys have failed.
     assert "already configured" in database.add(*OPTIONS)
     assert database.wait_until_whole() == "worker1"
 

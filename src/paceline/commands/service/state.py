@@ -21,12 +21,15 @@ CHECK_POLL_MS = 300
 
 
 def retry_failed_starts(job: Job, resources: Sequence[str]) -> None:
-    """Clear the failed starts of a service that is down: the user may have fixed their cause."""
+    """Clear the failed starts of a service: the user may have fixed their cause.
+
+    Of a service that is up, only clones are retried, for their standbys. Anything else might move.
+    """
     view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
-    if serving_nodes(view, resources):
-        return
     failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
     states = tuple(state for name in resources for state in find_resources(view.resources, name))
+    if serving_nodes(view, resources):
+        states = tuple(state for state in states if state.kind == "clone")
     for name in sorted(failed & {base_name(each.id) for each in primitives(states)}):
         job.steps.run("resource", "cleanup", name)
 
