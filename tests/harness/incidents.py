@@ -19,7 +19,8 @@ _DEATH = re.compile(
     rf"(?<![\w-])({'|'.join(UNITS)})\.service: Main process exited, code=(\w+), status=(\d+)"
 )
 _LOSS = re.compile(r"node-changed: node (\S+): \w+ -> lost")
-_TRACEBACK = re.compile(r"Traceback \(most recent call last\):(?:\n[ \t].*)*\n?(.*)")
+_TRACEBACK = re.compile(r"Traceback \(most recent call last\):(?:\n(?:.*\]: )? .*)*\n?(.*)")
+"""Its last line is the first without an indent, also behind the prefix of the journal."""
 LINE_CHARACTERS_MAX = 200
 
 

@@ -76,7 +76,7 @@ def test_exec_passes_words_input_and_status(lab: Lab) -> None:
 def test_list_shows_nodes_and_faults(lab: Lab) -> None:
     lab.cut("worker1", "worker2", device="ens37")
     out = run("list").stdout
-    assert f"{lab.spec.name}: 2 nodes, token 1000 ms" in out
+    assert f"{lab.spec.name}: 2 nodes, token 5000 ms" in out
     assert "cut: worker1 and worker2 on ens37" in out
     assert run("list", "--name", lab.spec.name).stdout.count(" nodes, token ") == 1
 

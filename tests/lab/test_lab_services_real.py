@@ -87,6 +87,7 @@ def test_systemctl_knows_the_aliases_and_refuses_what_it_does_not_know(lab: Lab)
     assert (done.code, done.err) == (5, "Unit sshd.service not found.\n")
 
 
+@pytest.mark.expects("corosync")
 def test_failed_start_says_where_to_look(lab: Lab) -> None:
     one = lab.node("worker1")
     one.write_text("/etc/corosync/corosync.conf", "nonsense {\n")

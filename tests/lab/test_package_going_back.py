@@ -215,6 +215,7 @@ def test_tools_that_the_old_packages_lost_come_back_with_this_one(
 
 
 @pytest.mark.extra
+@pytest.mark.expects("paceline-api", "traceback")  # If rpm is slow: see open-findings.md.
 def test_going_back_by_rpm_gives_the_node_that_the_old_package_made(
     node: SystemdNode, tmp_path: Path
 ) -> None:

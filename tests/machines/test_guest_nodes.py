@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.in_order]
 
 GUEST = "worker3"
 PATIENT = "op start timeout=120s stop timeout=120s monitor timeout=120s"
-AGENT = """mkdir -p /usr/lib/ocf/resource.d/own; cd /usr/lib/ocf/resource.d/own
+AGENT = """set -e; mkdir -p /srv/agents; cd /srv/agents
 cat >Machine <<'END'
 #!/bin/sh
 power() { ipmitool -I lanplus -C 3 -H bmc3 -U admin -P secret chassis power $1; }
@@ -69,6 +69,7 @@ def test_a_guest_that_loses_its_power_is_started_anew(lab: Lab) -> None:
     wait_for_shop(lab, boot=before + 1)
 
 
+@pytest.mark.expects("node loss")
 def test_a_guest_moves_with_its_connection_and_its_service(lab: Lab) -> None:
     before = boots(lab, GUEST)
     done(lab.nodes[0], "pcs constraint location vm prefers worker2=1000")

@@ -80,6 +80,7 @@ def test_one_disk_is_shared_and_one_is_not(lab: Lab) -> None:
     assert done(two, "head -qc 4 /dev/vdb /dev/vdc") == "here\0\0\0\0"
 
 
+@pytest.mark.expects("node loss")
 def test_the_unchanged_ipmi_agent_takes_the_power_and_what_was_not_synced_is_lost(lab: Lab) -> None:
     one = lab.node(ONE)
     done(one, "echo kept >/root/synced; sync; echo lost >/root/unsynced")

@@ -6,6 +6,7 @@ and may be far larger than the MTU, and the header tells the next interface so.
 """
 
 import collections
+import errno
 import random
 import selectors
 import socket
@@ -75,7 +76,12 @@ def main() -> int:
     lines = []
     for pair in sys.argv[3:]:
         one, _, other = pair.partition("=")
-        first, second = _open(one), _open(other)
+        try:
+            first, second = _open(one), _open(other)
+        except OSError as error:
+            if error.errno != errno.ENODEV:
+                raise
+            return 0  # The node has just lost its power, and gets a new relay when it boots.
         lines += [Line(first, second, *times_s), Line(second, first, *times_s)]
     selector = selectors.DefaultSelector()
     for line in lines:

@@ -5,8 +5,6 @@ from pathlib import Path
 import pytest
 from tests.commands.init.test_init import IPMI, Bare
 
-from paceline.commands.request.steps import StepResult, Steps
-
 pytestmark = [
     pytest.mark.large,
     pytest.mark.skipif(not Path("/usr/sbin/fence_pve").exists(), reason="needs fence-agents"),
@@ -17,21 +15,21 @@ pytestmark = [
 def test_api_service_of_a_rebooted_node_is_awaited(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_late: bool
 ) -> None:
-    bare, run = Bare(tmp_path), Steps.run
+    bare = Bare(tmp_path)
+    ask = bare.ask
 
     def pause(wait_ms: int) -> None:
         bare.replicas.tick(wait_ms * 20)
         if is_late:
             bare.network.silent.clear()
 
-    def run_and_reboot(steps: Steps, *words: str, **more: list[str]) -> StepResult:
-        result = run(steps, *words, **more)
-        if words[:2] == ("stonith", "test"):
-            bare.network.silent.add(words[2])
-        return result
+    def ask_and_reboot(request, **options):
+        if request["do"] == "fence":
+            bare.network.silent.add(request["node"])
+        return ask(request, **options)
 
-    monkeypatch.setattr(Steps, "run", run_and_reboot)
+    monkeypatch.setattr(bare, "ask", ask_and_reboot)
     monkeypatch.setattr(bare, "_pause", pause)
     said = bare(f"{IPMI} --test-fencing")
     assert bare.network.silent == (set() if is_late else {"node2"})
-    assert ("API service of node2 has not come back" in said) != is_late
+    assert ("API service of node2 does not answer" in said) != is_late

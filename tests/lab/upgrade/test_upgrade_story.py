@@ -96,7 +96,7 @@ def test_only_the_stopped_node_may_stop_services_and_nobody_may_be_fenced_for_it
     fencing = PowerLoss(node="worker1", begun_ms=300, ended_ms=400, is_fence=True)
     assert disturbances(marks, [fencing], results) == [
         "R was demoted on worker2 while worker1 is upgraded",
-        "worker1 was fenced while worker1 is upgraded",
+        "worker1 was fenced in step 1, while worker1 is upgraded",
         "R was stopped on worker3 while worker3 is upgraded in place",
     ]
 

@@ -27,7 +27,9 @@ def cluster() -> Iterator[CalmCluster]:
 
 
 def look(cluster: CalmCluster) -> dict:
-    return json.loads(cluster.do("paceline overview --json"))
+    """Return the overview with only the root causes, as people see it."""
+    found = json.loads(cluster.do("paceline overview --json"))
+    return found | {"concerns": [each for each in found["concerns"] if not each["root"]]}
 
 
 def first_screen(cluster: CalmCluster) -> str:

@@ -104,7 +104,7 @@ def disturbances(
 ) -> list[str]:
     """Return a sentence for each stop, demotion and fencing that its step does not explain."""
     found = []
-    for result, following in itertools.zip_longest(results, results[1:]):
+    for number, (result, following) in enumerate(itertools.zip_longest(results, results[1:]), 1):
         # The checks after a step change the configuration, and belong to it.
         begun_ms, ended_ms = result.begun_ms, following.begun_ms if following else math.inf
         act = result.step.act
@@ -119,7 +119,7 @@ def disturbances(
             and act is not Act.RESTART
         ]
         found += [
-            f"{fencing.node} was fenced while {say(result)}"
+            f"{fencing.node} was fenced in step {number}, while {say(result)}"
             for fencing in fencings
             if begun_ms <= fencing.begun_ms < ended_ms and fencing.node != may_fence
         ]
