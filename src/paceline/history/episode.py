@@ -113,8 +113,10 @@ class OpenEpisode:
         action = flight.action
         if not _is_step(action):
             return
-        is_planned = action.id in self._plan
-        end = self._find_last_end(action.after) if is_planned else 0
+        # The action may be of another plan than the last one seen; each plan counts its own ids.
+        planned = self._plan.get(action.id)
+        is_planned = planned is not None and _work_of(planned) == _work_of(action)
+        end = self._find_last_end(self._plan[action.id].after) if is_planned else 0
         self._flying[flight.ref] = self._add(
             Step(
                 number=0,
