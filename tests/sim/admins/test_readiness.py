@@ -60,3 +60,13 @@ def test_fencing_test_waits_for_the_api_service(monkeypatch, listens_after_s, wa
         end = cluster.run("pcs stonith test node2 --yes")
         assert "fencing works" in end.out
         assert warning in end.err if warning else is_listening() and "Warning" not in end.err
+
+
+def test_live_node_is_not_replaced_while_its_daemon_is_down():
+    """Replacing it would stop the units of the services that still run there."""
+    with calm_cluster(is_empty=True) as cluster:
+        node2 = cluster.machine("node2")
+        node2.kill_daemon()
+        node2.is_stack_wanted = False
+        cluster.wait(1)
+        assert "nothing to replace" in cluster.do("paceline cluster node replace node2")

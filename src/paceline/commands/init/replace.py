@@ -18,7 +18,7 @@ from paceline.commands.peers.checks import check_fitness, check_own_addresses
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.snapshots import status_of, view_of_snapshot
+from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.refit import refit_services
 from paceline.model.corosync_conf import ConfNode, read_nodes, render_corosync_conf
@@ -90,15 +90,16 @@ def _check_gone(ports: Ports, name: str) -> bool:
 
     A new machine reports that nothing runs on it, which says nothing about the old one.
     """
-    read, now_ms = ports.cib.read(), ports.now_ms()
-    state = view_of_snapshot(read, now_ms).node(name)
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    state = view.node(name)
     if state is not None and state.is_unclean:
         raise refusal(
             "node-unclean",
             f"the old {name} has not been fenced, and may still be running resources",
             advice="  to see why, and what to do:  paceline overview",
         )
-    return any(each.name == name and each.has_joined for each in status_of(read, now_ms).nodes)
+    # A node whose daemon is only restarting counts too: its services still run.
+    return state is not None and state.is_online and not state.is_pending
 
 
 def _reach(
