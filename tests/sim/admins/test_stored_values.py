@@ -39,7 +39,7 @@ def test_pattern_that_cannot_be_compiled_does_not_prevent_a_recovery(cluster, pa
 def test_service_with_two_records_is_not_acted_on(cluster):
     cluster.do("pcs resource meta web paceline-service=shop paceline-service-kind=unit")
     cluster.do(f"pcs resource create app {DUMMY} meta paceline-service=shop --force")
-    for line in ("remove shop", "add unit shop --dry-run"):
+    for line in ("remove shop", "add unit shop --dry-run", "check add shop tcp://192.0.2.1:80"):
         assert "several resources: app, web" in cluster.run(f"paceline service {line}").err
 
 

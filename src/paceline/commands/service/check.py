@@ -1,6 +1,7 @@
 """`service check add` and `service check remove`: the end-to-end check of any resource."""
 
 from paceline.cib.features.services import (
+    check_unambiguous,
     make_check,
     read_checks,
     read_services,
@@ -49,6 +50,7 @@ def remove_check(request: Request, ports: Ports) -> Outcome:
 
 
 def _find_resource(configuration: Configuration, name: str) -> str:
+    check_unambiguous(configuration, name)
     if service := read_services(configuration).get(name):
         return service.resources[0]
     if not any(each.id == name for each in with_inner(configuration.resources)):
