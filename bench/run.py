@@ -22,7 +22,7 @@
     ./dev bench soak                     memory, descriptors and disk over two busy hours
     ./dev bench false_alarms             hours under load and loss, with each step of timers
     ./dev bench agreement                ./dev conformance --record
-    ./dev bench report                   only generate bench/RESULTS.md from bench/results
+    ./dev bench report                   only generate bench/RESULTS.md and the README's table
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
 it touches both. The rows of each scenario go to bench/results/NAME.json, with the command that made
@@ -168,7 +168,7 @@ def listing() -> str:
         title = scenario.figures[0].title
         lines.append(f"  {scenario.name:19} {title} (timers: {scenario.timers})")
     lines.append(f"{', '.join(PROGRAMS)}: each has a --help of its own")
-    lines.append("report: generate bench/RESULTS.md from bench/results, and measure nothing")
+    lines.append("report: generate bench/RESULTS.md and the README's table, and measure nothing")
     return "\n".join(lines)
 
 
