@@ -23,7 +23,7 @@ from paceline.replica.remote.messages import Hold
 MAGIC = b"PCLN"
 FORMAT = 1
 """The newest format that is written; it grows when an old reader could not read an entry."""
-FEATURE_LEVEL = 4
+FEATURE_LEVEL = 5
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
@@ -31,6 +31,8 @@ FEATURE_LEVEL = 4
 4: activation records, the interlock and shutdown locks; fencing with `no-quorum-policy=ignore`;
    a partition without quorum can leave a silent daemon out; a notification that follows a
    carried-over operation is not held.
+5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
+   follows the clock, and a node that starts alone with a quorum device (docs/reference/formats.md).
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048
