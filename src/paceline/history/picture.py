@@ -93,7 +93,8 @@ class Picture:
         records: dict[NodeName, list[Activation]] = {}
         for _, of_resource in sorted(self._records.items()):
             for record in of_resource:
-                records.setdefault(record.node, []).append(record)
+                if not record.is_stranded:
+                    records.setdefault(record.node, []).append(record)
         nodes = tuple(
             replace(
                 node,

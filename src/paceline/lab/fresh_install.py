@@ -146,6 +146,7 @@ def _files(spec: LabSpec, member: str, known: Accounts) -> list[tuple[str, str, 
     return [
         ("etc/hosts", layout.hosts_file(spec), 0o644),
         ("etc/hostname", f"{member}\n", 0o644),
+        ("etc/machine-id", f"{os.urandom(16).hex()}\n", 0o644),
         ("etc/passwd", known.passwd, 0o644),
         ("etc/group", known.group, 0o644),
         ("etc/shadow", known.shadow, 0o640),

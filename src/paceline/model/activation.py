@@ -4,12 +4,17 @@ A record is written before an agent starts or promotes a resource, and stays unt
 that the activation is over (docs/internals/design.md, "Why a resource never runs twice").
 """
 
+from collections.abc import Mapping
 from enum import StrEnum
 
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
+from paceline.model.service_identity import Fingerprint, Service
+
+REMOTE_PORT = 3121
+MIGRATIONS = ("migrate_to", "migrate_from")
 
 
 class ActiveRole(StrEnum):
@@ -19,6 +24,26 @@ class ActiveRole(StrEnum):
     PROMOTED = "Promoted"
     STOPPED = "Stopped"
     """Only in a report of a result: the record ends."""
+
+
+class Machine(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
+    """The machine behind a node's name.
+
+    `id` is empty where its daemon reports none. `address` is that of a remote node's connection.
+    """
+
+    id: str = ""
+    address: str = ""
+
+    def differs_from(self, other: "Machine") -> bool:
+        """Say whether the ids differ, or else the addresses where an id is missing."""
+        return self.id != other.id if self.id and other.id else self.address != other.address
+
+
+def address_of(node: str, connection: Mapping[str, str]) -> str:
+    """Return where a remote node's connection leads, given the connection's parameters."""
+    host = connection.get("server") or connection.get("addr") or node
+    return f"{host.lower()} port {connection.get('port') or REMOTE_PORT}"
 
 
 class Activation(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
@@ -37,6 +62,18 @@ class Activation(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     role: ActiveRole = ActiveRole.STARTED
     parameters: tuple[tuple[str, str], ...] | None = None
     migrates_from: NodeName = NodeName("")
+    interrupted: str = ""
+    """The operation that was killed, or whose result is unknown. No probe ends such a record."""
+    fingerprint: Fingerprint | None = None
+    """What identifies the service where the parameters are left out."""
+    machine: Machine | None = None
+    is_stranded: bool = False
+    """Another machine has taken the node's name, so nothing that happens on the node is a proof."""
+
+    @property
+    def service(self) -> Service:
+        """The service that may be active."""
+        return Service(self.agent, self.fingerprint)
 
 
 class Refusal(Struct, frozen=True, gc=False, kw_only=True):

@@ -10,6 +10,9 @@ from msgspec import Struct
 
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 
+UNMANAGED = ("managed", "false")
+"""A fact of a probe: the administrator is in charge, and may have restarted the resource."""
+
 
 class ActionKind(StrEnum):
     """Who carries an action out."""
@@ -76,6 +79,8 @@ class PlannedAction(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=T
     """The resource's own parameters, where the operation adds some to them in `parameters`."""
     lock_ms: int = 0
     """Of a stop under `shutdown-lock`: since when the resource is kept for this node."""
+    ignores_record: bool = False
+    """Of a probe: it runs with these parameters, and not with those of the activation record."""
 
 
 class Finding(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):

@@ -108,6 +108,8 @@ class HistoryEntry(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=Tr
     position: int = 0
     evidence: tuple[str, ...] = ()
     """Of a failure: the lines of the agent's output that explain it (`model.symptoms`)."""
+    is_unverified: bool = False
+    """Of a failed stop: the agent rejects the recorded definition. That is no reason to fence."""
 
 
 class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
@@ -157,6 +159,8 @@ class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
     """What may be active here, whatever the history says. Only a running cluster knows them."""
     is_unheard: bool = False
     """Its Corosync runs, and its daemon has not yet reported what is active there."""
+    stranded: tuple[Activation, ...] = ()
+    """What may be active on another machine, which had this node's name before."""
 
     @property
     def is_silent(self) -> bool:

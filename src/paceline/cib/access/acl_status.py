@@ -186,6 +186,7 @@ class StatusView:
             attributes=attributes,
             history=history,
             activations=tuple(each for each in node.activations if shows(each.resource)),
+            stranded=tuple(each for each in node.stranded if shows(each.resource)),
             shutdown_locks=tuple(each for each in node.shutdown_locks if shows(each[0])),
         )
 

@@ -33,7 +33,12 @@ def find_activation(state: State, node: NodeName, resource: str) -> Activation |
 
 
 def activations_on(state: State, node: NodeName) -> list[Activation]:
-    """Return all records of a node."""
+    """Return all records of a node's present machine."""
+    return [each for each in records_of(state, node) if not each.is_stranded]
+
+
+def records_of(state: State, node: NodeName) -> list[Activation]:
+    """Return all records under a node's name, including the stranded ones."""
     return [each for records in state.activations.values() for each in records if each.node == node]
 
 
@@ -68,6 +73,31 @@ def put_activation(state: State, record: Activation) -> None:
         state.locks.drop(record.resource)
     if kept:
         state.activations.put(name, tuple(kept))
+    else:
+        state.activations.drop(name)
+
+
+def load_activation(state: State, record: Activation) -> None:
+    """Add a record from the journal, with the boot and the machine that it names."""
+    name = base_name(record.resource)
+    _store(state, name, [*(state.activations.get(name) or ()), record])
+
+
+def drop_activation(state: State, record: Activation) -> None:
+    """End exactly this record, which may be a stranded one."""
+    _exchange(state, record, None)
+
+
+def _exchange(state: State, old: Activation, new: Activation | None) -> None:
+    if new != old:
+        name = base_name(old.resource)
+        records = (new if each == old else each for each in state.activations.get(name) or ())
+        _store(state, name, [each for each in records if each is not None])
+
+
+def _store(state: State, name: str, records: list[Activation]) -> None:
+    if records:
+        state.activations.put(name, tuple(records))
     else:
         state.activations.drop(name)
 

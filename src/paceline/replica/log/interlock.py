@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from paceline.model.activation import Activation, ActiveRole, Refusal
 from paceline.model.identifiers import NodeName, base_name
+from paceline.model.service_identity import Service, fingerprint_of, may_be_same
 
 
 class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
@@ -26,11 +27,16 @@ class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True)
 
 
 class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
-    """The allowances of a configuration. `by_prefix` is for the generated parts of bundles."""
+    """The allowances of a configuration. `by_prefix` is for the generated parts of bundles.
+
+    `leftovers` are the records that it does not account for: their resource was deleted, renamed or
+    redefined, or their machine was replaced.
+    """
 
     default: Allowance = Allowance()
     by_name: dict[str, Allowance] = {}
     by_prefix: dict[str, Allowance] = {}
+    leftovers: tuple[Activation, ...] = ()
 
     def allowance_of(self, resource: str) -> Allowance:
         """Return what is allowed for a resource or an instance of it."""
@@ -80,6 +86,39 @@ def find_refusal(
     copies = [each for each in others if (each.migrates_from, each.resource) not in places]
     if allowance.copies is not None and len(copies) >= allowance.copies:
         return refuse(allowance.copies, others)
+    return None
+
+
+def find_predecessor(
+    task: str,
+    wanted: Activation,
+    leftovers: Sequence[Activation],
+    allowance: Allowance,
+    *,
+    unfenced: Container[NodeName],
+) -> Refusal | None:
+    """Return a refusal if a leftover may be the same service as `wanted`.
+
+    A clone runs beside copies on other nodes, unless those are promoted and it is to be as well.
+    """
+    known = wanted.parameters
+    service = Service(wanted.agent, None if known is None else fingerprint_of(known))
+    for each in leftovers:
+        is_own = base_name(each.resource) == base_name(wanted.resource)
+        if not (each.is_stranded if is_own else may_be_same(each.service, service)):
+            continue
+        if not allowance.needs_fencing and (each.is_stranded or each.node in unfenced):
+            continue
+        is_here = each.node == wanted.node and not each.is_stranded
+        is_promoted = each.role is ActiveRole.PROMOTED
+        if is_promoted if task == "promote" else (is_here or allowance.copies == 1):
+            return Refusal(
+                task=task,
+                resource=wanted.resource,
+                node=wanted.node,
+                allowed=1,
+                active_on=(each.node,),
+            )
     return None
 
 

@@ -1,4 +1,4 @@
-"""Read from a configuration how many copies of each resource the interlock allows.
+"""Read from a configuration what the interlock allows, and which records are leftovers.
 
 This reader is independent of the scheduler's and evaluates no rules. Where a value depends on a
 rule it takes the most permissive one, because the interlock must never block a correct plan.
@@ -6,11 +6,17 @@ rule it takes the most permissive one, because the interlock must never block a 
 
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import Element, parse_cib
+from paceline.model.activation import Activation
 from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Primitive
 from paceline.model.errors import InvalidRequestError
+from paceline.model.identifiers import base_name
+from paceline.model.plan import Agent
+from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.replica.log.interlock import Allowance, Limits
 
 Layers = Sequence[tuple[AttributeSet, ...]]
@@ -23,6 +29,72 @@ _PLAIN_RESOURCES = (
     "[not(descendant-or-self::*[@template or @requires or @name='requires'])]"
 )
 _WITHOUT_FENCING = ("quorum", "nothing")
+
+
+class LimitsReader:
+    """Gives each plan its limits, and reads each configuration only once."""
+
+    def __init__(self) -> None:
+        """Begin without a configuration."""
+        self._document = b""
+        self._limits = Limits()
+        self._definitions: _Definitions | None = None
+
+    def read(self, document: bytes, records: Iterable[Sequence[Activation]]) -> Limits:
+        """Return the limits of a configuration, with its leftovers among the records."""
+        if document is not self._document:
+            self._document, self._limits = document, read_limits(document)
+            self._definitions = _read_definitions(document)
+        known = self._definitions
+        leftovers = tuple(
+            replace(record, parameters=None)
+            for of_resource in records
+            for record in of_resource
+            if record.is_stranded or (known is not None and not known.accounts_for(record))
+        )
+        return replace(self._limits, leftovers=leftovers)
+
+
+class _Definitions:
+    """The primitives of a configuration, as far as they can be read without evaluating it."""
+
+    def __init__(self, root: Element) -> None:
+        self._bundles = tuple(f"{each.get('id')}-" for each in root.iter("bundle"))
+        self._primitives = {each.get("id"): _definition_of(each) for each in root.iter("primitive")}
+
+    def accounts_for(self, record: Activation) -> bool:
+        name = base_name(record.resource)
+        if name not in self._primitives:
+            return name.startswith(self._bundles)
+        definition = self._primitives[name]
+        if definition is None or definition == (record.agent, record.parameters):
+            return True
+        agent, parameters = definition
+        return not is_redefined(record.service, Service(agent, fingerprint_of(parameters)))
+
+
+def _read_definitions(document: bytes) -> _Definitions | None:
+    try:
+        return _Definitions(parse_cib(document))
+    except InvalidRequestError:
+        return None
+
+
+def _definition_of(primitive: Element) -> tuple[Agent, tuple[tuple[str, str], ...]] | None:
+    """Return the agent and parameters; None with templates, references, rules or several sets."""
+    sets = list(primitive.iterchildren("instance_attributes"))
+    if primitive.get("template") or len(sets) > 1 or any(each.get("id-ref") for each in sets):
+        return None
+    pairs = [(pair.get("name", ""), pair.get("value", "")) for each in sets for pair in each]
+    values = dict(pairs)
+    if "" in values or "#default" in values.values() or len(values) != len(pairs):
+        return None
+    agent = Agent(
+        agent_class=primitive.get("class", ""),
+        provider=primitive.get("provider", ""),
+        agent_type=primitive.get("type", ""),
+    )
+    return agent, tuple(sorted(pairs))
 
 
 def read_limits(document: bytes) -> Limits:
