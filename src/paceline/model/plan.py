@@ -35,6 +35,16 @@ class Agent(Struct, frozen=True, gc=False, kw_only=True):
     agent_type: str
 
 
+class NotifiedOperation(Struct, frozen=True, gc=False, kw_only=True):
+    """A start, stop, promotion or demotion after which a clone's instances are to be notified."""
+
+    resource: ResourceId
+    node: NodeName
+    task: str
+    recipients: tuple[tuple[ResourceId, NodeName], ...] = ()
+    """The instances that have been notified so far."""
+
+
 class PlannedAction(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     """One action of a plan.
 
@@ -81,6 +91,8 @@ class PlannedAction(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=T
     """Of a stop under `shutdown-lock`: since when the resource is kept for this node."""
     ignores_record: bool = False
     """Of a probe: it runs with these parameters, and not with those of the activation record."""
+    confirms: tuple[NotifiedOperation, ...] = ()
+    """Of the step that follows a clone's post-notifications: the operations that they report."""
 
 
 class Finding(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):

@@ -16,6 +16,7 @@ from paceline.model.activation import Activation, Refusal
 from paceline.model.check_result import CheckResult
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.node_report import NodeReport
+from paceline.model.plan import NotifiedOperation
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
 """The transient node attribute that says when the node was unfenced, in seconds since 1970."""
@@ -279,6 +280,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """What the interlock has refused, until a cleanup of the resource."""
     repetitions: tuple[Repetition, ...] = ()
     """Operations that the plans repeat without progress."""
+    unnotified: tuple[NotifiedOperation, ...] = ()
+    """Begun operations whose post-notifications were not sent. Only the scheduler gets them."""
     checks: tuple[CheckResult, ...] = ()
     """The members' results of end-to-end checks. No plan depends on them."""
     reports: tuple[NodeReport, ...] = ()

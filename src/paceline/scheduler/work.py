@@ -17,7 +17,7 @@ from paceline.model.configuration import (
     Operation,
 )
 from paceline.model.identifiers import NodeName, ResourceId
-from paceline.model.plan import Agent, Finding
+from paceline.model.plan import Agent, Finding, NotifiedOperation
 from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, Reach
@@ -517,7 +517,7 @@ class Action:
     """One thing that could be done. It enters the plan if it is required and possible."""
 
     __slots__ = (
-        "after", "always_in_graph", "before", "cancels", "children",
+        "after", "always_in_graph", "before", "cancels", "children", "confirms",
         "facts", "fence_delay_ms", "in_graph", "interval_ms", "is_dangle", "is_extra",
         "is_migratable", "is_migrating", "is_optional", "is_pseudo", "is_queued",
         "is_repeated", "is_runnable", "is_summary", "kind", "migrate_source",
@@ -556,6 +556,7 @@ class Action:
         self.target_rc: int | None = None
         self.notify = ""
         self.notify_meta: dict[str, str] = {}
+        self.confirms: tuple[NotifiedOperation, ...] = ()
         self.cancels = ""
         self.migrate_source: Node | None = None
         self.migrate_target: Node | None = None

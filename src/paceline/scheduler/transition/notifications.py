@@ -7,11 +7,20 @@ For each of stop, demote, start and promote that happens in the clone:
 
 Recurring monitors of instances wait for the confirmation of the start and the promotion.
 
+A plan can end between an operation and its post-notifications, as when a node joins or is lost. The
+status then lists the operation as unnotified, and this plan sends them before all other steps.
+
 Agents are given who does what and who is what, in lists of words, with the notifications and with
 the tasks themselves; databases choose by them whom to follow. A list of nobody is one blank: for
 agents an empty value is none.
 """
 
+from collections.abc import Mapping, Sequence
+from itertools import cycle
+
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import NotifiedOperation
+from paceline.model.status import Reach
 from paceline.scheduler.actions import DONE_TASK, is_in_flight, tie
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required, leaves
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
@@ -19,12 +28,20 @@ from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Wor
 TASKS = ("demote", "stop", "start", "promote")
 NOBODY = " "
 
+Subjects = Mapping[str, Sequence[tuple[Resource, NodeName]]]
+"""By task: the instances that notifications report, each with its node."""
+
 
 def make_notifications(work: Work) -> None:
     """Create the notifications of every clone that wants them."""
+    unnotified: dict[str, list[NotifiedOperation]] = {}
+    for each in work.snapshot.status.unnotified:
+        unnotified.setdefault(each.resource, []).append(each)
     for rsc in work.walk():
         if rsc.kind is Kind.CLONE and rsc.is_notified:
             _notify_clone(work, rsc)
+            if unnotified:
+                _notify_late(work, rsc, _find_completed(rsc, unnotified))
 
 
 def _notify_clone(work: Work, clone: Resource) -> None:
@@ -41,7 +58,11 @@ def _notify_clone(work: Work, clone: Resource) -> None:
     if not any(happening.values()):
         return
     tasks = [task for task in TASKS if _is_planned(clone, task)]
-    environment = _environment(work, clone, happening)
+    subjects = {
+        task: [(each.resource, each.node.name) for each in actions if each.resource and each.node]
+        for task, actions in happening.items()
+    }
+    environment = _environment(work, clone, subjects)
     for action in (action for actions in happening.values() for action in actions):
         action.notify_meta = environment
     confirmed: list[Action] = []
@@ -52,9 +73,8 @@ def _notify_clone(work: Work, clone: Resource) -> None:
         pre, pre_done = _points(work, clone, "pre", task, task)
         tie(pre_done, begin, Tie.ORDER)
         post, post_done = _points(work, clone, "post", task, DONE_TASK[task])
-        for then, kind in list(done.before):
-            if then is not post and then.resource is not clone and kind & Tie.ORDER:
-                tie(post_done, then, Tie.ORDER)
+        post_done.confirms = _operations(subjects, task)
+        _before_dependents(done, post_done)
         tie(done, post, Tie.ORDER)
         if task == "stop":
             _tell_after_fencing(work, happening[task], post)
@@ -71,6 +91,92 @@ def _notify_clone(work: Work, clone: Resource) -> None:
                 _pre(work, rsc, task, pre, pre_done, environment)
             _post(work, rsc, task, post, post_done, environment, happening)
             _before_monitors(rsc, task, post_done)
+
+
+def _operations(subjects: Subjects, task: str) -> tuple[NotifiedOperation, ...]:
+    return tuple(
+        NotifiedOperation(resource=rsc.agent_id, node=node, task=task)
+        for rsc, node in subjects[task]
+    )
+
+
+def _before_dependents(done: Action, post_done: Action) -> None:
+    """Let whatever is ordered after the clone's step wait for its post-notifications too."""
+    for then, kind in list(done.before):
+        if then.resource is not done.resource and kind & Tie.ORDER:
+            tie(post_done, then, Tie.ORDER)
+
+
+def _find_completed(
+    clone: Resource, unnotified: Mapping[str, list[NotifiedOperation]]
+) -> list[tuple[Resource, NotifiedOperation]]:
+    """Return the clone's unnotified operations that have succeeded, each with its instance."""
+    by_name: dict[str, list[Resource]] = {}
+    for rsc in clone.primitives():
+        by_name.setdefault(rsc.agent_id, []).append(rsc)
+    found: list[tuple[Resource, NotifiedOperation]] = []
+    for name, instances in by_name.items():
+        by_node = {node.name: rsc for rsc in instances for node in rsc.running_on}
+        # A stopped anonymous instance has lost its number, so a free one stands for it.
+        free = cycle([rsc for rsc in instances if not rsc.running_on] or instances)
+        for each in unnotified.get(name, ()):
+            if _has_succeeded(each, by_node.get(each.node)):
+                found.append((by_node.get(each.node) or next(free), each))
+    return found
+
+
+def _has_succeeded(operation: NotifiedOperation, active: Resource | None) -> bool:
+    """Say whether it had its effect; `active` is the instance that runs on its node, if any."""
+    if active is None:
+        return operation.task in ("stop", "demote")
+    if operation.task == "stop" or active.failed or operation.node in active.in_flight:
+        return False
+    is_promoted = active.role_on[operation.node] is Role.PROMOTED
+    return operation.task == "start" or is_promoted == (operation.task == "promote")
+
+
+def _notify_late(
+    work: Work, clone: Resource, completed: list[tuple[Resource, NotifiedOperation]]
+) -> None:
+    """Send the post-notifications that an earlier plan left out, before anything else happens."""
+    if not completed:
+        return
+    subjects = {
+        task: [(rsc, each.node) for rsc, each in completed if each.task == task] for task in TASKS
+    }
+    environment = _environment(work, clone, subjects)
+    for task in reversed(TASKS):
+        reached = [set(each.recipients) for _, each in completed if each.task == task]
+        recipients = [
+            (rsc, node)
+            for rsc in clone.primitives()
+            for node in rsc.running_on
+            if rsc.is_managed and node.name not in rsc.in_flight and _is_reachable_now(node)
+            if not all((rsc.agent_id, node.name) in each for each in reached)
+        ]
+        if not recipients:
+            continue
+        later = list(clone.actions)
+        post, post_done = _points(work, clone, "post", task, DONE_TASK[task])
+        post_done.confirms = _operations(subjects, task)
+        for rsc, node in recipients:
+            _notify(work, rsc, node, "post", task, post, post_done, environment)
+            _before_monitors(rsc, task, post_done)
+        for step in later:
+            tie(post_done, step, Tie.ORDER)
+        if (done := clone.find_action(DONE_TASK[task])) is not None:
+            _before_dependents(done, post_done)
+
+
+def _is_reachable_now(node: Node) -> bool:
+    """Say whether an operation can run there without waiting for any other action."""
+    if not node.is_online or node.is_unclean or node.is_pending:
+        return False
+    connection = node.remote_resource
+    if connection is None:
+        return True
+    is_staying = not any(stop.will_run for stop in connection.actions_of("stop"))
+    return node.reach is Reach.HELD and is_staying
 
 
 def _is_under_way(action: Action) -> bool:
@@ -208,7 +314,7 @@ def _notify(
     tie(action, after, Tie.ORDER)
 
 
-def _environment(work: Work, clone: Resource, happening: dict[str, list[Action]]) -> dict[str, str]:
+def _environment(work: Work, clone: Resource, subjects: Subjects) -> dict[str, str]:
     """Return what agents get: who does what, who is what now, and which nodes there are."""
     values: dict[str, str] = {}
 
@@ -218,8 +324,8 @@ def _environment(work: Work, clone: Resource, happening: dict[str, list[Action]]
         if name != "inactive":
             values[f"notify_{name}_uname"] = " ".join(node for _, node in pairs) or NOBODY
 
-    for task, actions in happening.items():
-        put(task, [(_id(a.resource), a.node.name) for a in actions if a.node and a.resource])
+    for task, instances in subjects.items():
+        put(task, [(rsc.id, node) for rsc, node in instances])
     roles: dict[str, list[tuple[str, str]]] = {
         "active": [],
         "inactive": [],
@@ -245,7 +351,3 @@ def _environment(work: Work, clone: Resource, happening: dict[str, list[Action]]
         # `ocf_attribute_target` finds a node's host at the same position in this list.
         values["notify_all_hosts"] = " ".join(node.host.name for node in nodes) or NOBODY
     return values
-
-
-def _id(rsc: Resource | None) -> str:
-    return rsc.id if rsc is not None else ""

@@ -211,6 +211,7 @@ def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
             kind=ActionKind.PSEUDO,
             resource=ResourceId(rsc.id if rsc is not None else ""),
             interval_ms=action.interval_ms,
+            confirms=action.confirms,
             **common,  # type: ignore[arg-type]
         )
     if kind is ActionKind.FENCE:
