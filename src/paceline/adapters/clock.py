@@ -6,6 +6,7 @@ import os
 import time
 from pathlib import Path
 
+from paceline.adapters.storage.boot_files import BootFiles, remove_other_boots
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
 
@@ -58,9 +59,10 @@ class DaemonLife:
     The lock is the kernel's (flock): it ends with the process, however that ends.
     """
 
-    def __init__(self, folder: Path, boot_id: str) -> None:
+    def __init__(self, folder: Path, boot_id: str, spare: Path | None = None) -> None:
         """Take the lock in `folder` (made where absent) and count this life.
 
+        `spare` stands in for `folder` when that is full.
         Raises UnreachableError where another daemon holds the lock, or the folder cannot be used.
         """
         try:
@@ -73,13 +75,17 @@ class DaemonLife:
         except BlockingIOError as error:
             os.close(self._lock)
             raise UnreachableError("another daemon is already running on this node") from error
-        os.truncate(self._lock, 0)
-        os.write(self._lock, f"{os.getpid()}\n".encode())
-        self.incarnation = _next_incarnation(folder / "incarnation", boot_id)
+        with contextlib.suppress(OSError):  # The pid is only for people.
+            os.truncate(self._lock, 0)
+            os.write(self._lock, f"{os.getpid()}\n".encode())
+        if spare is not None:
+            remove_other_boots(spare)
         self._boot_id = boot_id
-        self._node = folder / "node"
-        self._standing = folder / "standing"
-        self.was_current, self.promised = _read_standing(self._standing, boot_id)
+        self._files = BootFiles(folder, spare)
+        self.incarnation = (self._read_number("incarnation") or 0) + 1
+        self._write("incarnation", str(self.incarnation))
+        promised = self._read_number("standing")
+        self.was_current, self.promised = promised is not None, promised or 0
 
     def find_node(self) -> tuple[NodeId, NodeName] | None:
         """Return who this node was for a daemon of this boot that did not leave cleanly.
@@ -87,20 +93,20 @@ class DaemonLife:
         None where there was none: then nothing of ours runs here.
         """
         try:
-            boot_id, number, name = self._node.read_text(encoding="utf-8").split()
-            return (NodeId(int(number)), NodeName(name)) if boot_id == self._boot_id else None
+            number, name = self._read("node")
+            return NodeId(int(number)), NodeName(name)
         except (OSError, ValueError):
             return None
 
     def keep_node(self, node_id: NodeId, node: NodeName) -> None:
         """Keep who this node is, for a daemon that starts when Corosync cannot say it."""
-        aside = self._node.with_suffix(".new")
-        aside.write_text(f"{self._boot_id} {node_id} {node}\n", encoding="utf-8")
-        aside.rename(self._node)
+        with contextlib.suppress(OSError):  # Then the next daemon waits for Corosync.
+            self._write("node", f"{node_id} {node}")
 
     def forget_node(self) -> None:
         """We left cleanly: nothing of ours runs here."""
-        self._node.unlink(missing_ok=True)
+        with contextlib.suppress(OSError):
+            self._files.remove("node")
 
     def keep_standing(self, is_current: bool, promised: int) -> None:
         """Keep, until this boot ends, whether its daemon took part in an opened view.
@@ -108,34 +114,25 @@ class DaemonLife:
         `promised` is the epoch that its disk had promised by then. Where it cannot be kept,
         the next daemon of this boot waits for the others' copies.
         """
-        self._standing.unlink(missing_ok=True)
-        if not is_current:
-            return
+        if is_current:
+            with contextlib.suppress(OSError):
+                self._write("standing", str(promised))
+                return
         with contextlib.suppress(OSError):
-            self._standing.write_text(f"{self._boot_id} {promised}\n", encoding="ascii")
+            self._files.remove("standing")
 
     def close(self) -> None:
         """Let the lock go."""
         os.close(self._lock)
 
+    def _write(self, name: str, text: str) -> None:
+        self._files.write(name, f"{self._boot_id} {text}\n".encode())
 
-def _read_standing(path: Path, boot_id: str) -> tuple[bool, int]:
-    """Return what `keep_standing` kept in this boot; (False, 0) where that is nothing."""
-    try:
-        kept_boot_id, promised = path.read_text(encoding="ascii").split()
-        return (True, int(promised)) if kept_boot_id == boot_id else (False, 0)
-    except (FileNotFoundError, ValueError):
-        return False, 0
+    def _read(self, name: str) -> list[str]:
+        """Return the words that `_write` stored in this boot."""
+        words = (self._files.read(name) or b"").decode(errors="replace").split()
+        return words[1:] if words[:1] == [self._boot_id] else []
 
-
-def _next_incarnation(path: Path, boot_id: str) -> int:
-    """Return one more than the number kept for this boot, and keep it; 1 in a new boot."""
-    try:
-        kept_boot_id, _, number = path.read_text(encoding="ascii").strip().partition(" ")
-        last = int(number) if kept_boot_id == boot_id else 0
-    except (FileNotFoundError, ValueError):
-        last = 0
-    aside = path.with_suffix(".new")
-    aside.write_text(f"{boot_id} {last + 1}\n", encoding="ascii")
-    aside.rename(path)
-    return last + 1
+    def _read_number(self, name: str) -> int | None:
+        text = " ".join(self._read(name))
+        return int(text) if text.isdecimal() else None

@@ -7,6 +7,7 @@ and has no processor, the loop waits for both.
     2026-11-23T06:12:55.123+00:00 worker1 notice: plan-made: 3 actions (position=41)
 """
 
+import contextlib
 import logging
 import os
 import sys
@@ -84,7 +85,19 @@ class _Stamps:
 class _LogFile(RotatingFileHandler):
     """The log's files, none of them for strangers: agents may print secrets."""
 
+    lost = 0
+    """How many lines the disk did not take."""
+
+    def handleError(self, record: logging.LogRecord) -> None:  # logging's name
+        """Count the lines. The next write opens the file again."""
+        self.lost += str(record.msg).count("\n") + 1
+        with contextlib.suppress(OSError):
+            stream, self.stream = self.stream, None
+            if stream is not None:
+                stream.close()
+
     def _open(self) -> TextIOWrapper:
+        os.makedirs(os.path.dirname(self.baseFilename), mode=0o755, exist_ok=True)
         os.close(os.open(self.baseFilename, os.O_WRONLY | os.O_CREAT, FILE_MODE))
         file = super()._open()
         os.fchmod(file.fileno(), FILE_MODE)
@@ -114,13 +127,13 @@ class NoteLog:
     """Takes notes: to the file, to the journal where systemd collects it, to subscribers."""
 
     def __init__(self, settings: Settings, *, node: str, clock: Clock, is_journal: bool) -> None:
-        """Begin to write. Raises OSError where the folder cannot be used."""
-        settings.log_dir.mkdir(mode=0o755, parents=True, exist_ok=True)
+        """Begin to write. Lines are lost while the folder cannot be used."""
         self._file = _LogFile(
             settings.log_dir / DAEMON_LOG_FILE,
             maxBytes=settings.log_bytes_max,
             backupCount=settings.log_files_max,
             encoding="utf-8",
+            delay=True,
         )
         self._journal = logging.StreamHandler(sys.stderr) if is_journal else None
         self._node = node
@@ -128,13 +141,17 @@ class NoteLog:
         self._waiting: deque[_Line] = deque()
         self._lowest = _NUMBERS[settings.log_level]
         self._clock = clock
-        self.lost = 0
-        """How many lines were lost to a slow disk."""
+        self._dropped = 0
         self._subscriptions: list[Subscription] = []
         self._has_more = threading.Event()
         self._is_over = False
         self._thread = threading.Thread(target=self._keep_writing, name="notes", daemon=True)
         self._thread.start()
+
+    @property
+    def lost(self) -> int:
+        """How many lines were lost to a slow, full or read-only disk."""
+        return self._dropped + self._file.lost
 
     def set_level(self, level: str) -> None:
         """From now on take notes of this level and graver ones."""
@@ -149,7 +166,7 @@ class NoteLog:
 
     def _put(self, note: Note) -> None:
         if len(self._waiting) >= QUEUE_MAX:
-            self.lost += 1
+            self._dropped += 1
             return
         head = f"{self._stamps.make(self._clock.wall_ms())} {self._node} {note.level}: "
         priority = _SYSLOG_PRIORITIES.get(note.level, 6)

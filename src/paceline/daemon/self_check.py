@@ -5,7 +5,7 @@ import hashlib
 import os
 import socket
 import struct
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -100,9 +100,15 @@ class SelfCheck:
     """Makes this node's report. Only one thread may use it."""
 
     def __init__(
-        self, node: str, folders: AgentFolders, log_folder: Path, environment: Mapping[str, str]
+        self,
+        node: str,
+        folders: AgentFolders,
+        log_folder: Path,
+        environment: Mapping[str, str],
+        shortage: Callable[[], str] = str,
     ) -> None:
-        """Look at nothing yet."""
+        """Look at nothing yet. `shortage` returns why agents cannot be started, if so."""
+        self._shortage = shortage
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -131,10 +137,12 @@ class SelfCheck:
             if (interfaces := self._interface_watch.read_if_changed()) is not None:
                 self._interfaces.update(interfaces)
         is_due = self._follow_corosync() or now_ms >= self._setup_due_ms
-        if self._has_new_needs(configuration) or is_due:
+        # During a shortage, files that cannot be opened would be reported as missing.
+        if not self._shortage() and (self._has_new_needs(configuration) or is_due):
             self._setup, self._setup_due_ms = self._read_setup(wall_ms), now_ms + SETUP_MS
         report = replace(
             self._setup,
+            shortage=self._shortage(),
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]
@@ -253,6 +261,8 @@ class SelfCheck:
     def _is_api_up(self) -> bool:
         """A connection costs the service a process, so one is made only to learn its pid."""
         if self._api_pid and os.path.exists(f"/proc/{self._api_pid}/exe"):
+            return True
+        if self._shortage():  # There may be no descriptor left to ask with.
             return True
         with socket.socket(socket.AF_UNIX) as link:
             link.setblocking(False)

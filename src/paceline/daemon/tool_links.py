@@ -3,6 +3,7 @@
 The folder that they are installed in may hold a Python of its own, which agents must not get.
 """
 
+import contextlib
 from pathlib import Path
 
 FOLDER_NAME = "tools"
@@ -22,15 +23,22 @@ TOOL_PREFIXES = (
 
 
 def link_tools(installed: Path, runtime: Path) -> Path:
-    """Return the folder, made anew, with a link to each of our tools in `installed`.
+    """Return the folder, with a link to each of our tools in `installed` and nothing else.
 
-    Raises OSError where it cannot be made.
+    A link that is right stays: an agent of the previous daemon may be using it. If /run has no
+    room for one, agents find the tool in the system's PATH.
     """
     folder = runtime / FOLDER_NAME
-    folder.mkdir(mode=0o755, parents=True, exist_ok=True)
-    for old in folder.iterdir():
-        old.unlink()
-    for program in sorted(installed.iterdir()):
-        if program.name.startswith(TOOL_PREFIXES):
-            (folder / program.name).symlink_to(program)
+    wanted = {
+        each.name: each for each in installed.iterdir() if each.name.startswith(TOOL_PREFIXES)
+    }
+    with contextlib.suppress(OSError):
+        folder.mkdir(mode=0o755, parents=True, exist_ok=True)
+        for old in folder.iterdir():
+            if old.is_symlink() and old.readlink() == wanted.get(old.name):
+                del wanted[old.name]
+            else:
+                old.unlink()
+        for name, program in wanted.items():
+            (folder / name).symlink_to(program)
     return folder

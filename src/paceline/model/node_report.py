@@ -101,6 +101,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     not_at_boot: tuple[str, ...] = ()
     """The cluster's own services that are not enabled."""
     api_down_since_ms: int = 0
+    shortage: str = ""
+    """Why the daemon cannot start agents at the moment, as the system says it."""
     certificate_ends_ms: int = 0
     """When the first of the node's certificates expires."""
     clocks_ahead: tuple[tuple[str, int], ...] = ()

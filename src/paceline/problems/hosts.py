@@ -52,6 +52,7 @@ def host_problems(known: Known) -> Iterator[Problem]:
     yield from _quorum_device(reports)
     for report in reports:
         yield from (_disk(report.node, each) for each in report.disks)
+        yield from _shortage(report)
         yield from _services(report)
         yield from _certificate(report, known.now_ms)
     for name in _FILES:
@@ -129,6 +130,25 @@ def _disk(name: str, disk: Disk) -> Problem:
         remedies=(Remedy(text=text, command=command),),
         since_ms=disk.since_ms,
     )
+
+
+def _shortage(report: NodeReport) -> Iterator[Problem]:
+    if report.shortage:
+        name = report.node
+        yield Problem(
+            code="agents-postponed",
+            severity=Severity.ERROR,
+            subject=node(name),
+            title=f"Paceline cannot start agents on {name}: {report.shortage}",
+            cause="Its services keep running, but are not monitored, started or stopped."
+            " Operations fail after they have waited for 10 minutes.",
+            remedies=(
+                Remedy(
+                    text=f"On {name}, look for what uses up memory, processes or open files",
+                    command="systemd-cgtop -n 1",
+                ),
+            ),
+        )
 
 
 def _services(report: NodeReport) -> Iterator[Problem]:

@@ -47,6 +47,7 @@ class CorosyncInMemory:
         """The id of who joins when nobody is there."""
         self.is_reloading = False
         self.is_away = False
+        self.is_synchronizing = False
         self.is_busy = False
         """It answers "try again" to whoever sends."""
         self.answering = threading.Event()
@@ -64,6 +65,8 @@ class CorosyncInMemory:
         self.attempts += 1
         if self.is_away:
             raise CorosyncError("cpg_initialize", Result.LIBRARY)
+        if self.is_synchronizing:
+            raise CorosyncError("cpg_join", Result.TRY_AGAIN)
         made = MemoryConnection(self, NodeId(len(self.joined) + self.first_id), callbacks)
         self.joined.append(made)
         self.tell_group(joined=(made.address,))

@@ -56,6 +56,7 @@ class Manager(ServiceInterface):
         self.calls: list[str] = []
         self._jobs: dict[int, Unit] = {}
         self._number = 0
+        self.is_run_full = False
 
     def _begin(self, name: str, result: str, state: str) -> str:
         unit = self.units[name]
@@ -80,6 +81,8 @@ class Manager(ServiceInterface):
     @dbus_method()
     def Reload(self) -> None:
         self.calls.append("Reload")
+        if self.is_run_full:
+            raise DBusError(f"{NAME}.DiskFull", "not enough space available on /run/systemd")
 
     @dbus_method()
     def LoadUnit(self, name: "s") -> "o":  # type: ignore[name-defined]  # noqa: F821

@@ -23,6 +23,7 @@ from paceline.adapters.executor.systemd import SystemdUnits, UnitAnswer
 from paceline.adapters.process import spawn as processes
 from paceline.adapters.process.diagnosis import DiagnosisFolder, describe_tree, find_process
 from paceline.adapters.process.spawn import Command, Ended, RunningProcess, spawn_worker
+from paceline.adapters.storage.boot_files import BootFiles
 from paceline.model.masking import Secrets
 from paceline.model.status import OperationOutcome
 
@@ -48,7 +49,7 @@ def run_all(site, *operations, incarnation=1):
 
 
 def open_operations(site):
-    return read_open_operations(site.folders.runtime / "operations")[1]
+    return read_open_operations(site.folders.boot_files("operations"))[1]
 
 
 def descriptors():
@@ -147,7 +148,7 @@ def test_torn_lines_and_foreign_files_in_the_log_folder_are_skipped(tmp_path):
     (tmp_path / "1.log").write_text('{"torn\n{"operation_id":"unknown","pid":5}\n')
     (tmp_path / "2.new").write_text(begun % ("a", "a"))
     (tmp_path / "notes.txt").write_text(begun % ("b", "b"))
-    assert [each.operation_id for each in read_open_operations(tmp_path)[1]] == ["a"]
+    assert [each.operation_id for each in read_open_operations(BootFiles(tmp_path))[1]] == ["a"]
 
 
 def test_next_daemon_knows_the_role_that_results_proved(site, make_operation):
@@ -155,7 +156,7 @@ def test_next_daemon_knows_the_role_that_results_proved(site, make_operation):
     site.agent("refuses", "exit 6")
 
     def roles():
-        return [each.role for each in StartedBook(site.folders.runtime / "started").started()]
+        return [each.role for each in StartedBook(site.folders.boot_files("started")).started()]
 
     run_all(
         site,
@@ -173,7 +174,7 @@ def test_next_daemon_knows_the_role_that_results_proved(site, make_operation):
 def test_released_record_is_forgotten_without_running_the_agent(site, make_operation):
     site.agent("agent", f"echo $1 >> {site.folder}/calls")
     run_all(site, make_operation("start"), make_operation("delete"))
-    assert StartedBook(site.folders.runtime / "started").started() == ()
+    assert StartedBook(site.folders.boot_files("started")).started() == ()
     assert (site.folder / "calls").read_text() == "start\n"
 
 
@@ -204,7 +205,9 @@ def test_service_stays_with_its_class_from_when_it_is_seen_running_until_it_is_s
 
 
 def test_service_that_systemd_runs_is_not_handed_to_an_init_script_that_appears(site):
-    classes = ServiceClasses(site.folder / "classes", site.folders.lsb, site.folders.systemd)
+    classes = ServiceClasses(
+        BootFiles(site.folder / "classes"), site.folders.lsb, site.folders.systemd
+    )
     classes.remember("web", "systemd")
     site.agent("web", "", kind="lsb")
     assert classes.class_of("web") == "systemd"

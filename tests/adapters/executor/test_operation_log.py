@@ -10,6 +10,7 @@ from paceline.adapters.executor.operation_log import (
     OperationLog,
     read_open_operations,
 )
+from paceline.adapters.storage.boot_files import BootFiles
 
 
 def operation(name: str) -> OpenOperation:
@@ -18,19 +19,20 @@ def operation(name: str) -> OpenOperation:
 
 def read(folder: Path) -> dict[str, tuple[int, int]]:
     """Return the process and its start of each operation that is open."""
-    _, found = read_open_operations(folder)
+    _, found = read_open_operations(BootFiles(folder))
     return {one.operation_id: (one.pid, one.start_time) for one in found}
 
 
 def test_what_has_not_ended_is_found_with_its_process(tmp_path: Path) -> None:
-    log = OperationLog(tmp_path / "operations", 3)
+    log = OperationLog(BootFiles(tmp_path / "operations"), 3)
     for name in ("a", "b", "c"):
         log.begun(operation(name))
     log.spawned("a", 11, 1100)
     log.spawned("b", 12, 1200)
     log.ended("b")
     log.close()
-    (path,), (first, _) = read_open_operations(tmp_path / "operations")
+    (name,), (first, _) = read_open_operations(BootFiles(tmp_path / "operations"))
+    path = tmp_path / "operations" / name
     assert path.name == "3.log"
     assert path.stat().st_mode & 0o777 == 0o600
     assert path.parent.stat().st_mode & 0o777 == 0o700
@@ -39,16 +41,16 @@ def test_what_has_not_ended_is_found_with_its_process(tmp_path: Path) -> None:
 
 
 def test_nothing_is_left_when_all_has_ended(tmp_path: Path) -> None:
-    log = OperationLog(tmp_path, 1)
+    log = OperationLog(BootFiles(tmp_path), 1)
     log.begun(operation("a"))
     log.ended("a")
     log.close()
     assert list(tmp_path.iterdir()) == []
-    assert read_open_operations(tmp_path / "absent") == ((), ())
+    assert read_open_operations(BootFiles(tmp_path / "absent")) == ((), ())
 
 
 def test_torn_line_is_passed_over(tmp_path: Path) -> None:
-    log = OperationLog(tmp_path, 1)
+    log = OperationLog(BootFiles(tmp_path), 1)
     log.begun(operation("a"))
     log.begun(operation("b"))
     log.close()
@@ -62,7 +64,7 @@ def test_large_log_is_written_anew_with_what_is_open(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(operation_log, "LOG_BYTES_MAX", 2000)
-    log = OperationLog(tmp_path, 1)
+    log = OperationLog(BootFiles(tmp_path), 1)
     log.begun(operation("long"))
     log.spawned("long", 5, 500)
     sizes = []
@@ -71,7 +73,7 @@ def test_large_log_is_written_anew_with_what_is_open(
         log.ended(f"short{number}")
         sizes.append((tmp_path / "1.log").stat().st_size)
     assert max(sizes) <= 2000
-    assert sizes[-1] > min(sizes), "it goes on in the new file"
+    assert max(sizes[50:]) > min(sizes[50:]), "it goes on in the new file"
     assert [path.name for path in tmp_path.iterdir()] == ["1.log"]
     log.begun(operation("last"))
     log.close()

@@ -6,6 +6,7 @@ import pytest
 from executor_site import OperationMaker
 
 from paceline.adapters.executor.started import StartedBook
+from paceline.adapters.storage.boot_files import BootFiles
 from paceline.model.status import OperationOutcome
 
 OLD, NEW = (("ip", "10.0.0.1"),), (("ip", "10.0.0.2"),)
@@ -28,10 +29,10 @@ def test_resource_runs_until_it_is_certain_that_it_does_not(
     tmp_path: Path, make_operation: OperationMaker, task: str, outcome: OperationOutcome, rc: int,
     runs: bool,
 ) -> None:  # fmt: skip
-    book = StartedBook(tmp_path)
+    book = StartedBook(BootFiles(tmp_path))
     book.begins(make_operation("start", parameters=OLD).action)
     book.ended(book.as_started(make_operation(task, parameters=NEW)).action, outcome, rc)
-    for each in (book, StartedBook(tmp_path)):
+    for each in (book, StartedBook(BootFiles(tmp_path))):
         assert [one.resource for one in each.started()] == (["R"] if runs else [])
 
 
@@ -42,7 +43,7 @@ def test_resource_runs_until_it_is_certain_that_it_does_not(
 def test_what_runs_is_ended_as_it_was_started(
     tmp_path: Path, make_operation: OperationMaker, task: str, expected: tuple[tuple[str, str], ...]
 ) -> None:
-    book = StartedBook(tmp_path)
+    book = StartedBook(BootFiles(tmp_path))
     book.begins(make_operation("migrate_from", parameters=OLD).action)
     wanted = make_operation(task, parameters=NEW)
     assert book.as_started(wanted).action.parameters == expected
@@ -55,18 +56,18 @@ def test_what_runs_is_ended_as_it_was_started(
 def test_a_check_with_other_parameters_does_not_end_the_record(
     tmp_path: Path, make_operation: OperationMaker
 ) -> None:
-    book = StartedBook(tmp_path)
+    book = StartedBook(BootFiles(tmp_path))
     book.begins(make_operation("start", parameters=OLD).action)
     book.ended(make_operation("monitor", parameters=NEW).action, OperationOutcome.DONE, 7)
-    assert [one.parameters for one in StartedBook(tmp_path).started()] == [OLD]
+    assert [one.parameters for one in StartedBook(BootFiles(tmp_path)).started()] == [OLD]
 
 
 def test_note_that_was_torn_is_of_nothing_that_runs(
     tmp_path: Path, make_operation: OperationMaker
 ) -> None:
-    StartedBook(tmp_path).begins(make_operation("start", resource="a/b").action)
+    StartedBook(BootFiles(tmp_path)).begins(make_operation("start", resource="a/b").action)
     (tmp_path / "torn.json").write_text('{"resource":')
-    assert [one.resource for one in StartedBook(tmp_path).started()] == ["a/b"]
+    assert [one.resource for one in StartedBook(BootFiles(tmp_path)).started()] == ["a/b"]
     assert [path.name for path in tmp_path.iterdir()] == ["a_b.json"]
     assert (tmp_path / "a_b.json").stat().st_mode & 0o777 == 0o600
 
@@ -75,7 +76,7 @@ def test_note_that_was_torn_is_of_nothing_that_runs(
 def test_what_another_started_is_ended_as_it_was_found(
     tmp_path: Path, make_operation: OperationMaker, rc: int
 ) -> None:
-    book = StartedBook(tmp_path)
+    book = StartedBook(BootFiles(tmp_path))
     for parameters in (OLD, NEW):
         found = make_operation("monitor", parameters=parameters)
         book.ended(found.action, OperationOutcome.DONE, rc)

@@ -33,6 +33,21 @@ def play(folder: Path, story: Story, *units: Unit, watch_seconds: float = 0) -> 
     asyncio.run(run())
 
 
+def test_unit_is_stopped_and_started_although_run_is_full(tmp_path: Path) -> None:
+    async def story(systemd: SystemdUnits, manager: Manager) -> None:
+        await systemd.run("web", "start", timeout_ms=TIMEOUT_MS)
+        manager.is_run_full = True
+        assert (await systemd.run("web", "stop", timeout_ms=TIMEOUT_MS)).rc == 0
+        assert manager.calls[-1] == "StopUnit web.service ignore-dependencies"
+        (tmp_path / "system/web.service.d").touch()  # No drop-in can be written.
+        assert (await systemd.run("web", "start", timeout_ms=TIMEOUT_MS)).rc == 0
+        manager.is_run_full = False
+        await systemd.run("web", "stop", timeout_ms=TIMEOUT_MS)
+        assert manager.calls[-2:] == ["Reload", "StopUnit web.service replace"]
+
+    play(tmp_path, story, Unit("web.service"))
+
+
 def test_start_waits_for_the_job_and_keeps_systemd_from_restarting(tmp_path: Path) -> None:
     async def story(systemd: SystemdUnits, manager: Manager) -> None:
         override = tmp_path / "system" / "web.service.d" / "50-paceline.conf"

@@ -6,9 +6,11 @@ from collections.abc import Mapping
 
 from paceline.adapters.adoption.system import ManagerUnits, Run
 from paceline.adapters.clients.live_cib import LiveCib
+from paceline.adapters.clock import read_boot_id
 from paceline.adapters.host.installation import Installation
 from paceline.adapters.node_paths import STARTED_FOLDER, NodePaths
 from paceline.adapters.storage import journal_format
+from paceline.adapters.storage.boot_files import spare_folder
 from paceline.adapters.storage.cib_mirror import write_cib_files
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.adapters.storage.journal import JOURNAL_NAME
@@ -69,8 +71,9 @@ class Paceline(ManagerUnits):
 
     def _forget_earlier_stay(self) -> None:
         """Remove what a daemon of this boot promised and started: Pacemaker has ruled since."""
-        (self._paths.runtime / "standing").unlink(missing_ok=True)
-        shutil.rmtree(self._paths.runtime / STARTED_FOLDER, ignore_errors=True)
+        for folder in (self._paths.runtime, spare_folder(self._paths.state, read_boot_id())):
+            (folder / "standing").unlink(missing_ok=True)
+            shutil.rmtree(folder / STARTED_FOLDER, ignore_errors=True)
 
     def read(self) -> CibSnapshot:
         """Return the whole CIB."""

@@ -13,7 +13,7 @@ from paceline.adapters.corosync.checksum_choice import ChecksumChoice
 from paceline.adapters.corosync.connection import Connection, ConnectionCallbacks
 from paceline.adapters.corosync.cpg import CpgCallbacks
 from paceline.adapters.corosync.framing import PackedEntry, Reassembler, unpack
-from paceline.adapters.corosync.library import CorosyncError
+from paceline.adapters.corosync.library import CorosyncError, Result
 from paceline.adapters.corosync.nodelist import NodeList
 from paceline.adapters.corosync.sending import SendQueue
 from paceline.adapters.corosync.votequorum import Votes
@@ -92,6 +92,7 @@ class CorosyncEngine:
         self._last_quorum: tuple[bool, RingId] | None = None
         self._votes: Votes | None = None
         self._last_error = NOT_TRIED
+        self._has_failed = False
         self.dropped_entries = 0
 
     def start(self) -> None:
@@ -102,8 +103,11 @@ class CorosyncEngine:
 
     @property
     def is_away(self) -> bool:
-        """Say whether Corosync was tried, and cannot be reached."""
-        return self._connection is None and self._last_error != NOT_TRIED
+        """Say whether Corosync was tried, and cannot be reached.
+
+        One that answers "try again" is there: it is synchronizing, which can take 30 s.
+        """
+        return self._connection is None and self._has_failed
 
     def send(self, payload: bytes) -> bool:
         """Queue one entry for the group; False where the queue is full.
@@ -206,6 +210,9 @@ class CorosyncEngine:
         error = opening.exception()
         if isinstance(error, UnreachableError):
             self._last_error = str(error)
+            self._has_failed = not (
+                isinstance(error, CorosyncError) and error.result == Result.TRY_AGAIN
+            )
             if not self._stopping.is_set():
                 self._loop.call_later(RECONNECT_SECONDS, self._connect)
             return
@@ -255,7 +262,7 @@ class CorosyncEngine:
         connection = self._detach()
         if connection is None:
             return
-        self._last_error = str(error)
+        self._last_error, self._has_failed = str(error), True
         closing = self._loop.run_in_executor(self._requests, connection.close)
         closing.add_done_callback(lambda _done: self._connect())
         self._handler(EngineLost())

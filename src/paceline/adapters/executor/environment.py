@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from paceline.adapters.storage.boot_files import BootFiles
+
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 _PASSED_PREFIXES = ("PACELINE_",)
 _PASSED = ("TZ",)
@@ -31,6 +33,8 @@ class AgentFolders:
     lsb: Path = Path("/etc/init.d")
     fence: tuple[Path, ...] = (Path("/usr/sbin"), Path("/sbin"), Path("/usr/local/sbin"))
     runtime: Path = Path("/run/paceline")
+    spare: Path | None = None
+    """Stands in for `runtime` when that is full: see `adapters.storage.boot_files`."""
     diagnosis: Path = Path("/var/log/paceline/diagnosis")
     secrets: Path = Path("/var/lib/paceline/cluster/secrets")
     remote_key: Path = Path("/etc/pacemaker/authkey")
@@ -46,6 +50,10 @@ class AgentFolders:
     def programs(self) -> Path:
         """HA_SBIN_DIR: see `ProgramLinks`."""
         return self.runtime / "sbin"
+
+    def boot_files(self, folder: str) -> BootFiles:
+        """Return the files of a folder below `runtime`."""
+        return BootFiles(self.runtime / folder, self.spare and self.spare / folder)
 
 
 class ProgramLinks:

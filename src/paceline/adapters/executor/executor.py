@@ -135,6 +135,10 @@ class AgentExecutor:
             lambda: self._runner.fence(operation, answered),
         )
 
+    def shortage(self) -> str:
+        """Return why agents cannot be started at the moment; empty if they can. Any thread."""
+        return self._runner.shortage.reason
+
     def internals(self) -> dict[str, str]:
         """Return figures for people."""
         return {

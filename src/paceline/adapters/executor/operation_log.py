@@ -6,9 +6,10 @@ the spawn), its process (right after), ended. /run is gone after a boot, and so 
 
 import contextlib
 import os
-from pathlib import Path
 
 import msgspec
+
+from paceline.adapters.storage.boot_files import BootFiles
 
 LOG_BYTES_MAX = 256 * 1024
 """When the file is larger, it is written anew with what is open only."""
@@ -44,21 +45,22 @@ class _Line(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 class OperationLog:
     """The log of this life. Its steps cost a few microseconds: /run is memory."""
 
-    def __init__(self, folder: Path, incarnation: int) -> None:
-        """Begin a log in `folder` (made where absent). Raises OSError."""
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        self._path = folder / f"{incarnation}.log"
+    def __init__(self, files: BootFiles, incarnation: int) -> None:
+        """Begin a log in `files`; it is written with the first operation."""
+        self._files = files
+        self._name = f"{incarnation}.log"
         self._encoder = msgspec.json.Encoder()
         self._open: dict[str, OpenOperation] = {}
         self._bytes = 0
-        self._file = os.open(
-            self._path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_TRUNC | os.O_CLOEXEC, 0o600
-        )
+        self._file: int | None = None
 
     def begun(self, operation: OpenOperation) -> None:
-        """Note what will run; before it does. Raises OSError: then it must not run."""
-        self._write(_Line(operation_id=operation.operation_id, begun=operation))
+        """Note what will run, before it does.
+
+        Raises OSError if that cannot be stored now. It is stored with the next step that can be.
+        """
         self._open[operation.operation_id] = operation
+        self._write(_Line(operation_id=operation.operation_id, begun=operation))
 
     def spawned(self, operation_id: str, pid: int, start_time: int) -> None:
         """Note the process of a begun operation."""
@@ -72,55 +74,53 @@ class OperationLog:
         self._open.pop(operation_id, None)
         with contextlib.suppress(OSError):  # then the next daemon finds its process gone
             self._write(_Line(operation_id=operation_id, is_ended=True))
-            if self._bytes > LOG_BYTES_MAX:
-                self._write_anew()
 
     def close(self) -> None:
         """Let the file go; it stays where operations are open."""
-        os.close(self._file)
+        self._close_file()
         if not self._open:
-            self._path.unlink(missing_ok=True)
+            with contextlib.suppress(OSError):
+                self._files.remove(self._name)
 
     def _write(self, line: _Line) -> None:
+        """Append a step. If the file is too large or has no room, replace it with what is open."""
         encoded = self._encoder.encode(line) + b"\n"
-        os.write(self._file, encoded)
         self._bytes += len(encoded)
-
-    def _write_anew(self) -> None:
-        """Write what is open to a new file, renamed over the old one."""
-        aside = self._path.with_suffix(".new")
-        file = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
+        if self._file is not None and self._bytes <= LOG_BYTES_MAX:
+            with contextlib.suppress(OSError):
+                if os.write(self._file, encoded) == len(encoded):
+                    return
+        self._close_file()
         lines = b"".join(
             self._encoder.encode(_Line(operation_id=one.operation_id, begun=one)) + b"\n"
             for one in self._open.values()
         )
-        os.write(file, lines)
-        aside.rename(self._path)
-        os.close(self._file)
-        os.close(file)
-        self._file = os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CLOEXEC)
+        path = self._files.write(self._name, lines)
+        self._file = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CLOEXEC)
         self._bytes = len(lines)
 
+    def _close_file(self) -> None:
+        if self._file is not None:
+            os.close(self._file)
+            self._file = None
 
-def read_open_operations(folder: Path) -> tuple[tuple[Path, ...], tuple[OpenOperation, ...]]:
-    """Return the logs of earlier lives in `folder`, and what they say is open, oldest first.
+
+def read_open_operations(files: BootFiles) -> tuple[tuple[str, ...], tuple[OpenOperation, ...]]:
+    """Return the names of the logs of earlier daemons, and what they say is open, oldest first.
 
     A last line that is torn (the daemon was killed in it) is skipped.
     """
-    try:
-        paths = sorted(path for path in folder.iterdir() if path.suffix in (".log", ".new"))
-    except FileNotFoundError:
-        return (), ()
+    names = tuple(name for name in files.names() if name.endswith((".log", ".new")))
     found: dict[str, OpenOperation] = {}
     decoder = msgspec.json.Decoder(_Line)
-    for path in paths:
-        for text in path.read_bytes().splitlines():
+    for name in names:
+        for text in (files.read(name) or b"").splitlines():
             try:
                 line = decoder.decode(text)
             except msgspec.DecodeError:
                 continue
             _apply(found, line)
-    return tuple(paths), tuple(found.values())[:OPEN_MAX]
+    return names, tuple(found.values())[:OPEN_MAX]
 
 
 def _apply(found: dict[str, OpenOperation], line: _Line) -> None:

@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from errno import ENOENT, ENOEXEC
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +46,7 @@ from paceline.adapters.executor.results import (
     with_last_error,
 )
 from paceline.adapters.executor.service import ServiceClasses, script_path
+from paceline.adapters.executor.shortage import PATIENCE_MS, SHORT_PATIENCE_MS, Shortage
 from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.executor.unit_journal import journal_commands
@@ -59,7 +61,6 @@ from paceline.adapters.process.spawn import (
 )
 from paceline.adapters.storage.secret_values import (
     MissingSecretError,
-    Pairs,
     secrets_of_run,
     with_secret_values,
     without_secrets,
@@ -88,6 +89,8 @@ ORPHANED_JOB_SECONDS_MAX = 10.0
 _NOT_RUNNING = 7
 _MONITOR_TASKS = frozenset({"monitor", "status"})
 _INSPECTED_TASKS = frozenset({"start", "stop"})
+_ACTIVATING_TASKS = frozenset({"start", "promote", "migrate_from"})
+"""Only these are refused if they cannot be logged: unseen, they could leave a second copy."""
 AnswerHandler = Callable[[Answer], None]
 
 
@@ -106,7 +109,7 @@ class AgentRunner:
         node_id: NodeId,
         loop: asyncio.AbstractEventLoop,
     ) -> None:
-        """Open this life's log. Raises OSError: without it no orphan could be found again."""
+        """Read what earlier daemons of this boot left. Raises OSError."""
         keep_descriptors_ours()
         self._folders = folders
         self._clock = clock
@@ -118,17 +121,18 @@ class AgentRunner:
         self._inspector = Inspector(loop)
         self._systemd = SystemdUnits(folders.systemd)
         self._services = ServiceClasses(
-            folders.runtime / SERVICES_FOLDER, folders.lsb, folders.systemd
+            folders.boot_files(SERVICES_FOLDER), folders.lsb, folders.systemd
         )
         self._devices: set[ResourceId] = set()
         self._tasks: set[asyncio.Task[None]] = set()
         self._running = 0
         self._idle = asyncio.Event()
         self._idle.set()
-        operations = folders.runtime / OPERATIONS_FOLDER
-        self._old_logs, self._old_operations = read_open_operations(operations)
-        self._log = OperationLog(operations, incarnation)
-        self._started = StartedBook(folders.runtime / STARTED_FOLDER)
+        self._logs = folders.boot_files(OPERATIONS_FOLDER)
+        self._old_logs, self._old_operations = read_open_operations(self._logs)
+        self._log = OperationLog(self._logs, incarnation)
+        self._started = StartedBook(folders.boot_files(STARTED_FOLDER))
+        self.shortage = Shortage(loop)
         self._reloads = Reloads(self._ask_metadata)
         self._fence_actions = FenceActions(self._ask_fence_metadata)
 
@@ -144,12 +148,15 @@ class AgentRunner:
         )
         processes = await settle_processes(with_process, self._clock)
         units = await jobs
-        for path in self._old_logs:
-            path.unlink(missing_ok=True)
+        for name in self._old_logs:
+            with contextlib.suppress(OSError):  # The next daemon finds its processes gone.
+                self._logs.remove(name)
         self._old_logs, self._old_operations = (), ()
         return (*processes, *units)
 
-    def run(self, operation: Operation, on_answer: AnswerHandler) -> None:
+    def run(
+        self, operation: Operation, on_answer: AnswerHandler, patience_ms: int = PATIENCE_MS
+    ) -> None:
         """Run the agent of an operation once; a resource is stopped as it was started."""
         operation = self._started.as_started(operation)
         agent = operation.action.agent
@@ -162,7 +169,9 @@ class AgentRunner:
         try:
             is_first = self._started.begins(operation.action)
         except OSError as error:
-            self._later(on_answer, self._no_room(error))
+            retry = partial(self.run, operation, on_answer)
+            if not self.shortage.postpone(error, patience_ms, retry):
+                self._later(on_answer, self._no_room(error))
             return
 
         path = agent_path(self._folders.ocf_root, agent.provider, agent.agent_type)
@@ -177,7 +186,7 @@ class AgentRunner:
         if operation.action.task == RELEASE_TASK:
             self._later(answered, Answer(outcome=OperationOutcome.DONE, rc=0))
         else:
-            self._run_agent(operation, agent, answered)
+            self._run_agent(operation, agent, answered, patience_ms)
 
     def started(self) -> tuple[Started, ...]:
         """Return what this boot has started and not stopped since."""
@@ -196,13 +205,31 @@ class AgentRunner:
     def _no_room(self, error: OSError) -> Answer:
         return not_run(f"cannot record the operation in {self._folders.runtime}: {error}")
 
-    def _run_agent(self, operation: Operation, agent: Agent, on_answer: AnswerHandler) -> None:
+    def _log_begun(self, operation: OpenOperation) -> None:
+        """Log an operation. Raises OSError if that fails and the operation must not run then."""
+        try:
+            self._log.begun(operation)
+        except OSError:
+            if operation.task in _ACTIVATING_TASKS:
+                self._log.ended(operation.operation_id)
+                raise
+
+    def _run_agent(
+        self, operation: Operation, agent: Agent, on_answer: AnswerHandler, patience_ms: int
+    ) -> None:
         action = operation.action
         try:
-            parameters = self._with_secrets(action.resource, action.task, action.parameters)
+            parameters = with_secret_values(
+                self._folders.secrets, action.resource, action.parameters
+            )
         except MissingSecretError as problem:
-            self._later(on_answer, not_runnable_here(str(problem)))
-            return
+            retry = partial(self._run_agent, operation, agent, on_answer)
+            if self.shortage.postpone(problem.__cause__, patience_ms, retry):
+                return
+            if action.task != "stop":
+                self._later(on_answer, not_runnable_here(str(problem)))
+                return
+            parameters = without_secrets(action.parameters)  # A stop has to be tried.
         names = (action.resource, operation.node, agent.agent_type)
         secrets = secrets_of_run(action.parameters, parameters, names)
         action = msgspec.structs.replace(action, parameters=parameters)
@@ -299,17 +326,9 @@ class AgentRunner:
             lambda _answer: on_text(None),
         )
 
-    def _with_secrets(self, resource: ResourceId, task: str, parameters: Pairs) -> Pairs:
-        """Put the secrets in. A stop does without those that are missing: it has to be tried."""
-        try:
-            return with_secret_values(self._folders.secrets, resource, parameters)
-        except MissingSecretError:
-            if task != "stop":
-                raise
-            return without_secrets(parameters)
-
     async def close(self, *, wait_ms_max: int) -> None:
         """Wait for what runs, at most this long; agents are not ended."""
+        self.shortage.cancel()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(wait_ms_max / 1000):
                 await asyncio.gather(*self._tasks)
@@ -376,7 +395,7 @@ class AgentRunner:
             else:
                 on_answer(answer)
 
-        self._start(operation.operation_id, task, command, ended, on_answer)
+        self._start(operation.operation_id, task, command, ended, on_answer, PATIENCE_MS)
 
     async def _inspect(
         self, operation: Operation, answer: Answer, secrets: Secrets, on_answer: AnswerHandler
@@ -418,7 +437,7 @@ class AgentRunner:
             until_ms=self._clock.now_ms() + action.timeout_ms,
         )
         try:
-            self._log.begun(noted)
+            self._log_begun(noted)
         except OSError as error:
             on_answer(self._no_room(error))
             return
@@ -507,7 +526,8 @@ class AgentRunner:
             self._later(on_answer, not_installed(missing_program(agent_type)))
             return
         try:
-            configured, parameters = parameters, self._with_secrets(device, task, parameters)
+            configured = parameters
+            parameters = with_secret_values(self._folders.secrets, device, configured)
             own_limit = dict(parameters).get(f"{CONTROL_PREFIX}{task}_timeout", "")
             plugin = find_plugin_call(agent_type, task, parameters)
             command = fence_command(
@@ -529,7 +549,9 @@ class AgentRunner:
             on_answer(answer_of_fence_agent(how, timeout_ms=command.timeout_ms))
 
         secrets = secrets_of_run(configured, parameters, (device, target, agent_type))
-        self._start(operation_id, task, replace(command, secrets=secrets), ended, on_answer)
+        command = replace(command, secrets=secrets)
+        patience_ms = SHORT_PATIENCE_MS if target else PATIENCE_MS
+        self._start(operation_id, task, command, ended, on_answer, patience_ms)
 
     # Processes
 
@@ -540,6 +562,7 @@ class AgentRunner:
         command: Command,
         on_end: Callable[[Ended], None],
         on_failure: AnswerHandler,
+        patience_ms: int = SHORT_PATIENCE_MS,
     ) -> None:
         """Start a process, noted in /run before and after; one of the two is called, once."""
 
@@ -559,10 +582,13 @@ class AgentRunner:
         )
         self._programs.update()
         try:
-            self._log.begun(noted)
+            self._log_begun(noted)
             process = RunningProcess(command, ended, loop=self._loop, diagnosis=self._diagnosis)
         except (OSError, ValueError) as error:
             self._log.ended(operation_id)
+            retry = partial(self._start, operation_id, task, command, on_end, on_failure)
+            if self.shortage.postpone(error, patience_ms, retry):
+                return
             # Like a missing agent: as a plain error, a probe would lead to a stop and a fencing.
             is_unstartable = isinstance(error, OSError) and error.errno in (ENOENT, ENOEXEC)
             fault = find_script_fault(Path(command.argv[0])) if is_unstartable else ""

@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
+from paceline.adapters.storage.boot_files import BootFiles
 from paceline.model.plain_name import as_plain_name
 
 UNIT_FOLDERS = (
@@ -47,30 +48,34 @@ class ServiceClasses:
     class would then report "stopped" for a service that it never started.
     """
 
-    def __init__(self, folder: Path, lsb_folder: Path, systemd_folder: Path) -> None:
-        """Keep one file per service in `folder`; the other two are as for `resolve_service`."""
-        self._folder = folder
+    def __init__(self, files: BootFiles, lsb_folder: Path, systemd_folder: Path) -> None:
+        """Keep one file per service in `files`; the folders are as for `resolve_service`."""
+        self._files = files
+        self._known = set(files.names())
         self._lsb_folder = lsb_folder
         self._systemd_folder = systemd_folder
 
     def class_of(self, name: str) -> str:
         """Return the class that may be running the service, else the one that would start it."""
         for agent_class in ("lsb", "systemd"):
-            if self._path(name, agent_class).exists():
+            if _file_name(name, agent_class) in self._known:
                 return agent_class
         return resolve_service(name, self._lsb_folder, self._systemd_folder)
 
     def remember(self, name: str, agent_class: str) -> None:
         """Note that this class may be running the service. Raises OSError."""
-        self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        self._path(name, agent_class).touch()
+        if (file := _file_name(name, agent_class)) not in self._known:
+            self._files.write(file, b"")
+            self._known.add(file)
 
     def forget(self, name: str, agent_class: str) -> None:
         """Note that this class has found the service stopped. Raises OSError."""
-        self._path(name, agent_class).unlink(missing_ok=True)
+        self._known.discard(file := _file_name(name, agent_class))
+        self._files.remove(file)
 
-    def _path(self, name: str, agent_class: str) -> Path:
-        return self._folder / as_plain_name(f"{name[-NAME_CHARACTERS_MAX:]}.{agent_class}")
+
+def _file_name(name: str, agent_class: str) -> str:
+    return as_plain_name(f"{name[-NAME_CHARACTERS_MAX:]}.{agent_class}")
 
 
 def script_path(folder: Path, name: str) -> Path:

@@ -4,10 +4,9 @@ A file is written before the agent starts, so a daemon that restarts knows what 
 with which agent and parameters. A boot clears /run, and ends everything that ran.
 """
 
-from pathlib import Path
-
 import msgspec
 
+from paceline.adapters.storage.boot_files import BootFiles
 from paceline.model.activation import Activation
 from paceline.model.operation import Operation
 from paceline.model.plan import PlannedAction
@@ -18,17 +17,16 @@ from paceline.replica.activations import NodeActivations, as_started, begun_by
 class StartedBook:
     """The activation records of this node, kept in step with their files."""
 
-    def __init__(self, folder: Path) -> None:
-        """Read what earlier daemons of this boot left in `folder`. Raises OSError."""
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        self._folder = folder
+    def __init__(self, files: BootFiles) -> None:
+        """Read what earlier daemons of this boot left in `files`. Raises OSError."""
+        self._files = files
         decoder = msgspec.json.Decoder(Activation)
         records: list[Activation] = []
-        for path in sorted(folder.glob("*.json")):
+        for name in (each for each in files.names() if each.endswith(".json")):
             try:
-                records.append(decoder.decode(path.read_bytes()))
+                records.append(decoder.decode(files.read(name) or b""))
             except msgspec.DecodeError:  # torn: its daemon was killed before it started anything
-                path.unlink(missing_ok=True)
+                files.remove(name)
         self._records = NodeActivations(tuple(records))
 
     def started(self) -> tuple[Activation, ...]:
@@ -58,16 +56,13 @@ class StartedBook:
         self._records.end(action, outcome, rc, is_first=is_first)
         after = self._records.find(action)
         if after is None and before is not None:
-            self._path(action.resource).unlink(missing_ok=True)
+            self._files.remove(_file_name(action.resource))
         elif after is not None and after != before:
             self._write(after)
 
     def _write(self, record: Activation) -> None:
-        path = self._path(record.resource)
-        aside = path.with_suffix(".new")
-        aside.touch(mode=0o600)
-        aside.write_bytes(msgspec.json.encode(record))
-        aside.rename(path)
+        self._files.write(_file_name(record.resource), msgspec.json.encode(record))
 
-    def _path(self, resource: str) -> Path:
-        return self._folder / f"{resource.replace('/', '_')}.json"
+
+def _file_name(resource: str) -> str:
+    return f"{resource.replace('/', '_')}.json"

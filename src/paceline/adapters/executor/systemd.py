@@ -98,6 +98,8 @@ class SystemdUnits:
         self._connecting = asyncio.Lock()
         self._waiting: dict[str, asyncio.Future[str]] = {}
         self._removed: dict[str, str] = {}
+        self._is_reload_due = False
+        """systemd refused to reload, as it does when /run is nearly full."""
 
     async def run(self, name: str, task: str, *, timeout_ms: int) -> UnitAnswer:
         """Carry out start, stop, monitor, status or reload; never raises for what systemd does."""
@@ -191,8 +193,10 @@ class SystemdUnits:
         # First the drop-in: with its `Before=` the unit's stop would wait for the end of the
         # daemon's own stop, which waits for the unit's.
         await self._remove_override(unit)
+        # If systemd still has the drop-in loaded, the job must not wait for that order.
+        mode = "ignore-dependencies" if self._is_reload_due else "replace"
         try:
-            answer = await self._job(unit, "StopUnit")
+            answer = await self._job(unit, "StopUnit", mode)
         except SystemdError as error:
             # systemd takes no job for a unit that is neither loaded nor active.
             if error.error_name != _NO_SUCH_UNIT:
@@ -226,9 +230,9 @@ class SystemdUnits:
                 return state
             await asyncio.sleep(TRANSITION_POLL_SECONDS)
 
-    async def _job(self, unit: str, method: str) -> UnitAnswer:
+    async def _job(self, unit: str, method: str, mode: str = "replace") -> UnitAnswer:
         """Queue a job and wait for its end; a newer job for the unit may replace it."""
-        (job,) = await self._call(method, "ss", [unit, "replace"])
+        (job,) = await self._call(method, "ss", [unit, mode])
         result = self._removed.pop(job, None) or await self._wait_for_job(unit, job)
         if result in ("done", "skipped", None):
             return UnitAnswer(outcome=OperationOutcome.DONE, rc=OK, is_unconfirmed=result is None)
@@ -275,6 +279,7 @@ class SystemdUnits:
     # Drop-ins
 
     async def _write_override(self, unit: str) -> None:
+        """Write the drop-in if there is room for it: a unit without it is better than none."""
         folder = self._runtime / f"{unit}.d"
         text = (
             "# Written by Paceline while the cluster runs this unit; removed when it stops.\n"
@@ -284,23 +289,34 @@ class SystemdUnits:
         if unit.endswith(".service"):
             text += "\n[Service]\nRestart=no\n"
         path = folder / OVERRIDE_NAME
-        if path.exists() and path.read_text(encoding="utf-8") == text:
-            return
-        folder.mkdir(mode=0o755, parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
-        await self._call("Reload", "", [])
+        is_changed = False
+        with contextlib.suppress(OSError):
+            if not path.exists() or path.read_text(encoding="utf-8") != text:
+                folder.mkdir(mode=0o755, parents=True, exist_ok=True)
+                path.write_text(text, encoding="utf-8")
+                is_changed = True
+        if is_changed or self._is_reload_due:
+            await self._reload_manager()
 
     async def _remove_override(self, unit: str) -> None:
         """Remove our drop-in, and Pacemaker's if it started the unit before an adoption."""
         folder = self._runtime / f"{unit}.d"
         paths = [folder / name for name in _OVERRIDE_NAMES if (folder / name).exists()]
-        if not paths:
-            return
-        for path in paths:
-            path.unlink()
         with contextlib.suppress(OSError):
-            folder.rmdir()
-        await self._call("Reload", "", [])
+            for path in paths:
+                path.unlink()
+            if paths:
+                folder.rmdir()
+        if paths or self._is_reload_due:
+            await self._reload_manager()
+
+    async def _reload_manager(self) -> None:
+        try:
+            await self._call("Reload", "", [])
+        except SystemdError:
+            self._is_reload_due = True
+        else:
+            self._is_reload_due = False
 
     # D-Bus
 

@@ -79,6 +79,9 @@ Wants=dbus.service
 After=dbus.service
 # 'pcs stonith sbd enable' also makes sbd a requirement of this unit.
 After=sbd.service
+# A daemon that is not restarted gets its node fenced, so give up only on one that cannot start.
+StartLimitIntervalSec=120
+StartLimitBurst=60
 
 [Service]
 Type=notify
@@ -92,6 +95,8 @@ WatchdogSec=30
 # Resources keep running if the daemon exits; it takes them over again when it restarts.
 KillMode=process
 SendSIGKILL=no
+# Services that agents start belong to this unit. An out-of-memory kill in one must not stop it.
+OOMPolicy=continue
 # A clean shutdown stops or moves every resource first.
 TimeoutStopSec=30min
 TasksMax=infinity
@@ -139,6 +144,8 @@ Description=Paceline service for remote nodes
 Documentation=man:paceline(8)
 Wants=resource-agents-deps.target dbus.service
 After=network-online.target time-sync.target resource-agents-deps.target dbus.service
+StartLimitIntervalSec=120
+StartLimitBurst=60
 
 [Service]
 Type=notify
@@ -148,6 +155,7 @@ WatchdogSec=30
 # As in paceline.service: resources survive a crash; a clean shutdown stops or moves them first.
 KillMode=process
 SendSIGKILL=no
+OOMPolicy=continue
 TimeoutStopSec=30min
 TasksMax=infinity
 
@@ -165,6 +173,8 @@ After=network-online.target
 Type=notify
 ExecStart={programs}/paceline-api
 Restart=on-failure
+# An out-of-memory kill of one command must not end the others, or the calls of agents.
+OOMPolicy=continue
 RuntimeDirectoryPreserve=yes
 
 [Install]

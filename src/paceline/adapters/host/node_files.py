@@ -7,7 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline.adapters.clock import read_boot_id
 from paceline.adapters.node_paths import STARTED_FOLDER, NodePaths
+from paceline.adapters.storage.boot_files import BootFiles, spare_folder
 from paceline.adapters.storage.durable_files import (
     make_folder,
     read_if_there,
@@ -175,8 +177,9 @@ class LocalNodeFiles:
 
     def active_resources(self) -> tuple[str, ...]:
         """Return the resources that have an activation record on this node."""
-        records = (self._paths.runtime / STARTED_FOLDER).glob("*.json")
-        return tuple(sorted(path.stem for path in records))
+        spare = spare_folder(self._paths.state, read_boot_id()) / STARTED_FOLDER
+        names = BootFiles(self._paths.runtime / STARTED_FOLDER, spare).names()
+        return tuple(name.removesuffix(".json") for name in names if name.endswith(".json"))
 
     def remove_cluster(self) -> None:
         """Remove what is a cluster's, configuration first: a node without it starts nothing."""

@@ -159,7 +159,11 @@ class SchedulerProcess:
     def _start(self) -> None:
         if self._is_closed:
             return
-        self._child = WorkerProcess(
-            (WORKER_MODULE,), self._loop, on_frame=self._answered, on_end=self._died
-        )
+        try:
+            self._child = WorkerProcess(
+                (WORKER_MODULE,), self._loop, on_frame=self._answered, on_end=self._died
+            )
+        except OSError as error:
+            self._computing, self._next = self._next, None
+            self._lost(f"the scheduler process cannot be started: {error}")
         self._go_on()

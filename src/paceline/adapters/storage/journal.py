@@ -237,7 +237,7 @@ class JournalFile:
                 good += loss
             self._begin_anew(good)
         else:
-            self._file = os.open(self._path, os.O_RDWR | os.O_APPEND | os.O_CLOEXEC)
+            # `append` opens it: the daemon must be able to restart on a read-only disk.
             self._confirmed_bytes = content.good_bytes
         return Stored(
             checkpoint=content.checkpoint,
@@ -261,6 +261,8 @@ class JournalFile:
                 record, digest = encode_record(kind, content, digest, self._header)
                 encoded.append(record)
         raw = b"".join(encoded)
+        if self._file < 0 and not checkpoints:
+            self._file = os.open(self._path, os.O_RDWR | os.O_APPEND | os.O_CLOEXEC)
         if checkpoints:
             self._begin_anew(self._header + raw)
         elif self._is_suspect:

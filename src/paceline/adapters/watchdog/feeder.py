@@ -55,13 +55,21 @@ class WatchdogFeeder:
         self._is_closed = True
         if is_clean:
             self._write("V\n")
+        if self._gone.done():  # No feeder is running.
+            return
         os.close(self._output)
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(asyncio.shield(self._gone), CLOSE_SECONDS_MAX)
 
-    def _start(self) -> None:
+    def _restart(self) -> None:
         if self._is_closed:
             return
+        try:
+            self._start()
+        except OSError:  # No process can be started at the moment, and the device counts on.
+            self._loop.call_later(RESTART_SECONDS, self._restart)
+
+    def _start(self) -> None:
         environment = {**os.environ, "PYTHONPATH": str(Path(paceline.__file__).parents[1])}
         self._pid, self._output, self._input = spawn_worker(self._argv, environment)
         self._gone: asyncio.Future[None] = self._loop.create_future()
@@ -69,6 +77,8 @@ class WatchdogFeeder:
         self._loop.add_reader(self._input, self._read)
 
     def _write(self, line: str) -> None:
+        if self._gone.done():  # Its descriptor's number may belong to another file by now.
+            return
         with contextlib.suppress(BlockingIOError, BrokenPipeError):  # Its end is seen in `_read`.
             os.write(self._output, line.encode())
 
@@ -92,4 +102,4 @@ class WatchdogFeeder:
         if not self._is_closed:
             os.close(self._output)
             self._on_problem("the watchdog feeder process exited unexpectedly; starting a new one")
-            self._loop.call_later(RESTART_SECONDS, self._start)
+            self._loop.call_later(RESTART_SECONDS, self._restart)
