@@ -5,6 +5,7 @@ import os
 import signal
 from collections.abc import Awaitable, Callable
 from pathlib import Path
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
@@ -215,3 +216,52 @@ def test_process_is_replaced_when_it_hangs() -> None:
         await planner.close()
 
     asyncio.run(run())
+
+
+ENDLESS = CIB.replace(b'id="R"', b'id="%b_"' % (b"a" * 60)).replace(
+    b"<constraints/>",
+    b'<constraints><rsc_location id="l" rsc-pattern="^(a+)+$" node="worker1" score="1"/>'
+    b"</constraints>",
+)
+"""Matching this pattern never ends."""
+
+
+def test_trial_names_only_a_failure_that_the_change_brings_in() -> None:
+    async def story(planner: SchedulerProcess, _answers: Answers) -> None:
+        assert await planner.find_plan_error(CIB, CIB, STATUS) == ""
+        assert await planner.find_plan_error(CIB, b"<cib", STATUS) != ""
+        assert await planner.find_plan_error(b"<cib", b"<cib ", STATUS) == ""
+
+    play(story)
+
+
+def test_endless_trial_is_given_up_and_delays_no_plan() -> None:
+    async def story(planner: SchedulerProcess, answers: Answers) -> None:
+        trial = asyncio.ensure_future(planner.find_plan_error(CIB, ENDLESS, STATUS))
+        planner.time_limit_seconds = 20
+        await asyncio.sleep(0)
+        planner.compute(request(1))
+        assert (await answers.wait_for(1))[0].plan is not None
+        assert not trial.done()
+        assert "planning takes more than 1 s" in await trial
+        assert planner.restarts == 0
+
+    with patch("paceline.adapters.scheduler.process.TRIAL_SHARE", 0.05):
+        play(story)
+
+
+def test_process_that_cannot_be_started_refuses_no_change_and_is_tried_again() -> None:
+    async def story() -> None:
+        answers = Answers()
+        with patch("os.posix_spawn", side_effect=BlockingIOError(11, "no more processes")):
+            planner = SchedulerProcess(answers.take)
+            assert await planner.find_plan_error(CIB, b"<cib", STATUS) == ""
+            planner.compute(request(1))
+            await answers.wait_for(1)
+            assert "no more processes" in planner.last_error()
+        planner.compute(request(2))
+        assert (await answers.wait_for(2))[1].plan is not None
+        assert planner.last_error() == ""
+        await planner.close()
+
+    asyncio.run(story())

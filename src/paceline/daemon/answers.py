@@ -42,7 +42,7 @@ from paceline.model.node_name import find_name
 from paceline.model.node_report import NodeReport
 from paceline.model.plain_text import as_plain_json, as_plain_text
 from paceline.model.rights import ENABLE, Right
-from paceline.model.status import ChangeOrigin
+from paceline.model.status import ChangeOrigin, ClusterStatus
 from paceline.ports.clock import Clock
 from paceline.ports.daemon_protocol import (
     Ask,
@@ -106,7 +106,14 @@ HELD = (
     "see 'paceline adopt status', and finish the migration with 'paceline adopt finish'"
 )
 
+UNPLANNABLE = (
+    "the scheduler cannot compute a plan for this configuration ({error}), so the cluster could "
+    "not recover any resource with it. Nothing was changed"
+)
+
 Json = dict[str, object]
+PlanTrial = Callable[[bytes, bytes, ClusterStatus], Awaitable[str]]
+"""Takes the running and the submitted configuration; returns why only the latter has no plan."""
 _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
 
@@ -208,6 +215,7 @@ class Answerer:
         notes: NoteLog,
         clock: Clock,
         check_configuration: Checker,
+        find_plan_error: PlanTrial | None = None,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
         reports: Callable[[], tuple[NodeReport, ...]] = tuple,
@@ -223,6 +231,7 @@ class Answerer:
         self._notes = notes
         self._clock = clock
         self._check = check_configuration
+        self._find_plan_error = find_plan_error
         self._numbers = count(1)
 
     async def answer(self, ask: Ask, peer: Peer) -> bytes:
@@ -449,6 +458,8 @@ class Answerer:
                 hold.is_broken_by, self._driver.replica.configuration, ask.configuration.encode()
             ):
                 return refusal("held", HELD)
+            if error := await self._try_plan(ask):
+                return refusal("invalid", UNPLANNABLE.format(error=error))
             if TERMINATE in ask.configuration:
                 await self._name_askers(ask, peer)
         if isinstance(ask, AskSetAttributes) and (problem := find_invalid_attribute(ask.values)):
@@ -458,6 +469,15 @@ class Answerer:
         limit_ms = FENCE_MS_MAX if isinstance(ask, AskFence | AskShutdown) else ANSWER_MS_MAX
         answer = await self._driver.submit(RequestId(name), request, timeout_ms=limit_ms)
         return to_record(answer, must_be_durable=wants_durable(request))
+
+    async def _try_plan(self, ask: AskConfigure) -> str:
+        """Return why no plan can be computed after this change. `force` does not skip this."""
+        await self._driver.wait_for_whole()
+        replica = self._driver.replica
+        if self._find_plan_error is None or ask.based_on != replica.version:
+            return ""  # The replica refuses a change of another version.
+        submitted = ask.configuration.encode()
+        return await self._find_plan_error(replica.configuration, submitted, replica.status())
 
     async def _name_askers(self, ask: AskConfigure, peer: Peer) -> None:
         """Say who sets `terminate`, before the change can lead to a plan."""

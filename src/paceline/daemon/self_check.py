@@ -106,9 +106,10 @@ class SelfCheck:
         log_folder: Path,
         environment: Mapping[str, str],
         shortage: Callable[[], str] = str,
+        plan_error: Callable[[], str] = str,
     ) -> None:
-        """Look at nothing yet. `shortage` returns why agents cannot be started, if so."""
-        self._shortage = shortage
+        """Look at nothing yet. The functions return the report's fields of the same names."""
+        self._shortage, self._plan_error = shortage, plan_error
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -143,6 +144,7 @@ class SelfCheck:
         report = replace(
             self._setup,
             shortage=self._shortage(),
+            plan_error=self._plan_error(),
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]

@@ -103,6 +103,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     api_down_since_ms: int = 0
     shortage: str = ""
     """Why the daemon cannot start agents at the moment, as the system says it."""
+    plan_error: str = ""
+    """Why this node's last plan failed. It matters only while the node is the coordinator."""
     certificate_ends_ms: int = 0
     """When the first of the node's certificates expires."""
     clocks_ahead: tuple[tuple[str, int], ...] = ()

@@ -171,7 +171,20 @@ def _set(text: str, name: str, value: str) -> Remedy:
 
 def machinery_problems(known: Known) -> Iterator[Problem]:
     """Yield what the daemons report about themselves."""
-    view = known.view
+    view, status = known.view, known.snapshot.status
+    reported = (each.plan_error for each in status.reports if each.node == status.coordinator)
+    if error := next(reported, "") or known.plan_error:
+        yield Problem(
+            code="planning-failed",
+            severity=Severity.ERROR,
+            title="the scheduler cannot compute a plan",
+            cause=f"The scheduler cannot compute a plan ({error}): resources keep running, but"
+            " nothing is started, moved or recovered.",
+            remedies=(
+                Remedy(text="If a change caused it, undo that", command="pcs config undo"),
+                Remedy(text="Collect the logs for a bug report", command="pcs cluster report"),
+            ),
+        )
     for refusal in view.refusals:
         name = base_name(refusal.resource)
         yield Problem(

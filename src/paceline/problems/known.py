@@ -46,6 +46,8 @@ class Known:
 
     They are also left out for a user who sees only part of the configuration: they would be wrong.
     """
+    plan_error: str = ""
+    """Why the scheduler failed on this snapshot, if it did. Then there is no `situation`."""
     is_live: bool = True
     """False for a file."""
     sees_configuration: bool = True

@@ -68,3 +68,13 @@ def test_script_finds_a_resource_that_is_down_because_another_is(cluster):
     assert [each["id"] for each in broken["web"]["consequences"]] == [broken["app"]["id"]]
     troubles = json.loads(cluster.do("paceline monitoring troubles --json"))
     assert troubles["broken"].keys() == {"resource web", "resource app"}
+
+
+def test_status_says_why_if_the_scheduler_fails(cluster, monkeypatch):
+    def fail(_snapshot):
+        raise OverflowError("too large")
+
+    monkeypatch.setattr("paceline.commands.problems.gather.situation_of", fail)
+    said = cluster.do("paceline overview")
+    assert "cannot compute a plan (OverflowError: too large)" in said
+    assert "web" in said

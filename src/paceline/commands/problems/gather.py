@@ -16,13 +16,14 @@ from paceline.commands.request.history import Source
 from paceline.commands.request.recent_past import find_last_fencing, recent_changes
 from paceline.commands.request.snapshots import cluster_of, kept_fencings
 from paceline.commands.request.watchdog import own_watchdog_ms
-from paceline.display.overview.situation import situation_of
+from paceline.display.overview.situation import Situation, situation_of
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.design.mistake import DesignCheck
 from paceline.history.lookup import with_later_ends
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import Episode, Fencing
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.model.tool_output import read_quorum
 from paceline.ports.cib_store import CibSnapshot
@@ -52,14 +53,14 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
     now_ms, is_live = ports.now_ms(), ports.cib.is_live
     snapshot = cluster_of(read, now_ms)
     is_deep = depth >= Depth.OVERVIEW
-    situation = situation_of(snapshot) if is_deep and not read.is_partial else None
-    view = situation.view if situation else view_of(snapshot, updated_ms=now_ms)
+    situation, view, plan_error = _look(snapshot, now_ms, decides=is_deep and not read.is_partial)
     asks_node = is_live and depth >= Depth.STATUS
     episodes = _episodes(ports) if is_live and is_deep else ()
     return Known(
         snapshot=snapshot,
         view=view,
         situation=situation,
+        plan_error=plan_error,
         is_live=is_live,
         sees_configuration=not read.is_partial,
         corosync=_corosync(ports, read, view) if asks_node else CorosyncFacts(),
@@ -72,11 +73,30 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
     )
 
 
+def _look(
+    snapshot: Snapshot, now_ms: int, *, decides: bool
+) -> tuple[Situation | None, StatusView, str]:
+    """Return the scheduler's reasons, the view, and the error if the scheduler fails."""
+    try:
+        if not decides:
+            return None, view_of(snapshot, updated_ms=now_ms), ""
+        situation = situation_of(snapshot)
+    except InvalidRequestError:
+        raise
+    except Exception as error:  # A bug, and the status is needed most now.
+        # What runs where does not depend on the constraints.
+        configuration = structs.replace(snapshot.configuration, constraints=())
+        plain = structs.replace(snapshot, configuration=configuration)
+        return None, view_of(plain, updated_ms=now_ms), f"{type(error).__name__}: {error}"
+    return situation, situation.view, ""
+
+
 def as_for_status(known: Known, now_ms: int) -> Known:
     """Return what `gather` finds at the depth STATUS, of a result at any greater depth."""
     return Known(
         snapshot=known.snapshot,
         view=structs.replace(known.view, updated_ms=now_ms),
+        plan_error=known.plan_error,
         is_live=known.is_live,
         sees_configuration=known.sees_configuration,
         corosync=known.corosync,
