@@ -4,6 +4,9 @@ Setting up is `paceline install`. Undoing it is done in shell, after the files w
 replaced. That is the only step which runs for every successful removal or downgrade, also of a
 package that was never configured, and for no refused one. It cannot be left to the next package:
 those of 0.1.0 do not know what later ones made.
+
+A running daemon is paused before the files are replaced, and restarted afterwards, as
+`paceline.daemon.upgrade` describes. For a downgrade it must be stopped.
 """
 
 from paceline import __version__
@@ -14,6 +17,7 @@ from paceline.adapters.host.installation import (
     SELINUX_MODULE,
     UNIT_FOLDER,
 )
+from paceline.adapters.node_paths import PAUSE_WAIT_SECONDS_MAX, PAUSED_FILE, RUNTIME_DIR_DEFAULT
 
 REFUSE_IF_RUNNING = """\
 if [ -d /run/systemd/system ] && systemctl -q is-active paceline.service; then
@@ -23,6 +27,61 @@ fi
 if [ -d /run/systemd/system ] && systemctl -q is-active paceline-remote.service; then
     echo "This is a remote node. Stop it first: systemctl stop paceline-remote" >&2
     exit 1
+fi"""
+
+PAUSED = f"{RUNTIME_DIR_DEFAULT}/{PAUSED_FILE}"
+RESTART_WAIT_SECONDS = 90
+
+FIND_DAEMON = """\
+# find_daemon: set $unit and $pid, if a daemon runs that can be upgraded in place.
+find_daemon() {
+    [ -d /run/systemd/system ] || return 1
+    for unit in paceline.service paceline-remote.service; do
+        systemctl -q is-active $unit || continue
+        pid=$(systemctl show --value -p MainPID $unit)
+        # It can if it catches SIGUSR2 (0x800), which would kill one before 0.4.0.
+        ! grep -qs '^SigCgt:.*[89a-f]..$' /proc/$pid/status || return 0
+    done
+    return 1
+}
+# wait_until SECONDS COMMAND...
+wait_until() {
+    tries=$(($1 * 5))
+    shift
+    until "$@"; do
+        [ $((tries -= 1)) -gt 0 ] || return 1
+        sleep 0.2
+    done
+}"""
+
+
+def _pause_or_refuse(is_upgrade: str) -> str:
+    """Return the script that prepares a running daemon; `is_upgrade` is a shell condition."""
+    return f"""\
+{FIND_DAEMON}
+if find_daemon && {is_upgrade}; then
+    rm -f {PAUSED}
+    kill -USR1 $pid
+    if ! wait_until {PAUSE_WAIT_SECONDS_MAX + 5} test -e {PAUSED}; then
+        echo "An operation is still running on this node. Try again after: pcs status wait" >&2
+        exit 1
+    fi
+else
+{REFUSE_IF_RUNNING}
+fi"""
+
+
+RESTART_DAEMON = f"""\
+{FIND_DAEMON}
+has_restarted() {{ [ ! -e /proc/$pid ] && systemctl -q is-active $unit; }}
+if find_daemon && kill -USR2 $pid; then
+    if wait_until {RESTART_WAIT_SECONDS} has_restarted; then
+        echo "Restarted $unit. The services of this node kept running."
+    elif [ -e /proc/$pid ]; then
+        echo "$unit will restart when its operations have ended: paceline upgrade status" >&2
+    else
+        echo "$unit has not started again. Find out why: journalctl -u $unit" >&2
+    fi
 fi"""
 
 # No package owns these files, so they would keep its folders from being removed. A running program
@@ -155,8 +214,9 @@ rm -rf /opt/paceline/libraries /opt/paceline/bin/python
 def deb_scripts(version: str) -> dict[str, str]:
     """Return the maintainer scripts of the .deb with this version, by name."""
     is_downgrade = f'[ "$1" = upgrade ] && dpkg --compare-versions "$2" lt {version}'
+    prepare = _pause_or_refuse(f'dpkg --compare-versions "$2" le {version}')
     texts = {
-        "preinst": f'[ "$1" = upgrade ] || exit 0\n{REFUSE_IF_RUNNING}\n{REMOVE_COMPILED}',
+        "preinst": f'[ "$1" = upgrade ] || exit 0\n{prepare}\n{REMOVE_COMPILED}',
         "postinst": f"""\
 case $1 in
     configure) ;;
@@ -165,11 +225,13 @@ case $1 in
         [ ! -e /opt/paceline/bin/python ] ||
             /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true
         {RELEASE_API}
+        rm -f {PAUSED}
         exit 0 ;;
     *) exit 0 ;;
 esac
 {COMPILE}
-{SET_UP}""",
+{SET_UP}
+{RESTART_DAEMON}""",
         "prerm": f"""\
 if [ "$1" = remove ]; then
 {BEFORE_REMOVAL}
@@ -201,8 +263,10 @@ def _as_programs(texts: dict[str, str]) -> dict[str, str]:
 
 def rpm_scripts() -> str:
     """Return the script sections of the spec file. In them, $1 counts the installed packages."""
+    installed = "/opt/paceline/bin/paceline --version | cut -d+ -f1"
+    prepare = _pause_or_refuse(f"{{ {installed}; echo {__version__}; }} | sort -C -V")
     texts = {
-        "pre": f'[ "$1" -gt 1 ] || exit 0\n{REFUSE_IF_RUNNING}\n{REMOVE_COMPILED}',
+        "pre": f'[ "$1" -gt 1 ] || exit 0\n{prepare}\n{REMOVE_COMPILED}',
         "post": f"{COMPILE}\n{SET_UP}",
         f"triggerin -- {TOOL_PACKAGES}": TAKE_TOOLS_AGAIN,
         f"triggerpostun -- {TOOL_PACKAGES}": TAKE_TOOLS_AGAIN,
@@ -220,7 +284,7 @@ undo_for_older_release
 {SET_UP}
 fi""",
         # The %postun of 0.1.0 leaves them, and with them folders that Python takes for packages.
-        "posttrans": REMOVE_STALE_COMPILED,
+        "posttrans": f"{REMOVE_STALE_COMPILED}\n{RESTART_DAEMON}",
         "post lab": COMPILE_LAB,
         "preun lab": f'[ "$1" = 0 ] || exit 0\n{REMOVE_COMPILED_LAB}',
     }

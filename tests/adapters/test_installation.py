@@ -1,11 +1,13 @@
 """Installing into a machine's places, and taking it away again."""
 
 import re
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
+from paceline.adapters.executor.systemd import OVERRIDE_NAME
 from paceline.adapters.host.installation import CONTROLLER, SELINUX_MODULE, Installation
 from paceline.model.errors import InvalidRequestError
 
@@ -51,6 +53,31 @@ def test_install_writes_units_with_aliases_when_the_names_are_free(tmp_path: Pat
     assert (units / "pcsd.service").readlink() == Path("paceline-api.service")
     assert (root / "usr/local/sbin/pcs").is_symlink()
     assert not (root / "usr/local/sbin/pip").exists()
+
+
+@pytest.mark.parametrize("name", ["paceline", "paceline-remote", "paceline-api"])
+def test_out_of_memory_kill_in_a_unit_does_not_stop_it(tmp_path: Path, name: str) -> None:
+    root, installation = make_installation(tmp_path, Tools())
+    installation.install()
+    unit = (root / f"usr/local/lib/systemd/system/{name}.service").read_text()
+    assert "\nOOMPolicy=continue\n" in unit.partition("[Service]")[2]
+
+
+def test_needrestart_leaves_the_cluster_and_its_units_alone(tmp_path: Path) -> None:
+    root, installation = make_installation(tmp_path, Tools())
+    installation.install()
+    (tmp_path / "web@a.service.d").mkdir()
+    (tmp_path / "web@a.service.d" / OVERRIDE_NAME).touch()
+    snippet = (root / "etc/needrestart/conf.d/paceline.conf").read_text()
+    exempt = ["corosync", "corosync-qdevice", "sbd", "paceline", "paceline-remote", "web@a"]
+    units = [f"{name}.service" for name in (*exempt, "ssh", "paceline-api", "corosync-qnetd")]
+    program = f"""use strict; my %nrconf = (override_rc => {{}});
+        {snippet.replace("/run/systemd/system", str(tmp_path))}
+        for my $unit (@ARGV) {{
+            print "$unit " if grep {{ $unit =~ /$_/ }} keys %{{$nrconf{{override_rc}}}};
+        }}"""
+    said = subprocess.run(["perl", "-e", program, *units], capture_output=True, check=True)
+    assert said.stdout.decode().split() == units[: len(exempt)]
 
 
 def test_alias_becomes_an_enabled_unit_on_demand_and_stays_one(tmp_path: Path) -> None:

@@ -16,6 +16,12 @@ SUPERSEDED_FOLDER = "cib.superseded"
 HISTORY_FOLDER = "history"
 STARTED_FOLDER = "started"
 """In the runtime folder: this node's activation records, a file for each resource."""
+PAUSED_FILE = "paused"
+"""In the runtime folder, while the daemon starts no agents for an upgrade: see `daemon.upgrade`."""
+PAUSE_WAIT_SECONDS_MAX = 60
+"""How long the daemon waits for running agents before it gives such a pause up."""
+EXIT_RESTART = 75
+"""The exit status of a daemon that wants systemd to start the next one (EX_TEMPFAIL)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -65,7 +65,8 @@ class AgentExecutor:
         self._agent_log = AgentLog(folders.diagnosis.parent)
         self._devices = DeviceTurns(self._loop)
         self._recurring: dict[RecurringKey, Recurring] = {}
-        self._is_closing = False
+        self._is_closing = self._is_paused = False
+        self._single_operations = 0
         self._beginning: deque[Callable[[], None]] = deque()
 
     async def settle_orphans(self) -> tuple[str, ...]:
@@ -135,6 +136,20 @@ class AgentExecutor:
             lambda: self._runner.fence(operation, answered),
         )
 
+    def set_paused(self, is_paused: bool) -> None:
+        """Hold back, or release, all operations of resources. Fencing goes on."""
+        self._is_paused = is_paused
+        if self._beginning and not is_paused:
+            self._turns.call(self._begin_some)
+
+    def has_single_operations(self) -> bool:
+        """Say whether an operation that is not recurring runs, or waits for its turn."""
+        return self._single_operations > 0
+
+    def is_quiet(self) -> bool:
+        """Say whether no agent runs."""
+        return self._runner.is_quiet()
+
     def shortage(self) -> str:
         """Return why agents cannot be started at the moment; empty if they can. Any thread."""
         return self._runner.shortage.reason
@@ -160,6 +175,8 @@ class AgentExecutor:
             self._turns.call(self._begin_some)
 
     def _begin_some(self) -> None:
+        if self._is_paused:
+            return
         until = self._loop.time() + BEGIN_SECONDS_MAX
         while self._beginning:
             self._beginning[0]()
@@ -171,11 +188,13 @@ class AgentExecutor:
 
     def _ask_once(self, operation: Operation) -> None:
         asked_ms = self._clock.now_ms()
+        self._single_operations += 1
 
         def begin(turn: Turn) -> None:
             queue_ms, began_ms = self._clock.now_ms() - asked_ms, self._clock.wall_ms()
 
             def ended(answer: Answer) -> None:
+                self._single_operations -= 1
                 self._lanes.done(turn)
                 self._keep_output(operation, answer)
                 self._say(operation, answer, began_ms, began_ms, queue_ms)

@@ -192,6 +192,10 @@ class AgentRunner:
         """Return what this boot has started and not stopped since."""
         return self._started.started()
 
+    def is_quiet(self) -> bool:
+        """Say whether no agent and no systemd job is running, or waiting for another attempt."""
+        return not (self._running or self._tasks or self.shortage.reason)
+
     def _ask_metadata(self, path: Path, on_text: Callable[[bytes], None]) -> None:
         command = metadata_command(path, self._folders.ocf_root, self._base)
         self._start(

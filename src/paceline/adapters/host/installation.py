@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from paceline import PACEMAKER_RELEASE
+from paceline.adapters.node_paths import EXIT_RESTART
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.model.errors import refusal
 from paceline.model.quick_programs import LAUNCHER_PROTOCOL
@@ -90,7 +91,9 @@ ExecStart={programs}/paceline-daemon
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
 RestartPreventExitStatus=100
-SuccessExitStatus=100
+# For an upgrade the daemon exits with {restart}, and its node stays in the cluster.
+RestartForceExitStatus={restart}
+SuccessExitStatus={restart} 100
 WatchdogSec=30
 # Resources keep running if the daemon exits; it takes them over again when it restarts.
 KillMode=process
@@ -116,6 +119,18 @@ ExecStop=/bin/sh -c 'if [ -e /run/paceline/node ]; then \\
     echo "Paceline did not stop cleanly: the watchdog will reset this node"; kill -KILL $MAINPID; \\
     else kill -TERM $MAINPID; fi'
 """
+
+NEEDRESTART = "etc/needrestart/conf.d/paceline.conf"
+NEEDRESTART_TEXT = r"""# Written by Paceline. A restart of one of these units moves all services of
+# the node, or gets it fenced. Stop the cluster on the node first: paceline cluster patch
+$nrconf{override_rc}{qr(^(corosync|corosync-qdevice|sbd|sbd_remote|dlm|lvmlockd)\.service$)} = 0;
+$nrconf{override_rc}{qr(^(paceline|paceline-remote|pacemaker|pacemaker_remote)\.service$)} = 0;
+# The cluster would take a restart of a unit that it runs for a failure.
+for (glob "/run/systemd/system/*.d/50-paceline.conf") {
+    $nrconf{override_rc}{"^" . quotemeta($1) . '$'} = 0 if m{([^/]+)\.d/[^/]+$};
+}
+"""
+"""Perl, read by needrestart. It then lists these units as deferred, and restarts none of them."""
 
 GENERATOR = "usr/local/lib/systemd/system-generators/paceline-order"
 GENERATOR_SCRIPT = r"""#!/bin/sh
@@ -151,6 +166,8 @@ StartLimitBurst=60
 Type=notify
 ExecStart={programs}/paceline-daemon --remote
 Restart=on-failure
+RestartForceExitStatus={restart}
+SuccessExitStatus={restart}
 WatchdogSec=30
 # As in paceline.service: resources survive a crash; a clean shutdown stops or moves them first.
 KillMode=process
@@ -406,7 +423,7 @@ class Installation:
     def _units(self, has_stand_in: bool) -> list[str]:
         lines = []
         for unit in UNITS:
-            text = unit.text.format(programs=f"/{PROGRAM_FOLDER}")
+            text = unit.text.format(programs=f"/{PROGRAM_FOLDER}", restart=EXIT_RESTART)
             if self._has_foreign_unit(unit.alias, unit.name):
                 lines.append(
                     f"skipped {unit.alias}: it belongs to another package; use {unit.name}"
@@ -418,6 +435,7 @@ class Installation:
                 lines += self._link(f"{UNIT_FOLDER}/{unit.alias}", unit.name)
             lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
         lines += self._write(GENERATOR, GENERATOR_SCRIPT, 0o755)
+        lines += self._write(NEEDRESTART, NEEDRESTART_TEXT, 0o644)
         return lines + self._write(SBD_DROP_IN, SBD_DROP_IN_TEXT, 0o644)
 
     def _has_stand_in(self) -> bool:
