@@ -28,6 +28,7 @@ from paceline.replica.effects import (
     KeepCib,
     KeepPlanInput,
     KeepStanding,
+    KeepVolatile,
     Leave,
     Note,
     RaiseAlert,
@@ -71,6 +72,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (CIB, "write_cib", (CIB,)),
     (LOST, "keep_cib", (LOST,)),
     (STANDING, "on_standing", (STANDING,)),
+    (KeepVolatile(content=b"state"), "on_volatile", (b"state",)),
     (INPUT, "on_plan_input", (INPUT,)),
     (FeedWatchdog(until_ms=9), "on_feed", (9,)),
     (Execute(operation=OPERATION, at_once=2), "execute", (OPERATION, 2)),
@@ -112,7 +114,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
     driver = Driver(
         replica, loop=loop, clock=clock, meter=meter, turns=LoopTurns(loop),
         on_note=hands.notes.append, on_alert=hands.on_alert, on_standing=hands.on_standing,
-        on_feed=hands.on_feed, on_plan_input=hands.on_plan_input,
+        on_feed=hands.on_feed, on_plan_input=hands.on_plan_input, on_volatile=hands.on_volatile,
     )  # fmt: skip
     driver.on_line = hands.on_line
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four

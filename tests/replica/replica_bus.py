@@ -24,6 +24,7 @@ from paceline.replica.effects import (
     KeepCib,
     KeepPlanInput,
     KeepStanding,
+    KeepVolatile,
     Leave,
     Note,
     RaiseAlert,
@@ -127,6 +128,7 @@ class Node:
         """The boot that took part in an opened view last; 0 where that is over."""
         self.promised = 0
         """The epoch that its disk had promised by then."""
+        self.volatile = b""
 
     @property
     def address(self) -> MemberAddress:
@@ -157,6 +159,7 @@ class Node:
                 promised=self.promised if self.standing == self.boot else 0,
                 started=self.started,
                 cib=self.cib,
+                volatile=self.volatile,
             ),
         )
         return self.replica
@@ -323,6 +326,8 @@ class Bus:
             case KeepStanding():
                 node.standing = node.boot if effect.is_current else 0
                 node.promised = effect.promised
+            case KeepVolatile():
+                node.volatile = effect.content
             case KeepPlanInput():
                 node.plan_inputs.append(effect)
             case KeepCib():

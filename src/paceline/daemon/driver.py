@@ -42,6 +42,7 @@ from paceline.replica.effects import (
     KeepCib,
     KeepPlanInput,
     KeepStanding,
+    KeepVolatile,
     Leave,
     Note,
     RaiseAlert,
@@ -84,6 +85,7 @@ class Driver:
         on_note: Callable[[Note], None],
         on_alert: Callable[[RaiseAlert], None],
         on_standing: Callable[[KeepStanding], None],
+        on_volatile: Callable[[bytes], None] = lambda content: None,
         on_feed: Callable[[int], None] = lambda until_ms: None,
         on_gone: Callable[[NodeName], None] = lambda node: None,
         on_plan_input: Callable[[KeepPlanInput], None] = lambda kept: None,
@@ -98,6 +100,7 @@ class Driver:
         self._on_note = on_note
         self._on_alert = on_alert
         self._on_standing = on_standing
+        self._on_volatile = on_volatile
         self._on_feed = on_feed
         self._on_gone = on_gone
         self._on_plan_input = on_plan_input
@@ -226,6 +229,8 @@ class Driver:
                 self._journal.keep_cib(effect)
             case KeepStanding():
                 self._on_standing(effect)
+            case KeepVolatile():
+                self._on_volatile(effect.content)
             case FeedWatchdog():
                 self._on_feed(effect.until_ms)
             case Execute():

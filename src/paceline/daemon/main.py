@@ -42,6 +42,7 @@ from paceline.adapters.storage.durable_files import make_folder
 from paceline.adapters.storage.journal import FileJournal
 from paceline.adapters.storage.offline_cib import StoppedCib
 from paceline.adapters.storage.plan_input import save_plan_input
+from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
@@ -151,6 +152,9 @@ class Daemon:
             clock=clock,
             is_journal="JOURNAL_STREAM" in os.environ,
         )
+        self._volatile = VolatileFile(
+            settings.runtime_dir, partial(self._notes.say, "warning", "volatile-state-lost")
+        )
 
     async def run(self) -> int:
         """Run until we leave; return the exit status."""
@@ -186,7 +190,10 @@ class Daemon:
         try:
             stored = await self._loop.run_in_executor(None, journal.read)
             stored = structs.replace(
-                stored, was_current=self._life.was_current, promised=self._life.promised
+                stored,
+                was_current=self._life.was_current,
+                promised=self._life.promised,
+                volatile=self._volatile.found,
             )
             self._note_stored(stored)
             identity = await self._wait_for_engine(engine)
@@ -398,6 +405,7 @@ class Daemon:
             on_plan_input=on_plan_input,
             after_event=recorder.look,
             on_standing=lambda said: self._life.keep_standing(said.is_current, said.promised),
+            on_volatile=self._volatile.write,
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,
         )
 

@@ -52,6 +52,15 @@ class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
     promised: int = 0
 
 
+class KeepVolatile(Struct, frozen=True, gc=False, kw_only=True):
+    """Keep this until the machine's boot ends, before the effects that follow.
+
+    The next daemon gets it as `Stored.volatile`. If it cannot be kept, nothing older may remain.
+    """
+
+    content: bytes
+
+
 class FeedWatchdog(Struct, frozen=True, gc=False, kw_only=True):
     """The machine's watchdog may be fed until this moment of the boot-time clock.
 
@@ -201,6 +210,7 @@ Effect = (
     | WriteCib
     | KeepCib
     | KeepStanding
+    | KeepVolatile
     | FeedWatchdog
     | Execute
     | CancelRecurring

@@ -42,6 +42,7 @@ class Stored(Struct, frozen=True, gc=False, kw_only=True):
     wrote nothing after it; `detail` says what and where.
     `was_current` and `promised` are what the last `KeepStanding` of this boot said, `started` what
     it began and nobody stopped. `cib` is there only where the journal holds nothing at all.
+    `volatile` is the content of this boot's last `KeepVolatile`.
     """
 
     checkpoint: bytes | None = None
@@ -52,3 +53,4 @@ class Stored(Struct, frozen=True, gc=False, kw_only=True):
     started: tuple[Started, ...] = ()
     detail: str = ""
     cib: CibCopy | None = None
+    volatile: bytes = b""

@@ -6,7 +6,7 @@ event goes to the part that it is for. What a delivered entry meant (a happening
 end of the event. Nothing here decides whether an entry is accepted.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from typing import TypeVar, assert_never
 
 from paceline.model.status import ClusterStatus
@@ -42,6 +42,7 @@ from paceline.replica.log.happenings import Happening
 from paceline.replica.log.journal_records import restore
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
+from paceline.replica.log.volatile_state import restore_volatile
 from paceline.replica.member.answering import Answering
 from paceline.replica.member.cib_root import EMPTY_CIB
 from paceline.replica.member.coordinator import Coordinator
@@ -69,6 +70,7 @@ from paceline.replica.member.status import (
     read_status,
     with_private_attributes,
 )
+from paceline.replica.member.volatile_keeper import VolatileKeeper
 from paceline.replica.requests import Shutdown
 from paceline.replica.steps import Steps
 
@@ -87,6 +89,7 @@ class Replica:
         self._state = State(EMPTY_CIB)
         if recovered.state is not None:
             restore(self._state, recovered.state)
+            restore_volatile(self._state, stored.volatile, identity.node, identity.boot_id)
         self._log = log = Log(self._state, identity.node_id)
         self._liveness = Liveness()
         self._outlet = outlet = Outlet(self._state, self._liveness)
@@ -100,17 +103,18 @@ class Replica:
         )
         self._fencing = FenceOrders(identity, log, outlet, settings)
         self._answering = Answering(identity, log, outlet, settings, disk)
-        self._coordinator = Coordinator(identity, log, outlet, settings, self.status)
+        self._waits = waits = NodeWaits(identity, log, outlet, settings)
+        self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         self._leaving = Leaving(
-            identity, log, outlet, settings, self._execution, self._fencing, disk
+            identity, log, outlet, settings, self._execution, self._fencing, disk, waits
         )
-        self._waits = NodeWaits(identity, log, outlet, settings)
         self._watchdog = OwnWatchdog(identity, log, outlet, settings, disk, self._is_at_rest)
         self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._tell_of_happenings()
         self._turns: dict[Turn, Callable[[], None]] = {
+            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet).keep,
             Turn.HELLO: self._membership.say_hello,
             Turn.RESULTS: self._execution.tell_results,
             Turn.FENCINGS: self._fencing.tell_results,
@@ -262,7 +266,7 @@ class Replica:
                 yield from self._deliver(event.sender, event.payload)
             case GroupChanged():
                 self._membership.group_changed(event)
-                self._tell_all(self._log.group_changed(self._membership.word.members))
+                self._regroup(self._membership.word.members)
             case RingChanged():
                 self._membership.callback_came(event)
             case QuorumChanged():
@@ -271,10 +275,10 @@ class Replica:
             case EngineConnected():
                 self._outlet.switch(is_engine_up=True)
                 self._membership.engine_connected(event)
-                self._tell_all(self._log.group_changed(()))
+                self._regroup(())
             case EngineLost():
                 self._outlet.switch(is_engine_up=False)
-                self._tell_all(self._log.group_changed(self._membership.engine_lost()))
+                self._regroup(self._membership.engine_lost())
             case NodesConfigured():
                 self._membership.nodes_configured(event)
             case Submitted(request=Shutdown()):
@@ -323,13 +327,14 @@ class Replica:
 
     def _deliver(self, sender: MemberAddress, payload: bytes) -> Steps[None]:
         happenings = yield from self._log.deliver_in_steps(sender, payload)
-        self._outlet.want(Turn.PLAN)
+        self._outlet.want(Turn.VOLATILE_STATE, Turn.PLAN)
         for happening in happenings:
             self._tell(happening)
             yield
 
-    def _tell_all(self, happenings: Iterable[Happening]) -> None:
-        for happening in happenings:
+    def _regroup(self, members: tuple[MemberAddress, ...]) -> None:
+        self._outlet.want(Turn.VOLATILE_STATE)
+        for happening in self._log.group_changed(members):
             self._tell(happening)
 
     def _tell(self, happening: Happening) -> None:

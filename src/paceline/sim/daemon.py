@@ -32,6 +32,7 @@ from paceline.replica.effects import (
     KeepCib,
     KeepPlanInput,
     KeepStanding,
+    KeepVolatile,
     Leave,
     Note,
     RaiseAlert,
@@ -455,6 +456,8 @@ class Daemon:
                 pass
             case KeepStanding():
                 self._around.disk.standing = effect
+            case KeepVolatile():
+                self._around.disk.volatile = effect.content
             case FeedWatchdog():
                 if (armed := self._around.feed_watchdog(effect.until_ms)) is not None:
                     self._post_local(armed)

@@ -50,6 +50,8 @@ class Disk:
         self.is_failing = False
         self.standing = KeepStanding(is_current=False)
         """What the daemon kept until the boot ends (a file in /run)."""
+        self.volatile = b""
+        """The daemon's volatile state, also in /run."""
         self.is_synced_early = False
         """A plant: say `written` before the sync is done."""
         self.is_hushed = False
@@ -76,6 +78,7 @@ class Disk:
             was_damaged=bool(detail) and not self.is_hushed,
             was_current=self.standing.is_current,
             promised=self.standing.promised,
+            volatile=self.volatile,
             detail="" if self.is_hushed else detail,
         )
 
@@ -89,7 +92,7 @@ class Disk:
 
     def lose_power(self) -> None:
         """Keep what was synced, and of the rest what chance left."""
-        self.standing = KeepStanding(is_current=False)
+        self.standing, self.volatile = KeepStanding(is_current=False), b""
         self._keep_some(self._chance.between(0, 1) if self._waiting else 0)
 
     def lose_daemon(self) -> None:

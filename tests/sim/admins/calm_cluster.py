@@ -84,12 +84,24 @@ class CalmCluster:
 
 @contextmanager
 def calm_cluster(
-    seed: int = 1, *, nodes: int = 3, is_empty: bool = False, has_watchdogs: bool = False
+    seed: int = 1,
+    *,
+    nodes: int = 3,
+    is_empty: bool = False,
+    has_watchdogs: bool = False,
+    quorum_device: str = "none",
+    remotes: int = 0,
 ) -> Iterator[CalmCluster]:
     """With `is_empty` it has only a fence device, and otherwise resources of every shape."""
     shapes = () if is_empty else SHAPES
     options = RunOptions(
-        nodes=nodes, fencing=True, shapes=shapes, admins="commands", has_watchdogs=has_watchdogs
+        nodes=nodes,
+        remotes=remotes,
+        fencing=True,
+        shapes=shapes,
+        admins="commands",
+        has_watchdogs=has_watchdogs,
+        quorum_device=quorum_device,
     )
     world = CommandWorld(seed, options, make=Replica, planner=Planner(schedule, explain), faults=())
     try:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
-from paceline.model.status import FencingRecord, OperationOutcome
+from paceline.model.status import FencingRecord, OperationOutcome, Reach
 from paceline.replica.log.apply_activations import (
     activations_on,
     end_activations,
@@ -13,11 +13,12 @@ from paceline.replica.log.apply_activations import (
     has_activations,
 )
 from paceline.replica.log.apply_remotes import forget_arrivals, lose_holders
-from paceline.replica.log.entries import GraceOver, Guarded, Left
+from paceline.replica.log.entries import GraceOver, Guarded, Hello, Left
 from paceline.replica.log.happenings import Happening, NodeChanged, NodeLeft
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.tables import Answered, NodeRow, Presence, State, Watchdog
 from paceline.replica.log.views import Proposal, View, configured_nodes
+from paceline.replica.log.volatile_state import WITH_VOLATILE_STATE, is_unheard
 from paceline.replica.requests import Outcome, RequestAnswer
 
 WITH_ASKERS = 4
@@ -37,8 +38,8 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
         row = state.nodes.get(hello.node) or NodeRow(name=hello.node, node_id=hello.node_id)
         is_new_life = (row.boot_id, row.incarnation) != (hello.boot_id, hello.incarnation)
         if row.boot_id != hello.boot_id:
-            state.forget_attributes(hello.node)
-        elif is_new_life:
+            _take_attributes(state, hello)
+        if is_new_life:
             _drop_attribute(state, hello.node, SHUTDOWN_ATTRIBUTE)
         if is_continuing:
             pass
@@ -76,6 +77,8 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
             updated = _absent(state, updated, in_ring)
         if updated != row:
             state.nodes.put(row.name, updated)
+    if any(_has_lost_its_knowledge(state, row) for row in before.values()):
+        _doubt_what_is_down(state)
     _end_forgotten_fencings(state)
     return [
         NodeChanged(
@@ -86,6 +89,32 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
         for row in state.nodes.values()
         if row.name not in before or before[row.name].presence is not row.presence
     ]
+
+
+def _take_attributes(state: State, hello: Hello) -> None:
+    """Replace the attributes of an earlier boot by those that the member reports."""
+    state.forget_attributes(hello.node)
+    if state.core.value.level >= WITH_VOLATILE_STATE:
+        state.set_attributes(hello.node, dict(hello.attributes))
+        state.set_private_attributes(hello.node, dict(hello.private_attributes))
+
+
+def _has_lost_its_knowledge(state: State, before: NodeRow) -> bool:
+    """Say whether a member that went on unheard is now lost or has rebooted."""
+    now = state.nodes.get(before.name)
+    if now is None or not is_unheard(before) or state.core.value.level < WITH_VOLATILE_STATE:
+        return False
+    return now.presence is Presence.LOST or before.boot_id not in ("", now.boot_id)
+
+
+def _doubt_what_is_down(state: State) -> None:
+    """Nodes that were down may have rejoined meanwhile, and nobody is left who would know."""
+    for row in state.nodes.values():
+        if row.presence in (Presence.LEFT, Presence.OFF):
+            state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, is_fenced=False))
+    for name, remote in state.remotes.items():
+        if remote.reach is Reach.DOWN:
+            state.remotes.put(name, replace(remote, reach=Reach.UNSEEN))
 
 
 def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: bool) -> None:

@@ -130,6 +130,9 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """The newest format that the sender reads."""
     activations: tuple[Activation, ...] = ()
     """The sender's own records, unless all others have them from its last view."""
+    attributes: tuple[tuple[str, str], ...] = ()
+    private_attributes: tuple[tuple[str, str], ...] = ()
+    """The sender's own transient attributes, for a base that does not know this boot."""
 
 
 class Suspect(Struct, frozen=True, gc=False, kw_only=True, tag="Suspect"):

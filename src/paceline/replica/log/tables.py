@@ -75,6 +75,8 @@ class Table(Generic[K, V]):
         self._items: tuple[tuple[K, V], ...] | None = ()
         self._values: tuple[V, ...] | None = ()
         self._touched: dict[K, None] | None = None
+        self.changes = 0
+        """Grows with every change. It is local, and not part of the replicated state."""
 
     def get(self, key: K) -> V | None:
         """Return a row, or None."""
@@ -141,18 +143,21 @@ class Table(Generic[K, V]):
             self._keys = None
         if self._touched is not None:
             self._touched[key] = None
+        self.changes += 1
         self._rows[key] = row
         self._items = self._values = None
 
     def _unset(self, key: K) -> None:
         if self._touched is not None:
             self._touched[key] = None
+        self.changes += 1
         self._rows.pop(key, None)
         self._keys = self._items = self._values = None
 
     def _replace(self, rows: dict[K, V]) -> None:
         if self._touched is not None:
             self._touched.update(dict.fromkeys(self._rows | rows))
+        self.changes += 1
         self._rows = rows
         self._keys = self._items = self._values = None
 
@@ -248,7 +253,7 @@ class ShutdownLock(Struct, frozen=True, gc=False, kw_only=True):
 class Core(Struct, frozen=True, gc=False, kw_only=True):
     """The single values of the state.
 
-    `time_ms` is the cluster's time: coordinators' clocks only, and it never goes back.
+    `time_ms` is the cluster's time, by the coordinator's clock (`cluster_time`).
     `version` names the configuration's content (the write that made it); `lineage` how far the copy
     is. `wanted_at` is the position of the last change that may call for another plan.
 
@@ -302,8 +307,11 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     locks: tuple[tuple[ResourceId, ShutdownLock], ...] = ()
     refusals: tuple[Refusal, ...] = ()
     private_attributes: tuple[tuple[NodeName, tuple[tuple[str, str], ...]], ...] = ()
+    witnesses: tuple[tuple[NodeName, tuple[NodeName, ...]], ...] = ()
+    ancestry: tuple[str, ...] = ()
 
 
+_OPTIONAL = frozenset(each.name for each in msgspec.structs.fields(Photograph) if not each.required)
 _ENCODER = msgspec.msgpack.Encoder()
 _PHOTOGRAPHS: msgspec.msgpack.Decoder[Photograph] = msgspec.msgpack.Decoder(Photograph)
 
@@ -333,6 +341,10 @@ class State:
         """The records of all nodes, by the configured name of their resource."""
         self.locks: Table[ResourceId, ShutdownLock] = Table(undo)
         self.refusals: Cell[tuple[Refusal, ...]] = Cell(undo, ())
+        self.witnesses: Table[NodeName, tuple[NodeName, ...]] = Table(undo)
+        """By member that left: the members whose records its journal keeps (`Left.witness_of`)."""
+        self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
+        """The versions that the configuration descends from (`ancestry`)."""
 
     # Looking
 
@@ -466,6 +478,8 @@ class State:
             locks=self.locks.items(),
             refusals=self.refusals.value,
             private_attributes=self.private_attributes.items(),
+            witnesses=self.witnesses.items(),
+            ancestry=self.ancestry.value,
         )
 
     def _owners(self) -> list[NodeName]:
@@ -508,11 +522,17 @@ class State:
         self.locks.load(dict(photograph.locks))
         self.refusals.value = photograph.refusals
         self.private_attributes.load(dict(photograph.private_attributes))
+        self.witnesses.load(dict(photograph.witnesses))
+        self.ancestry.value = photograph.ancestry
 
     def digest(self) -> str:
         """Return what two members compare: everything but what each owns, as a short digest."""
         shared = msgspec.structs.replace(self.photograph(with_owned=False), configuration=b"")
-        summed = hashlib.sha256(_ENCODER.encode(shared))
+        # As a dict: a struct of more than 15 fields gets a longer header than in older releases,
+        # even if they are all omitted.
+        fields = msgspec.structs.asdict(shared).items()
+        given = {name: value for name, value in fields if value or name not in _OPTIONAL}
+        summed = hashlib.sha256(_ENCODER.encode(given))
         summed.update(self.configuration.value)
         return summed.hexdigest()[:24]
 

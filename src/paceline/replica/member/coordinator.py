@@ -29,6 +29,7 @@ from paceline.replica.member.cib_root import (
 )
 from paceline.replica.member.coordination import CLOSING_MS_MAX, Coordination
 from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 
@@ -45,6 +46,7 @@ class Coordinator:
         log: Log,
         outlet: Outlet,
         settings: SettingsReader,
+        waits: NodeWaits,
         read_status: Callable[[], ClusterStatus],
     ) -> None:
         """Begin with nothing wanted; `read_status` gives what the scheduler is asked about."""
@@ -52,6 +54,7 @@ class Coordinator:
         self._log = log
         self._outlet = outlet
         self._settings = settings
+        self._waits = waits
         self._read_status = read_status
         self._coordination = Coordination()
         self._recheck_at_ms = 0
@@ -104,7 +107,7 @@ class Coordinator:
         if view is None or view.coordinator != self._identity.node:
             return False
         self._look_at_clock()
-        if not self.is_wanted:
+        if not self.is_wanted or self._waits.is_daemon_awaited:
             return False
         if self._completes_configuration(view):
             return False

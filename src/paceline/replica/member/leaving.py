@@ -7,7 +7,7 @@ any --fenced, and alive--> gone, and said so
 """
 
 from paceline.model.identifiers import RequestId
-from paceline.replica.effects import EXIT_STAYS_DOWN, Leave, Reply
+from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.entries import AttributesSet, Left
@@ -25,6 +25,7 @@ from paceline.replica.log.views import View
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
+from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import Outcome, RequestAnswer
@@ -45,6 +46,7 @@ class Leaving:
         execution: Execution,
         fencing: FenceOrders,
         disk: Disk,
+        waits: NodeWaits,
     ) -> None:
         """Begin staying."""
         self._identity = identity
@@ -54,6 +56,7 @@ class Leaving:
         self._execution = execution
         self._fencing = fencing
         self._disk = disk
+        self._waits = waits
         self._is_leaving = False
         self._is_allowed = False
         self._asked_in = ""
@@ -92,7 +95,7 @@ class Leaving:
         if not self._is_leaving or view is None:
             return
         self._ask(view)
-        if not self._is_allowed or self._left_in == view.id:
+        if not self._is_allowed or self._left_in == view.id or self._waits.is_daemon_awaited:
             return
         if not self._execution.is_quiet:
             self._outlet.want(Turn.GOODBYE)
@@ -169,4 +172,6 @@ class Leaving:
     def leave(self, why: str, *, exit_status: int = 0, is_clean: bool = False) -> None:
         """End the daemon; `is_clean` where nothing is left running."""
         self.is_over = True
+        # It may stay down for long, or distrust its state: the next daemon starts cold.
+        self._outlet.emit(KeepVolatile(content=b""))
         self._outlet.emit(Leave(exit_status=exit_status, is_clean=is_clean, why=why))

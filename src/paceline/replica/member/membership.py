@@ -167,6 +167,8 @@ class Membership:
             or view is None
             or self.word.address not in view.proposal.members
         )
+        row = state.nodes.get(me.node)
+        has_own = is_new and row is not None and row.boot_id == me.boot_id
         self._outlet.send(
             Hello(
                 node=me.node,
@@ -201,6 +203,8 @@ class Membership:
                 time_ms=self._outlet.wall_ms,
                 format=FORMAT,
                 activations=self._own_activations() if is_new or not has_activations(state) else (),
+                attributes=state.attributes.get(me.node) or () if has_own else (),
+                private_attributes=state.private_attributes.get(me.node) or () if has_own else (),
             )
         )
 

@@ -27,6 +27,7 @@ class Timer:
 class Turn(IntEnum):
     """What is done at the end of an event that brought its part something new; in this order."""
 
+    VOLATILE_STATE = 0
     HELLO = 1
     RESULTS = 2
     FENCINGS = 3

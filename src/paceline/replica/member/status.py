@@ -26,6 +26,7 @@ from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.plan_run import PlanRun
 from paceline.replica.log.tables import NodeRow, Presence, State
 from paceline.replica.log.views import View
+from paceline.replica.log.volatile_state import is_unheard as is_unheard_since_restart
 from paceline.replica.member.cib_root import FEATURE_SET
 from paceline.replica.member.fencing.watchdog_fencing import has_watchdog_fencing
 from paceline.replica.member.settings import Settings
@@ -212,7 +213,9 @@ def _member(
     """
     presence = row.presence
     is_fencing_on = settings.is_fencing_on
-    is_unheard = row.is_ring_member and presence in (Presence.UNSEEN, Presence.LOST)
+    is_unheard = is_unheard_since_restart(row) or (
+        row.is_ring_member and presence in (Presence.UNSEEN, Presence.LOST)
+    )
     is_kept = presence is Presence.MISSING or (
         (is_unheard or presence is Presence.FAILED) and not is_fencing_on
     )
