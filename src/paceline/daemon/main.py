@@ -32,6 +32,7 @@ from paceline.adapters.history.recorder import Recorder
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.host.own_build import full_version
 from paceline.adapters.host.reset import reset_machine
+from paceline.adapters.machine_id import read_machine_id
 from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.adapters.process.sched_priority import Urgency, go_first, is_engine_urgent
@@ -312,6 +313,7 @@ class Daemon:
             incarnation=self._life.incarnation,
             version=f"paceline-{self._version}",
             has_watchdog=self._settings.watchdog is not None,
+            machine_id=read_machine_id(),
         )
         return self._identity
 

@@ -22,6 +22,8 @@ class Identity(Struct, frozen=True, gc=False, kw_only=True):
     incarnation: int
     version: str
     has_watchdog: bool = False
+    machine_id: str = ""
+    """The same in every boot of one machine."""
 
     def is_life(self, node: NodeName, boot_id: str, incarnation: int) -> bool:
         """Say whether this very life of this node is meant."""

@@ -4,16 +4,16 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from paceline.model.activation import ActiveRole
 from paceline.model.failures import DECLARED_TASK, Failures
 from paceline.model.identifiers import base_name
 from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.apply_activations import (
     activations_on,
+    drop_activation,
     end_activations,
     end_locks,
     is_lost,
-    put_activation,
+    records_of,
 )
 from paceline.replica.log.apply_attributes import set_attributes
 from paceline.replica.log.apply_nodes import forget_life
@@ -246,7 +246,8 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
     if remote is not None and remote.reach in (Reach.LOST, Reach.IDLE) and not entry.is_off:
         return "node-unclean"
     is_written_off = not entry.is_fencing_on and is_lost(state, entry.node)
-    if activations_on(state, entry.node) and not is_written_off:
+    written_off = activations_on(state, entry.node) if is_written_off else []
+    if records_of(state, entry.node) != written_off:
         return "node-active"
     end_activations(state, entry.node)
     end_locks(state, entry.node)
@@ -264,11 +265,13 @@ def _release(state: State, view: View, entry: ActivationReleased, happened: list
         return "no-quorum"
     records = [
         record
-        for record in activations_on(state, entry.node)
+        for record in records_of(state, entry.node)
         if entry.resource in (record.resource, base_name(record.resource))
     ]
     if not records:
         return "no-record"
+    # A release for the previous machine must not also end the record of the present one.
+    records = [record for record in records if record.is_stranded] or records
     if any(
         base_name(flight.action.resource) == base_name(entry.resource)
         and entry.node in (flight.action.node, flight.action.migrate_target)
@@ -276,8 +279,9 @@ def _release(state: State, view: View, entry: ActivationReleased, happened: list
     ):
         return "operation-running"
     for record in records:
-        put_activation(state, replace(record, role=ActiveRole.STOPPED))
-        state.forget_resource(entry.node, record.resource)
+        drop_activation(state, record)
+        if not record.is_stranded:
+            state.forget_resource(entry.node, record.resource)
         happened.append(RecordReleased(record=record, user=entry.user))
     state.want_plan(f"{entry.user} released {entry.resource} on {entry.node}")
     return ""

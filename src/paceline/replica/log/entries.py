@@ -11,7 +11,7 @@ from enum import StrEnum
 import msgspec
 from msgspec import Struct
 
-from paceline.model.activation import Activation
+from paceline.model.activation import Activation, Machine
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.plan import PlannedAction
 from paceline.model.status import ChangeOrigin, HistoryEntry
@@ -128,6 +128,7 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     time_ms: int = 0
     format: int = 1
     """The newest format that the sender reads."""
+    machine_id: str = ""
     activations: tuple[Activation, ...] = ()
     """The sender's own records, unless all others have them from its last view."""
     attributes: tuple[tuple[str, str], ...] = ()
@@ -342,6 +343,7 @@ class HoldChange(Struct, frozen=True, gc=False, kw_only=True):
     step: HoldStep
     boot_id: str = ""
     deeds: tuple[Recalled, ...] = ()
+    machine: Machine | None = None
 
 
 class Reported(Struct, frozen=True, gc=False, kw_only=True):

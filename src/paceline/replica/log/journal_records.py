@@ -16,7 +16,12 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, TicketStatus
-from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, activations_on, put_activation
+from paceline.replica.log.apply_activations import (
+    WITH_ACTIVATIONS,
+    activations_on,
+    load_activation,
+    records_of,
+)
 from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, State
 
@@ -125,8 +130,13 @@ def find_left_running(
             records=tuple(replace(each, parameters=None) for each in records),
         )
         for row in state.nodes.values()
-        if (row.presence in kept or row.name in removed)
-        and (records := activations_on(state, row.name))
+        if (
+            records := [
+                each
+                for each in records_of(state, row.name)
+                if each.is_stranded or row.presence in kept or row.name in removed
+            ]
+        )
     )
 
 
@@ -163,4 +173,4 @@ def restore(state: State, durable: DurableState) -> None:
         boot_id = left.records[0].boot_id
         state.nodes.put(left.node, NodeRow(name=left.node, node_id=left.node_id, boot_id=boot_id))
         for record in left.records:
-            put_activation(state, record)
+            load_activation(state, record)

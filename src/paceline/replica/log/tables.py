@@ -12,9 +12,9 @@ from enum import StrEnum
 from typing import Generic, TypeVar
 
 import msgspec
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 
-from paceline.model.activation import Activation, Refusal
+from paceline.model.activation import Activation, Machine, Refusal
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned
@@ -220,6 +220,8 @@ class NodeRow(Struct, frozen=True, gc=False, kw_only=True):
     since_ms: int = 0
     ring_since_ms: int = 0
     version: str = ""
+    machine: Machine | UnsetType = UNSET
+    """Unset below feature level 5, so that the row encodes as in earlier releases."""
 
 
 class RemoteRow(Struct, frozen=True, gc=False, kw_only=True):
@@ -228,6 +230,7 @@ class RemoteRow(Struct, frozen=True, gc=False, kw_only=True):
     reach: Reach = Reach.UNSEEN
     hold: Hold | None = None
     boot_id: str = ""
+    machine: Machine | UnsetType = UNSET
 
     @property
     def holder(self) -> NodeName | None:

@@ -28,7 +28,7 @@ from paceline.replica.member.cib_root import (
     stamp,
 )
 from paceline.replica.member.coordination import CLOSING_MS_MAX, Coordination
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.copy_limits import LimitsReader
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
@@ -61,8 +61,7 @@ class Coordinator:
         """When time alone may change the plan, by the wall clock; 0 for never."""
         self._completing: tuple[str, str] = ("", "")
         self._complete_for: tuple[bytes, tuple[tuple[NodeId, NodeName], ...]] = (b"", ())
-        self._limits: tuple[bytes, Limits] = (b"", Limits())
-        """The interlock's limits, and the configuration that they were read from."""
+        self._limits = LimitsReader()
         self._input: KeepPlanInput | None = None
         """What the scheduler was asked last in this view, until it is saved."""
         self._recheck = Timer(name="recheck", owner=self._recheck_is_due)
@@ -177,10 +176,8 @@ class Coordinator:
             )
 
     def _read_limits(self) -> Limits:
-        document = self._log.state.configuration.value
-        if self._limits[0] is not document:
-            self._limits = (document, read_limits(document))
-        return self._limits[1]
+        state = self._log.state
+        return self._limits.read(state.configuration.value, state.activations.values())
 
     def _failed(self, why: str) -> None:
         wait_ms = self._coordination.failed(why, self._outlet.now_ms)

@@ -177,6 +177,7 @@ class Membership:
                 incarnation=me.incarnation,
                 number=self._hellos,
                 version=me.version,
+                machine_id=me.machine_id,
                 members=word.members,
                 group_changes=self._group_changes,
                 ring_id=word.ring_id,

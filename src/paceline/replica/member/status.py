@@ -174,9 +174,12 @@ def _with_records(
 ) -> tuple[NodeStatus, ...]:
     """Add the activation records of the nodes in `shown`, and all shutdown locks."""
     records: dict[NodeName, list[Activation]] = {}
-    for of_resource in state.activations.values() if shown else ():
+    stranded: dict[NodeName, list[Activation]] = {}
+    for of_resource in state.activations.values():
         for record in of_resource:
-            if record.node in shown:
+            if record.is_stranded:
+                stranded.setdefault(record.node, []).append(replace(record, parameters=None))
+            elif record.node in shown:
                 records.setdefault(record.node, []).append(replace(record, parameters=None))
     locks: dict[NodeName, list[tuple[ResourceId, int]]] = {}
     for resource, lock in state.locks.items():
@@ -186,9 +189,10 @@ def _with_records(
         replace(
             node,
             activations=tuple(records.get(node.name, ())),
+            stranded=tuple(stranded.get(node.name, ())),
             shutdown_locks=tuple(locks.get(node.name, ())),
         )
-        if node.name in records or node.name in locks
+        if node.name in records or node.name in stranded or node.name in locks
         else node
         for node in nodes
     )
