@@ -85,6 +85,7 @@ from paceline.replica.log.happenings import (
 )
 from paceline.replica.log.journal_records import DurableState, durable_state
 from paceline.replica.log.tables import Presence, State, decode_photograph, encode_photograph
+from paceline.replica.log.unnotified import drop_unnotified_for_older_members
 from paceline.replica.log.views import Hellos, Proposal, View, configured_nodes, votes_of
 from paceline.replica.steps import Steps, run_through
 
@@ -453,6 +454,7 @@ class Log:
             ),
         )
         drop_private_for_older_members(state)
+        drop_unnotified_for_older_members(state)
         in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
         self._happened.extend(lose_holders(state, in_step))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))

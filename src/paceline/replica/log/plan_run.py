@@ -6,12 +6,14 @@ waiting --> held, where something moved on that resource and node since the plan
 
 After a Halt, or in another view, nothing new is begun; what is in flight stays so until its one
 result. Only what tells of work that is done or in flight goes on (`_find_closing`): a service that
-was promoted counts on its partners being told, and no later plan knows that they were not.
+was promoted counts on its partners being told. What the end of the view cuts off is left to the
+next plan (`unnotified`).
 """
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from heapq import heapify, heappop, heappush
+from itertools import chain
 
 from msgspec import Struct
 
@@ -19,6 +21,7 @@ from paceline.model.identifiers import ActionId, NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.tables import Cell, State, Table
+from paceline.replica.log.unnotified import Unnotified
 from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.replica.steps import STEP_ITEMS, Steps, in_portions
 
@@ -123,6 +126,7 @@ class PlanRun:
         self._next: dict[ActionId, list[ActionId]] = {}
         self._told_after: list[ActionId] = []
         self._told_before: list[PlannedAction] = []
+        self._unnotified = Unnotified(state)
         self._migrations: dict[NodeName, list[ActionId]] = {}
         self.connections: list[NodeName] = []
         """The remote nodes to whose connections it does something."""
@@ -132,6 +136,7 @@ class PlanRun:
         for piece in pieces:
             for action in piece:
                 self.actions[action.id] = action
+                self._unnotified.add_planned(action)
                 if action.agent == CONNECTION_AGENT:
                     self.connections.append(NodeName(action.resource))
                 elif action.kind is ActionKind.FENCE and action.task != "on":
@@ -185,6 +190,8 @@ class PlanRun:
             _place(action) for action in self.actions.values() if action.task in CHANGES
         }
         self._held.value += is_mistaken
+        in_flight = (flight.action for flight in self._state.flights.values())
+        self._unnotified.begin(self.actions.values(), chain(in_flight, late))
         yield
         states: dict[ActionId, ActionState] = {}
         still_open: dict[ActionId, int] = {}
@@ -382,6 +389,8 @@ class PlanRun:
     def _finish(self, action_id: ActionId) -> list[ActionId]:
         self._states.put(action_id, ActionState.DONE)
         self._done.value += 1
+        followers = (self.actions[each] for each in self._next.get(action_id, ()))
+        self._unnotified.finished(self.actions[action_id], followers)
         opened: list[ActionId] = []
         for follower in self._next.get(action_id, ()):
             left = self._open.get(follower)
@@ -413,6 +422,7 @@ class PlanRun:
             self._states.put(action.id, ActionState.IN_FLIGHT)
             ref = f"{self.view}/{self.number}/{action.id}"
             self._by_ref.put(ref, action.id)
+            self._unnotified.released(action)
             yield Eligible(action=action, ref=ref)
         for key in aside:
             self._push(key)

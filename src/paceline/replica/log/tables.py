@@ -16,6 +16,7 @@ from msgspec import UNSET, Struct, UnsetType
 
 from paceline.model.activation import Activation, Machine, Refusal
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
+from paceline.model.plan import NotifiedOperation
 from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned
 from paceline.replica.remote.messages import Hold
@@ -308,6 +309,7 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     remotes: tuple[tuple[NodeName, RemoteRow], ...] = ()
     activations: tuple[tuple[str, tuple[Activation, ...]], ...] = ()
     locks: tuple[tuple[ResourceId, ShutdownLock], ...] = ()
+    unnotified: tuple[tuple[str, NotifiedOperation], ...] = ()
     refusals: tuple[Refusal, ...] = ()
     private_attributes: tuple[tuple[NodeName, tuple[tuple[str, str], ...]], ...] = ()
     witnesses: tuple[tuple[NodeName, tuple[NodeName, ...]], ...] = ()
@@ -336,6 +338,7 @@ class State:
         self.answers: Table[RequestId, Answered] = Table(undo)
         self.answer_order: Cell[tuple[RequestId, ...]] = Cell(undo, ())
         self.flights: Table[str, Flight] = Table(undo)
+        self.unnotified: Table[str, NotifiedOperation] = Table(undo)
         self.history: dict[NodeName, Table[tuple[str, str], HistoryEntry]] = {}
         self.reporters: Table[NodeName, NodeName] = Table(undo)
         self.watchdogs: Table[NodeName, Watchdog] = Table(undo)
@@ -479,6 +482,7 @@ class State:
             remotes=self.remotes.items(),
             activations=self.activations.items(),
             locks=self.locks.items(),
+            unnotified=self.unnotified.items(),
             refusals=self.refusals.value,
             private_attributes=self.private_attributes.items(),
             witnesses=self.witnesses.items(),
@@ -502,6 +506,7 @@ class State:
         self.remotes.clear()
         self.activations.clear()
         self.locks.clear()
+        self.unnotified.clear()
         self.private_attributes.clear()
         for history in self.history.values():
             history.clear()
@@ -523,6 +528,7 @@ class State:
             self.remotes.put(node, remote)
         self.activations.load(dict(photograph.activations))
         self.locks.load(dict(photograph.locks))
+        self.unnotified.load(dict(photograph.unnotified))
         self.refusals.value = photograph.refusals
         self.private_attributes.load(dict(photograph.private_attributes))
         self.witnesses.load(dict(photograph.witnesses))

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, ClusterStatus
 from paceline.replica.effects import ComputePlan, KeepPlanInput
@@ -140,8 +142,9 @@ class Coordinator:
 
     def _ask_scheduler(self) -> None:
         core = self._log.state.core.value
+        status = replace(self._read_status(), unnotified=self._log.state.unnotified.values())
         self._input = KeepPlanInput(
-            configuration=self._log.state.configuration.value, status=self._read_status()
+            configuration=self._log.state.configuration.value, status=status
         )
         self._outlet.emit(
             ComputePlan(

@@ -1,0 +1,73 @@
+"""Track the operations of clones whose post-notifications have not been sent.
+
+A plan ends with its view, and no history shows a notification. So an operation is listed in the
+replicated state from its release until the step that confirms its notifications. The scheduler
+gets the list, and plans those that are missing. A notification that was running when its view
+ended can be sent again.
+"""
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from paceline.model.plan import ActionKind, NotifiedOperation, PlannedAction
+from paceline.replica.log.tables import State
+
+WITH_UNNOTIFIED = 5
+"""The feature level from which the list is kept."""
+
+
+class Unnotified:
+    """Keeps the list up to date for one plan."""
+
+    def __init__(self, state: State) -> None:
+        """Begin with a plan that has no notifications."""
+        self._table = state.unnotified
+        self._is_kept = state.core.value.level >= WITH_UNNOTIFIED
+        self._planned: dict[str, NotifiedOperation] = {}
+
+    def add_planned(self, action: PlannedAction) -> None:
+        """Note which operations an action of the plan confirms."""
+        if self._is_kept:
+            self._planned.update((_key(each), each) for each in action.confirms)
+
+    def begin(self, actions: Iterable[PlannedAction], undecided: Iterable[PlannedAction]) -> None:
+        """Drop what the plan does not notify, such as failures, except for `undecided` operations.
+
+        A stop that a fencing implies has no action to release, so it is listed from here on.
+        """
+        if len(self._table):
+            kept = self._planned.keys() | map(_key, undecided)
+            for key in self._table.keys():  # noqa: SIM118  # A Table is not iterable.
+                if key not in kept:
+                    self._table.drop(key)
+        if self._planned:
+            real = {_key(each) for each in actions if each.kind is ActionKind.RESOURCE}
+            for key, operation in self._planned.items():
+                if key not in real and key not in self._table:
+                    self._table.put(key, operation)
+
+    def released(self, action: PlannedAction) -> None:
+        """List an operation that begins, if notifications follow it."""
+        if self._planned and (operation := self._planned.get(_key(action))) is not None:
+            self._table.put(_key(action), operation)
+
+    def finished(self, action: PlannedAction, followers: Iterable[PlannedAction]) -> None:
+        """Note who a notification has reached, and drop the operations that a step confirms."""
+        for step in followers if action.notify else ():
+            for key in map(_key, step.confirms):
+                if (listed := self._table.get(key)) is not None:
+                    recipients = sorted({*listed.recipients, (action.resource, action.node)})
+                    self._table.put(key, replace(listed, recipients=tuple(recipients)))
+        for operation in action.confirms:
+            self._table.drop(_key(operation))
+
+
+def drop_unnotified_for_older_members(state: State) -> None:
+    """Forget the list if the new view has a member that cannot keep it."""
+    if state.core.value.level < WITH_UNNOTIFIED:
+        state.unnotified.clear()
+
+
+def _key(operation: NotifiedOperation | PlannedAction) -> str:
+    return f"{operation.resource} {operation.task} {operation.node}"
