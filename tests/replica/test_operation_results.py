@@ -76,8 +76,13 @@ def test_failed_start_counts_one_when_it_is_not_fatal() -> None:
     assert made.failure is not None and made.failure.value == "++"
 
 
-def test_failed_monitor_is_a_failure_row_only() -> None:
+def test_monitor_that_fails_at_once_has_a_row_that_shows_it_running() -> None:
     made = report(action(1, "monitor", "A", "n1", interval_ms=10_000), 7)
+    assert ids(made) == ["A_last_failure_0", "A_monitor_10000"]
+
+
+def test_monitor_that_fails_later_adds_a_failure_row_only() -> None:
+    made = report(action(1, "monitor", "A", "n1", interval_ms=10_000), 7, is_first_run=False)
     assert ids(made) == ["A_last_failure_0"]
     assert made.failure is not None
     assert made.failure.name == "fail-count-A#monitor_10000"

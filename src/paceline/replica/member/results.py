@@ -68,7 +68,7 @@ def report_result(
     return Reported(
         node=action.node,
         ref=ref,
-        rows=_rows(action, row, has_failed),
+        rows=_rows(action, row, has_failed=has_failed, is_first_run=is_settling),
         forgets=tuple((action.resource, entry_id) for entry_id in recurring) if is_stop else (),
         failure=_count(action, entry, is_start_failure_fatal) if has_failed else None,
         is_expected=(expected and not is_news) or action.task == "notify",
@@ -119,7 +119,10 @@ def _reloaded(row: HistoryEntry, standing: HistoryEntry | None) -> HistoryEntry:
     )
 
 
-def _rows(action: PlannedAction, row: HistoryEntry, has_failed: bool) -> tuple[HistoryEntry, ...]:
+def _rows(
+    action: PlannedAction, row: HistoryEntry, *, has_failed: bool, is_first_run: bool
+) -> tuple[HistoryEntry, ...]:
+    """Return the rows of a result. A monitor has its own row while it runs, whatever it finds."""
     if action.task == "notify":
         return ()
     if not has_failed:
@@ -129,7 +132,7 @@ def _rows(action: PlannedAction, row: HistoryEntry, has_failed: bool) -> tuple[H
         entry_id=f"{action.resource}_last_failure_0",
         operation_key=operation_key(action.resource, action.task, action.interval_ms),
     )
-    return (failure,) if action.interval_ms > 0 else (failure, row)
+    return (failure,) if action.interval_ms > 0 and not is_first_run else (failure, row)
 
 
 def _count(action: PlannedAction, entry: HistoryEntry, is_fatal: bool) -> FailureCount | None:

@@ -81,8 +81,7 @@ def _cancel_all(work: Work, rsc: Resource, node: Node) -> None:
     for operation in rsc.operations:
         if operation.interval_ms <= 0:
             continue
-        entry = find_entry(rsc, node, operation.name, operation.interval_ms)
-        if entry is not None and not _is_failure_only(entry):
+        if find_entry(rsc, node, operation.name, operation.interval_ms) is not None:
             cancel(work, rsc, node, operation.name, operation.interval_ms, "maintenance")
 
 
@@ -168,7 +167,7 @@ def _monitor_stopped(work: Work, rsc: Resource, task: str, interval_ms: int) -> 
         is_here = node is rsc.assigned
         entry = find_entry(rsc, node, task, interval_ms)
         if is_here:
-            if entry is not None and node.is_online and not _is_failure_only(entry):
+            if entry is not None and node.is_online:
                 action = cancel(work, rsc, node, task, interval_ms, "role")
                 start = rsc.find_action("start", node)
                 if start is not None:
@@ -188,23 +187,18 @@ def _monitor_stopped(work: Work, rsc: Resource, task: str, interval_ms: int) -> 
                 tie(each, action, Tie.ORDER | Tie.FIRST_REQUIRES_THEN | Tie.BLOCKS)
 
 
-def _is_failure_only(entry: HistoryEntry) -> bool:
-    """Say whether a running cluster has only the failure's row of a monitor for the role Stopped.
-
-    That row outlasts a cancellation, so every plan would cancel again. Should the monitor still
-    run, it reports nothing until the resource has stopped, and that makes a new row.
-    """
-    return entry.position > 0 and entry.target_rc == 7 and "_last_failure_" in entry.entry_id
-
-
 def find_entry(rsc: Resource, node: Node, task: str, interval_ms: int) -> HistoryEntry | None:
-    """Return the history's entry of a recurring operation, None where it does not run."""
+    """Return the history's entry of a recurring operation, None where it does not run.
+
+    The row of its last failure outlasts a cancellation. In a running cluster that row proves
+    nothing, because a monitor that runs has a row of its own; in a file it may be the only one.
+    """
     found: HistoryEntry | None = None
     for each in _this_life(rsc, node):
         if each.task == task and each.interval_ms == interval_ms:
             if each.outcome in ("cancelled", "pending"):
                 continue
-            if "_last_failure_" in each.entry_id and found is not None:
+            if "_last_failure_" in each.entry_id and (found is not None or each.position):
                 continue
             found = each
     return found
