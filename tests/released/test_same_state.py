@@ -21,7 +21,13 @@ REMOTE_FAULTS = ("remote-crash", "remote-cut", "remote-move", "remote-leave")
 
 @pytest.mark.parametrize(
     ("commit", "old_log", "remotes"),
-    [("a33746a", "paceline.replica.machine", 0), ("57e2e32d", LOG, 0), ("57e2e32d", LOG, 1)],
+    [
+        ("a33746a", "paceline.replica.machine", 0),
+        ("57e2e32d", LOG, 1),
+        ("e5f0b36f", LOG, 0),
+        ("e5f0b36f", LOG, 1),
+        pytest.param("57e2e32d", LOG, 0, marks=pytest.mark.long),
+    ],
 )
 def test_old_and_new_members_agree_on_the_state(commit, old_log, remotes, monkeypatch):
     today = Classes()

@@ -38,12 +38,12 @@ def test_plan_is_replaced_only_after_its_coordinator_halted_it():
     assert ledger.told(PlanBegan) == [PlanBegan(number=2, actions=0)]
 
 
-def test_cluster_time_follows_the_coordinator_and_never_goes_back():
-    ledger = Ledger()
+@pytest.mark.parametrize(("level", "time_ms"), [(4, NOW_MS + 5), (5, NOW_MS - 5)])
+def test_cluster_time_follows_the_coordinator_back_unless_a_release_is_older(level, time_ms):
+    ledger = Ledger(level=level)
     ledger.plan(time_ms=NOW_MS + 5)
     ledger.plan(time_ms=NOW_MS - 5)
-    ledger.view("n1", "n2")
-    assert ledger.state.core.value.time_ms == NOW_MS + 5
+    assert ledger.state.core.value.time_ms == time_ms
 
 
 @pytest.mark.parametrize(

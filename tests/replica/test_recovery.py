@@ -121,28 +121,16 @@ def test_tickets_answers_and_the_origin_of_the_last_change_survive_a_restart():
 
 
 @pytest.mark.parametrize(
-    ("leaver", "is_maintenance", "nodes"),
-    [
-        (None, True, []),
-        ("n2", False, ["n2"]),
-        ("n1", False, []),
-        ("n1", True, ["n2", "n3"]),
-        ("n3", False, ["n3"]),
-    ],
+    ("leaver", "also_of", "nodes"),
+    [(None, (), []), ("n2", (), ["n2"]), ("n1", (), []), ("n3", ("n1", "n2"), ["n2", "n3"])],
 )
-def test_journal_keeps_the_records_of_nodes_that_may_not_return(leaver, is_maintenance, nodes):
+def test_journal_keeps_the_records_of_nodes_that_may_not_return(leaver, also_of, nodes):
     ledger = Ledger()
     ledger.run("start", "A", "n2")
     ledger.run("start", "B", "n3")
     if leaver:
         ledger.send(Left, leaver, node=leaver)
-    assert [
-        each.node
-        for each in find_left_running(ledger.state, "n1", is_maintenance_mode=is_maintenance)
-    ] == nodes
-    assert len(find_left_running(ledger.state, leaver or "n1", is_maintenance_mode=False)) == 2 * (
-        leaver in ("n2", "n3")
-    )
+    assert [each.node for each in find_left_running(ledger.state, also_of=also_of)] == nodes
 
 
 def test_stamp_resets_the_update_count_and_names_who_changed_what_and_when():

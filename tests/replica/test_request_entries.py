@@ -7,7 +7,7 @@ from replica_plans import action, cluster
 from replica_stories import ORIGIN
 
 from paceline.model.status import TicketStatus
-from paceline.replica.log.durability import read_version
+from paceline.replica.log.ancestry import read_version
 from paceline.replica.log.entries import (
     ActivationReleased,
     AttributesSet,

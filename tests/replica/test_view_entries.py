@@ -292,7 +292,7 @@ def test_adopted_state_replaces_every_table():
 
 @pytest.mark.parametrize(
     ("forced", "version", "is_kept"),
-    [(0, "9.0.view", False), (1, "9.0.view", True), (1, "0.0", False)],
+    [(0, "9.0.view", False), (1, "9.0.view", True), (1, "0.0+1.mine", False)],
 )
 def test_member_that_is_behind_takes_the_newest_state_and_keeps_only_what_it_loses(
     forced, version, is_kept
@@ -301,6 +301,7 @@ def test_member_that_is_behind_takes_the_newest_state_and_keeps_only_what_it_los
     ledger = forming(
         n1={"lineage": Lineage(forced=forced)}, n2={"lineage": Lineage(epoch=9)}, n3={}
     )
+    ledger.state.update_core(version="0.0+1.mine" if forced else "0.0")
     assert not ledger.told(TransferWanted) and ledger.log.holding_up(address("n1")) == (
         address("n2"),
     )

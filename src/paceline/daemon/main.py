@@ -154,7 +154,7 @@ class Daemon:
             is_journal="JOURNAL_STREAM" in os.environ,
         )
         self._volatile = VolatileFile(
-            settings.runtime_dir, partial(self._notes.say, "warning", "volatile-state-lost")
+            settings.runtime_dir, lambda why: self._notes.say("warning", "volatile-state-lost", why)
         )
 
     async def run(self) -> int:

@@ -13,6 +13,7 @@ STATUS_CODES = (
     "node-silent", "recorded-active", "node-assumed-down", "no-fence-device", "watchdog-ignored",
     "qdevice-not-voting", "watchdog-too-short", "remote-key-missing", "fence-test-failed",
     "fence-test-overdue", "check-failed", "planning-failed", "agents-postponed",
+    "configuration-unconfirmed",
 )  # fmt: skip
 """Scripts look for WARNINGS in `pcs status`, so it always lists these problems, and few others."""
 _PCS_WORDING = {"no-fence-device": "No stonith devices and stonith-enabled is not false"}

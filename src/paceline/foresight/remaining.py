@@ -48,7 +48,7 @@ def remaining_work(cluster: Snapshot) -> Remaining:
         if record.state == "pending":
             add("", Step(record.action, record.target))
     is_forming = not status.coordinator or any(node.is_pending for node in status.nodes)
-    if is_forming or status.awaited or plan.has_more:
+    if is_forming or plan.has_more:
         found[UNDECIDED] = set()
     return {subject: frozenset(steps) for subject, steps in found.items()}
 

@@ -14,6 +14,10 @@ UNMANAGED = ("managed", "false")
 """A fact of a probe: the administrator is in charge, and may have restarted the resource."""
 
 
+UNMANAGED_ON = "unmanaged-on"
+"""A fact of `do_shutdown`: the nodes that have active unmanaged resources, separated by spaces."""
+
+
 class ActionKind(StrEnum):
     """Who carries an action out."""
 

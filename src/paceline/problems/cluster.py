@@ -38,21 +38,23 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
         )
     if not view.is_quorate:
         yield _no_quorum(known)
-    if names := ", ".join(view.awaited):
+    if (names := ", ".join(view.awaited)) and view.is_quorate:
+        yield Problem(
+            code="configuration-unconfirmed",
+            severity=Severity.WARNING,
+            title=f"the configuration is read-only until {names_are(view.awaited)} back",
+            cause=f"The cluster started without {names}, which may have a newer configuration."
+            " Resources run by this node's copy, and changes are refused meanwhile.",
+            remedies=_end_the_wait(view.awaited),
+        )
+    elif names:
         yield Problem(
             code="waiting-for-node",
             severity=Severity.ERROR,
             title=f"this node is waiting for {names_text(view.awaited)}",
             cause=f"This node is waiting for the Paceline daemon on {names}, which may have"
             " acknowledged changes that this node has not seen.",
-            remedies=(
-                Remedy(text="Start it", command=join(("pcs", "cluster", "start", *view.awaited))),
-                Remedy(
-                    text="If that node is permanently down, continue without it",
-                    command="pcs quorum unblock",
-                    warning="Changes that only that node has seen would be lost",
-                ),
-            ),
+            remedies=_end_the_wait(view.awaited),
             caused_by=("no-quorum",),
         )
     if without := known.corosync.without_device:
@@ -72,6 +74,17 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
                 "no-quorum",
             ),
         )
+
+
+def _end_the_wait(awaited: tuple[str, ...]) -> tuple[Remedy, ...]:
+    return (
+        Remedy(text="Start it", command=join(("pcs", "cluster", "start", *awaited))),
+        Remedy(
+            text="If that node is permanently down, continue without it",
+            command="pcs quorum unblock",
+            warning="Changes that only that node has seen would be lost",
+        ),
+    )
 
 
 def _no_quorum(known: Known) -> Problem:

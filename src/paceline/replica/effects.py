@@ -193,7 +193,7 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
     """Leave the group and end the daemon; `exit_status` 0 after a clean shutdown.
 
     `EXIT_STAYS_DOWN` asks the service runner not to start it again.
-    `is_clean` says that this node's goodbye was delivered: nothing that we know of runs here.
+    `is_clean` says that nothing runs here unknown to the others, so watchdog and sbd may stop.
     `self_fencing` (`reboot` or `off`) is done to the machine first. If that fails, the next daemon
     stops the services.
     """

@@ -105,10 +105,12 @@ class Replica:
         self._answering = Answering(identity, log, outlet, settings, disk)
         self._waits = waits = NodeWaits(identity, log, outlet, settings)
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
-        self._leaving = Leaving(
-            identity, log, outlet, settings, self._execution, self._fencing, disk, waits
+        self._watchdog = watchdog = OwnWatchdog(
+            identity, log, outlet, settings, disk, self._is_at_rest
         )
-        self._watchdog = OwnWatchdog(identity, log, outlet, settings, disk, self._is_at_rest)
+        self._leaving = Leaving(
+            identity, log, outlet, settings, self._execution, self._fencing, disk, waits, watchdog
+        )
         self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
@@ -175,7 +177,7 @@ class Replica:
             view,
             self._settings.read(),
             local_node=self._identity.node,
-            is_quorate=self._has_quorum() and (view is None or view.is_quorate) and not awaited,
+            is_quorate=self._has_quorum() and (view.is_quorate if view else not awaited),
             awaited=awaited,
             behind=self._log.behind(),
             repetitions=self._progress.repetitions,
@@ -419,7 +421,7 @@ class Replica:
         tell(happened.Garbled, notes.garbled)
         # Signs of life
         tell(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)
-        tell(happened.PongHeard, membership.pong_heard, watchdog.pong_heard)
+        tell(happened.PongHeard, membership.pong_heard, watchdog.pong_heard, leaving.pong_heard)
         tell(happened.DigestDue, membership.digest_due)
         tell(happened.DigestHeard, self._digest_heard)
 

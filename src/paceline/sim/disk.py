@@ -122,6 +122,11 @@ class Disk:
         """Take the journal away; the cib.xml beside it stays."""
         self._spoil = lambda raw: b""
 
+    def wipe(self) -> None:
+        """Delete the whole state folder, so that nothing shows that it was there."""
+        self._checkpoint, self._records, self._older = None, [], []
+        self._spoil, self._lacks_end = None, False
+
     @property
     def has_older(self) -> bool:
         """Say whether there is an earlier file that could come back."""

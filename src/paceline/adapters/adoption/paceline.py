@@ -26,7 +26,7 @@ from paceline.model.status import TicketStatus
 from paceline.ports.cib_store import CibSnapshot, VersionMovedError
 from paceline.ports.daemon import ChangeAnswer, Daemon
 from paceline.ports.managers import Step, step_of
-from paceline.replica.log.durability import say_version
+from paceline.replica.log.ancestry import say_version
 from paceline.replica.log.entries import Lineage
 from paceline.replica.log.journal_records import DurableState, encode_record
 from paceline.scheduler import schedule

@@ -91,7 +91,7 @@ def end_fencing(
     if entry.is_done:
         _note_unfencing(state, entry, is_let_in=action.task not in OFF_TASKS)
     if entry.is_done and action.task in OFF_TASKS and entry.target not in state.remotes:
-        happened.extend(_clear_life(state, entry))
+        happened.extend(_clear_life(state, view, entry))
     happened.extend(_answer_clients(state, entry))
     return happened
 
@@ -127,7 +127,7 @@ def _note_unfencing(state: State, entry: FenceReported, *, is_let_in: bool) -> N
     state.set_attributes(entry.target, values)
 
 
-def _clear_life(state: State, entry: FenceReported) -> tuple[NodeChanged, ...]:
+def _clear_life(state: State, view: View, entry: FenceReported) -> tuple[NodeChanged, ...]:
     """Clear the life that was fenced, and only that one.
 
     A node that only the configuration names had none that anybody knew of: it is known as
@@ -140,7 +140,8 @@ def _clear_life(state: State, entry: FenceReported) -> tuple[NodeChanged, ...]:
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
         state.want_plan(f"{entry.target} is a new life, and not barred any more")
         return ()
-    forget_life(state, entry.target, Presence.OFF, is_fenced=True)
+    is_awaited = row.node_id in view.proposal.awaited
+    forget_life(state, entry.target, Presence.OFF, is_fenced=True, is_awaited=is_awaited)
     off = Presence.OFF.value
     return (NodeChanged(node=entry.target, before=row.presence.value, after=off),)
 

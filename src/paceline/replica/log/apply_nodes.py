@@ -23,6 +23,8 @@ from paceline.replica.requests import Outcome, RequestAnswer
 
 WITH_ASKERS = 4
 """From this feature level on, the record of a fencing names who set `terminate`."""
+WITH_ANSWERED_LEAVES = 5
+"""From this feature level on, members answer a leave with resources running, and are witnesses."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 
 
@@ -33,12 +35,15 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
     own is taken from their Hellos: the log has moved on since those were said.
     """
     before = {row.name: row for row in state.nodes.values()}
+    if state.core.value.level < WITH_ANSWERED_LEAVES:
+        state.witnesses.clear()
     _add_configured(state, proposal)
     for hello in proposal.hellos:
         row = state.nodes.get(hello.node) or NodeRow(name=hello.node, node_id=hello.node_id)
         is_new_life = (row.boot_id, row.incarnation) != (hello.boot_id, hello.incarnation)
         if row.boot_id != hello.boot_id:
             _take_attributes(state, hello)
+        state.witnesses.drop(hello.node)
         if is_new_life:
             _drop_attribute(state, hello.node, SHUTDOWN_ATTRIBUTE)
         if is_continuing:
@@ -117,19 +122,22 @@ def _doubt_what_is_down(state: State) -> None:
             state.remotes.put(name, replace(remote, reach=Reach.UNSEEN))
 
 
-def forget_life(state: State, node: NodeName, presence: Presence, *, is_fenced: bool) -> None:
+def forget_life(
+    state: State, node: NodeName, presence: Presence, *, is_fenced: bool, is_awaited: bool = False
+) -> None:
     """A daemon's life is over for certain: its volatile state goes.
 
     Fencing ends the node's activation records. A clean leave does not: in maintenance, or
     unmanaged, resources keep running there.
 
-    It can acknowledge nothing without the others any more, so that they need not hear from it.
+    It can acknowledge nothing without the others any more, so that they need not hear from it,
+    unless its copy `is_awaited` for what it may have acknowledged earlier.
     """
     row = state.nodes.get(node)
     if row is None:
         return
     others = tuple(n for n in state.core.value.electorate if n != row.node_id)
-    if others:
+    if others and not is_awaited:
         state.update_core(electorate=others)
     forget_arrivals(state, node)
     lose_holders(state, [other.name for other in state.nodes.values() if other.name != node])
@@ -161,6 +169,8 @@ def apply_departure(
         if sender != entry.node:
             return "not-yours"
         forget_life(state, entry.node, Presence.LEFT, is_fenced=False)
+        if state.core.value.level >= WITH_ANSWERED_LEAVES:
+            state.witnesses.put(entry.node, entry.witness_of)
         happened.append(
             NodeChanged(node=entry.node, before=row.presence.value, after=Presence.LEFT.value)
         )

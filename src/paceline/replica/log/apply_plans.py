@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation, Refusal
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.plan import UNMANAGED_ON, ActionKind, PlannedAction
 from paceline.model.status import Reach
 from paceline.replica.log import apply_activations as activations
 from paceline.replica.log import apply_remotes as remotes
@@ -20,6 +20,7 @@ from paceline.replica.log.apply_fencing import (
     record_pending,
 )
 from paceline.replica.log.apply_results import apply_at_once, doubt_result, put_result
+from paceline.replica.log.cluster_time import follow_clock
 from paceline.replica.log.entries import (
     FenceReported,
     FenceWanted,
@@ -161,7 +162,8 @@ class PlanApplier:
     def _begin_plan(self, view: View, entry: Planned) -> Steps[None]:
         state = self._state
         core = state.core.value
-        state.update_core(plans=core.plans + 1, time_ms=max(core.time_ms, entry.time_ms))
+        state.update_core(plans=core.plans + 1)
+        follow_clock(state, entry.time_ms)
         run = PlanRun(
             state,
             entry.plan.head,
@@ -263,7 +265,10 @@ class PlanApplier:
                 return run.finish_at_once(action)
             case ActionKind.CLUSTER:
                 if action.task == SHUTDOWN_TASK:
-                    self._happened.append(ShutdownReached(node=action.node))
+                    unmanaged_on = tuple(dict(action.facts).get(UNMANAGED_ON, "").split())
+                    self._happened.append(
+                        ShutdownReached(node=action.node, unmanaged_on=unmanaged_on)
+                    )
                 apply_at_once(self._state, action)
                 return run.finish_at_once(action)
             case ActionKind.FENCE:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from paceline.model.failures import DECLARED_TASK, Failures
 from paceline.model.identifiers import base_name
 from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
+from paceline.replica.log.ancestry import WITH_ANCESTRY, descend, is_blank, say_version
 from paceline.replica.log.apply_activations import (
     activations_on,
     drop_activation,
@@ -18,7 +19,7 @@ from paceline.replica.log.apply_activations import (
 from paceline.replica.log.apply_attributes import set_attributes
 from paceline.replica.log.apply_nodes import forget_life
 from paceline.replica.log.apply_remotes import is_let_go, put_down
-from paceline.replica.log.durability import say_version
+from paceline.replica.log.durability import ERA
 from paceline.replica.log.entries import (
     ActivationReleased,
     AttributesSet,
@@ -38,7 +39,7 @@ from paceline.replica.log.happenings import (
 )
 from paceline.replica.log.history_rows import counted, operation_key
 from paceline.replica.log.tables import Answered, Presence, State
-from paceline.replica.log.views import View
+from paceline.replica.log.views import View, votes_of
 from paceline.replica.requests import Outcome, RequestAnswer
 
 TRUE_WORDS = ("true", "1")
@@ -107,6 +108,8 @@ def _advance(state: State, view: View, *, is_forced: bool) -> str:
     must not outrank what others acknowledge.
     """
     core = state.core.value
+    if view.awaited_of(core.electorate) and not is_forced:
+        return "copy-awaited"
     if view.is_quorate and core.lineage.epoch_id == view.id:
         lineage = replace(core.lineage, epoch=core.promised, number=core.lineage.number + 1)
     elif view.is_quorate or is_forced:
@@ -122,16 +125,35 @@ def _change(state: State, view: View, entry: Changed) -> str:
         return "no-quorum"
     if entry.based_on != state.core.value.version:
         return "version-moved"
+    core, is_by_client = state.core.value, bool(entry.request_id)
+    if is_by_client and _begins_history(state, view):
+        state.update_core(promised=core.promised + ERA)
     refused = _advance(state, view, is_forced=entry.is_forced)
     if refused:
         return refused
+    version = say_version(state.core.value.lineage, view.id)
     state.configuration.value = entry.configuration
-    state.update_core(
-        version=say_version(state.core.value.lineage, view.id),
-        last_change=entry.origin,
-    )
+    state.update_core(version=version, last_change=entry.origin)
+    if core.level >= WITH_ANCESTRY:
+        ancestry = state.ancestry.value
+        state.ancestry.value = descend(ancestry, core.version, version, is_by_client=is_by_client)
     state.want_plan("the configuration changed")
     return ""
+
+
+def _begins_history(state: State, view: View) -> bool:
+    """Say whether blank disks get their first change while a node is absent.
+
+    That node may have a copy from before the cluster was rebuilt, which must not win.
+    """
+    core, hellos = state.core.value, view.proposal.hellos
+    return (
+        core.level >= WITH_ANCESTRY
+        and view.is_quorate
+        and not view.proposal.awaited
+        and is_blank(core.version, state.ancestry.value)
+        and len(hellos) < len(votes_of(hellos))
+    )
 
 
 def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
@@ -299,6 +321,9 @@ def _confirm_off(state: State, view: View, entry: ConfirmedOff, happened: list[H
     if row is None:
         happened.extend(put_down(state, entry.target))
     else:
+        core = state.core.value
+        if row.node_id in view.awaited_of(core.electorate):
+            state.update_core(promised=core.promised + ERA)
         forget_life(state, entry.target, Presence.OFF, is_fenced=True)
         happened.append(
             NodeChanged(node=entry.target, before=row.presence.value, after=Presence.OFF.value)

@@ -12,15 +12,14 @@ from collections.abc import Sequence
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeId
+from paceline.replica.log.ancestry import WITH_ANCESTRY
 from paceline.replica.log.entries import Hello, Lineage
 from paceline.replica.log.tables import NodeRow, Presence
 
-VERSION_ID_LENGTH = 8
-"""How much of a view's name is in the version of what was written in it."""
 ERA = 1_000_000
-"""How many epochs a view skips when a person vouched for a node whose copy may be newer.
+"""How many epochs are skipped to outrank an absent node's copy, of which no disk here knows.
 
-That node may have opened any number of views alone, and no disk here has promised them.
+That is after a person vouched for the node, and with the first change on blank disks.
 """
 WITH_ERAS = 4
 """The feature level from which epochs are skipped."""
@@ -37,32 +36,17 @@ def opening_epoch(lineage: Lineage, promised: int) -> int:
     return promised - (promised // ERA - lineage.epoch // ERA) * ERA
 
 
-def say_version(lineage: Lineage, view: str) -> str:
-    """Return the name of the content that a change in this view makes: `EPOCH.NUMBER.VIEW`."""
-    forced = f"+{lineage.forced}" if lineage.forced else ""
-    return f"{lineage.epoch}.{lineage.number}{forced}.{view[:VERSION_ID_LENGTH]}"
-
-
-def read_version(version: str) -> Lineage | None:
-    """Return how far the content of this version is, None where it is no version."""
-    epoch, _, rest = version.partition(".")
-    count, _, view = rest.partition(".")
-    number, _, forced = count.partition("+")
-    if not (epoch.isdecimal() and number.isdecimal() and (forced or "0").isdecimal() and view):
-        return None
-    return Lineage(epoch=int(epoch), number=int(number), forced=int(forced or 0), epoch_id=view)
-
-
 def pick_base(hellos: Sequence[Hello]) -> Hello:
     """Return the member whose state all go on from: the highest lineage.
 
     What a damaged journal gave back is proved record by record: it lacks its end, and is still
     newer than an older copy. Most often that end was never confirmed (torn by a power loss).
     Equal lineages are told apart by intact first, who was quorate longest (position), then the
-    lowest node id.
+    lowest node id. A blank configuration loses to any other, however many views it has seen.
     """
+    knows_blanks = all(hello.level >= WITH_ANCESTRY for hello in hellos)
     return max(
-        hellos,
+        [hello for hello in hellos if not (knows_blanks and hello.is_blank)] or hellos,
         key=lambda hello: (hello.lineage, not hello.is_damaged, hello.position, -hello.node_id),
     )
 

@@ -118,7 +118,11 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """Who had votes when the newest view that the sender's copy knows was opened."""
     is_current: bool = False
     """This boot of the sender took part in an opened view, and did not say goodbye since."""
+    may_start_alone: bool = False
+    """With a quorum device's vote, it may serve while copies that may be newer are absent."""
     is_damaged: bool = False
+    is_blank: bool = False
+    """No client has ever changed its configuration (`ancestry`)."""
     position: int = 0
     digest: str = ""
     last_view: str = ""
@@ -398,12 +402,17 @@ class FenceReported(Struct, frozen=True, gc=False, kw_only=True, tag="FenceRepor
 
 
 class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
-    """The sender's operations have ended, and it goes. Its records say what it leaves running."""
+    """The sender's operations have ended, and it goes. Its records say what it leaves running.
+
+    `witness_of` are the members whose records its journal keeps, because they may leave
+    resources running after it has gone. It names the sender too if its journal says that it left.
+    """
 
     view: str
     node: NodeName
     boot_id: str
     incarnation: int
+    witness_of: tuple[NodeName, ...] = ()
 
 
 class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):
@@ -454,7 +463,7 @@ class Ping(Struct, frozen=True, gc=False, kw_only=True, tag="Ping"):
 
 
 class Pong(Struct, frozen=True, gc=False, kw_only=True, tag="Pong"):
-    """The answer of the lowest other member to a Ping."""
+    """The answer of the lowest other member to a Ping; with nonce 0, of any member to a `Left`."""
 
     view: str
     to: NodeId

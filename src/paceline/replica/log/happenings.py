@@ -107,9 +107,13 @@ class DurabilityMoved(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ShutdownReached(Struct, frozen=True, gc=False, kw_only=True):
-    """The plan lets a node go: everything there is stopped or moved."""
+    """The plan lets a node go: everything there is stopped or moved.
+
+    `unmanaged_on` are the nodes that have an active resource which the cluster would not stop.
+    """
 
     node: NodeName
+    unmanaged_on: tuple[str, ...] = ()
 
 
 class NodeLeft(Struct, frozen=True, gc=False, kw_only=True):
@@ -195,8 +199,9 @@ class PingHeard(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class PongHeard(Struct, frozen=True, gc=False, kw_only=True):
-    """A member answered this node's Ping."""
+    """A member answered this node's Ping, or its leave."""
 
+    sender: MemberAddress
     nonce: int
 
 

@@ -18,7 +18,6 @@ from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, TicketStatus
 from paceline.replica.log.apply_activations import (
     WITH_ACTIVATIONS,
-    activations_on,
     load_activation,
     records_of,
 )
@@ -52,6 +51,9 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     answered: tuple[tuple[RequestId, Answered], ...] = ()
     """The newest changes' requests: asked again after a power loss, they get the same answer."""
     left_running: tuple[LeftRunning, ...] = ()
+    ancestry: tuple[str, ...] = ()
+    has_left: bool = False
+    """This node began to leave the cluster, and has been in no opened view since."""
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
@@ -107,22 +109,19 @@ def durable_state(state: State) -> DurableState:
         tickets=tuple(state.tickets.values()),
         cluster_name=core.cluster_name,
         answered=_durable_answers(state),
+        ancestry=state.ancestry.value,
     )
 
 
 def find_left_running(
-    state: State, me: NodeName, *, is_maintenance_mode: bool, removed: Container[NodeName] = ()
+    state: State, *, also_of: Container[NodeName] = ()
 ) -> tuple[LeftRunning, ...]:
     """Return the records that have to outlive a restart of all daemons.
 
-    A member that leaves in maintenance mode, or with resources running, keeps the records of all:
-    the whole cluster may be stopping that way, and it will not see the others leave. A lost node
-    is fenced after a restart anyway, unless it was `removed` from the node list meanwhile.
+    Those of present or lost nodes need not, because such a node is fenced after a restart anyway.
+    `also_of` are the exceptions.
     """
-    own = state.nodes.get(me)
-    has_left = own is not None and own.presence is Presence.LEFT
-    keeps_all = has_left and (is_maintenance_mode or activations_on(state, me))
-    kept = (Presence.LEFT, Presence.UNSEEN, *((Presence.PRESENT,) if keeps_all else ()))
+    kept = (Presence.LEFT, Presence.UNSEEN)
     return tuple(
         LeftRunning(
             node=row.name,
@@ -134,7 +133,7 @@ def find_left_running(
             records := [
                 each
                 for each in records_of(state, row.name)
-                if each.is_stranded or row.presence in kept or row.name in removed
+                if each.is_stranded or row.presence in kept or row.name in also_of
             ]
         )
     )
@@ -164,6 +163,7 @@ def restore(state: State, durable: DurableState) -> None:
         cluster_name=durable.cluster_name,
     )
     state.configuration.value = durable.configuration
+    state.ancestry.value = durable.ancestry
     for ticket in durable.tickets:
         state.tickets.put(ticket.ticket, ticket)
     for request_id, answered in durable.answered:

@@ -5,7 +5,7 @@ while one entry is applied takes that entry back whole and counts as refused, ev
 
 forming --last Hello, all in step--> established
 forming --last Hello, somebody not in step--> transferring --base's Transfer--> established
-established, quorate --enough disks promised its epoch--> opened
+established, quorate --no copy awaited, enough disks promised its epoch--> opened
 any --group changed, or Hellos disagree--> forming
 """
 
@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
+from paceline.replica.log.ancestry import WITH_ANCESTRY, is_ancestor, is_blank
 from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, merge_activations
 from paceline.replica.log.apply_attributes import drop_private_for_older_members
 from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
@@ -84,7 +85,13 @@ from paceline.replica.log.happenings import (
     ViewOpened,
 )
 from paceline.replica.log.journal_records import DurableState, durable_state
-from paceline.replica.log.tables import Presence, State, decode_photograph, encode_photograph
+from paceline.replica.log.tables import (
+    Photograph,
+    Presence,
+    State,
+    decode_photograph,
+    encode_photograph,
+)
 from paceline.replica.log.unnotified import drop_unnotified_for_older_members
 from paceline.replica.log.views import Hellos, Proposal, View, configured_nodes, votes_of
 from paceline.replica.steps import Steps, run_through
@@ -104,11 +111,11 @@ class Log:
         self.view: View | None = None
         self.plans = PlanApplier(state)
         self.durable: dict[NodeId, Durable] = {}
-        self.awaited: tuple[NodeName, ...] = ()
         self.last_entry = ""
         """The kind of what was delivered last."""
         self.last_cleanup: HistoryCleared | None = None
         """For the history only. It is not replicated, and decides nothing."""
+        self._awaited: tuple[NodeName, ...] = ()
         self._forming: Proposal | None = None
         self._donor: NodeId | None = None
         self._laggards: tuple[NodeId, ...] = ()
@@ -121,7 +128,7 @@ class Log:
         """The group is another from here on: the view ends, Hellos begin anew."""
         self._happened = []
         self.hellos.begin(members)
-        self._synced, self.awaited = (), ()
+        self._synced, self._awaited = (), ()
         self._close()
         return tuple(self._happened)
 
@@ -215,7 +222,7 @@ class Log:
                 code = ""
             case Pong():
                 if entry.to == self.node_id:
-                    self._happened.append(PongHeard(nonce=entry.nonce))
+                    self._happened.append(PongHeard(sender=sender, nonce=entry.nonce))
                 code = ""
             case Transfer():
                 code = "unexpected"
@@ -266,6 +273,14 @@ class Log:
         view = self.view
         return view is not None and self.state.core.value.lineage.epoch_id == view.id
 
+    @property
+    def awaited(self) -> tuple[NodeName, ...]:
+        """The absent nodes whose copies may be newer: no view is established, or none opened."""
+        if self.view is None:
+            return self._awaited
+        ids = self.view.awaited_of(self.state.core.value.electorate)
+        return tuple(row.name for row in self.state.nodes.values() if row.node_id in ids)
+
     def promised(self) -> tuple[NodeId, ...]:
         """Return the members whose disks have promised this view's epoch."""
         epoch = self.state.core.value.promised
@@ -299,7 +314,7 @@ class Log:
         )
 
     def _open_if_promised(self, view: View) -> None:
-        if not view.is_quorate or self.is_open:
+        if not view.is_quorate or self.is_open or self.awaited:
             return
         if not self.missing(view, self.promised()).is_safe:
             return
@@ -343,7 +358,7 @@ class Log:
         if proposal is None or all(m.node_id != self.node_id for m in proposal.members):
             self._close()
             return
-        if proposal.awaited:
+        if not proposal.may_be_established:
             self._close()
             self._await_copies(proposal)
             return
@@ -385,8 +400,8 @@ class Log:
     def _await_copies(self, proposal: Proposal) -> None:
         known = dict(configured_nodes(proposal.hellos))
         awaited = tuple(known.get(n, NodeName(f"node {n}")) for n in proposal.awaited)
-        if awaited != self.awaited:
-            self.awaited = awaited
+        if awaited != self._awaited:
+            self._awaited = awaited
             self._happened.append(CopiesAwaited(nodes=awaited))
 
     def _same_copies(self, left: Proposal, right: Proposal) -> bool:
@@ -404,18 +419,25 @@ class Log:
         why = ""
         is_laggard = self.node_id in self._laggards
         if is_laggard:
-            base = pick_base(forming.hellos)
-            forked = [hello.node_id for hello in forked_members(forming.hellos, base)]
-            if self.node_id in forked:
+            base, photograph = pick_base(forming.hellos), decode_photograph(entry.state)
+            if self._loses_changes(forming, photograph):
                 superseded = durable_state(self.state)
                 why = (
                     f"the configuration of {base.node} ({_say(base.lineage)}) replaces this node's"
                 )
-            photograph = decode_photograph(entry.state)
-            if photograph.core.version == self.state.core.value.version:
-                superseded, why = None, ""  # Both counted on, and wrote nothing.
             self.state.adopt(photograph)
         self._establish(forming, was_replaced=is_laggard, superseded=superseded, why_superseded=why)
+
+    def _loses_changes(self, forming: Proposal, base: Photograph) -> bool:
+        """Say whether this member's configuration has changes that the base's may lack."""
+        version = self.state.core.value.version
+        if version == base.core.version or is_blank(version, self.state.ancestry.value):
+            return False
+        is_contained = is_ancestor(version, base.ancestry)
+        if is_contained is not None:
+            return not is_contained
+        forked = forked_members(forming.hellos, pick_base(forming.hellos))
+        return any(hello.node_id == self.node_id for hello in forked)
 
     def _establish(
         self,
@@ -453,6 +475,8 @@ class Log:
                 (h.cluster_name for h in proposal.hellos if h.cluster_name), core.cluster_name
             ),
         )
+        if state.core.value.level < WITH_ANCESTRY:
+            state.ancestry.value = ()
         drop_private_for_older_members(state)
         drop_unnotified_for_older_members(state)
         in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
@@ -469,7 +493,7 @@ class Log:
         )
         self._forming, self._donor, self._laggards = None, None, ()
         self._synced = proposal.hellos
-        self.durable, self.awaited = {}, ()
+        self.durable, self._awaited = {}, ()
         self.plans.begin_view(self.view)
         state.want_plan("a new view")
         self._happened.append(
@@ -480,6 +504,8 @@ class Log:
                 why_superseded=why_superseded,
             )
         )
+        if self.awaited:
+            self._happened.append(CopiesAwaited(nodes=self.awaited))
 
     def holding_up(self, me: MemberAddress) -> tuple[MemberAddress, ...]:
         """Return the members that keep the next view from being established."""

@@ -31,8 +31,8 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
     """A view that everybody's Hellos agree on; the same at every member.
 
     `hellos` are in order of node id. `is_quorate`: all say so and the daemons hold the votes.
-    `awaited` are the nodes without whose copies it may not be established. `is_vouched`: it would
-    wait for more of them, had a person not vouched that they are off.
+    `awaited` are the absent nodes whose copies may be newer. `is_vouched`: it would wait for more
+    of them, had a person not vouched that they are off.
     """
 
     view: str
@@ -49,6 +49,11 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
     def is_majority(self) -> bool:
         """Whether the members have more than half of all configured votes."""
         return holds_majority(list(self.hellos), [member.node_id for member in self.members])
+
+    @property
+    def may_be_established(self) -> bool:
+        """Whether it needs no absent copy, or may serve without. It is then not opened."""
+        return not self.awaited or all(hello.may_start_alone for hello in self.hellos)
 
     def fits(self, other: "Proposal") -> bool:
         """Say whether the other is the same view (its members merely said Hello again)."""
@@ -314,6 +319,10 @@ class View(Struct, frozen=True, gc=False, kw_only=True):
     def id(self) -> str:
         """The name that entries carry."""
         return self.proposal.view
+
+    def awaited_of(self, electorate: Sequence[NodeId]) -> tuple[NodeId, ...]:
+        """Return the nodes whose copies may be newer, unless a person has confirmed them off."""
+        return tuple(node_id for node_id in self.proposal.awaited if node_id in electorate)
 
     @property
     def is_quorate(self) -> bool:

@@ -208,8 +208,7 @@ class Coordinator:
         recheck_ms = self._settings.read().recheck_ms
         waits = [recheck_ms] if recheck_ms else []
         if run.head.recheck_at_ms:
-            now_ms = max(self._outlet.wall_ms, self._log.state.core.value.time_ms)
-            waits.append(max(0, run.head.recheck_at_ms - now_ms))
+            waits.append(max(0, run.head.recheck_at_ms - self._outlet.wall_ms))
         if waits:
             self._outlet.set_timer(self._recheck, min(waits))
 
@@ -250,7 +249,7 @@ class Coordinator:
 
     def _completes_configuration(self, view: View) -> bool:
         """Say whether the configuration lacks nodes or our own properties, and send it if so."""
-        if not view.is_quorate:
+        if not view.is_quorate or self._log.awaited:
             return False
         version = self._log.state.core.value.version
         configuration = self._log.state.configuration.value

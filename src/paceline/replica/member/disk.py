@@ -8,10 +8,16 @@ from paceline.replica.events import JournalFailed, JournalWritten
 from paceline.replica.identity import Stored
 from paceline.replica.log.entries import Durable
 from paceline.replica.log.happenings import EpochRaised, Happening, StateTaken, ViewEstablished
-from paceline.replica.log.journal_records import DurableState, durable_state, find_left_running
+from paceline.replica.log.journal_records import (
+    DurableState,
+    LeftRunning,
+    durable_state,
+    find_left_running,
+)
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import configured_nodes
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
+from paceline.replica.member.left_running import uses_sbd
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.recovery import Recovered
 from paceline.replica.member.settings import SettingsReader
@@ -37,6 +43,8 @@ class Disk:
         self._format = settings.read().format
         self._recovered = recovered
         self._removed: set[NodeName] = set()
+        self._witness_of: tuple[NodeName, ...] = ()
+        self._has_left = recovered.state is not None and recovered.state.has_left
         self._left_running = recovered.state.left_running if recovered.state is not None else ()
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
@@ -56,6 +64,27 @@ class Disk:
     def is_copy_current(self) -> bool:
         """Say whether this boot took part in an opened view, and nobody left it behind since."""
         return self._standing.is_current
+
+    def has_left_running(self, boot_id: str) -> bool:
+        """Say whether this node left with resources running earlier in this boot."""
+        found = self._recovered.state.left_running if self._recovered.state is not None else ()
+        own = (record for left in found if left.node == self._node for record in left.records)
+        return any(record.boot_id == boot_id for record in own)
+
+    @property
+    def may_start_alone(self) -> bool:
+        """Say whether this copy is good enough to fence absent nodes and serve (ADR 0010).
+
+        With sbd or watchdogs it is not if it saw the others go on: one of them may have left
+        resources running since, and would only seem to be fenced.
+        """
+        found = self._recovered.state
+        if self.is_copy_damaged or found is None or not found.voters:
+            return False
+        has_seen_others = self._has_left or found.left_running or len(self._log.state.watchdogs)
+        if self._log.node_id in found.electorate and not has_seen_others:
+            return True
+        return not (self._settings.read().watchdog_timeout_ms or uses_sbd(self._settings))
 
     def begin(self) -> None:
         """The first event came: say what was found, and write it for people."""
@@ -121,8 +150,20 @@ class Disk:
         nodes = view.nodes if view is not None else ()
         self._outlet.emit(self.journal.write_epoch(self._durable(), nodes))
 
+    def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
+        """Write that this node leaves, with the records of these members (`Left.witness_of`)."""
+        self._witness_of, self._has_left = witness_of, True
+        self._left_running = self._find_left_running()
+        self._outlet.emit(self.journal.write_state(self._durable()))
+
     def keep_left_running(self, _: Happening) -> None:
         """Write the state again if the records of members that left are not the written ones."""
+        left_running = self._find_left_running()
+        if left_running != self._left_running:
+            self._left_running = left_running
+            self._outlet.emit(self.journal.write_state(self._durable()))
+
+    def _find_left_running(self) -> tuple[LeftRunning, ...]:
         state, view, settings = self._log.state, self._log.view, self._settings.read()
         if view is not None and (listed := dict(configured_nodes(view.proposal.hellos))):
             self._removed = {
@@ -130,18 +171,12 @@ class Disk:
                 for row in state.nodes.values()
                 if row.node_id not in listed and row.name not in view.nodes
             }
-        left_running = find_left_running(
-            state,
-            self._node,
-            is_maintenance_mode=settings.is_in_maintenance,
-            removed=self._removed if settings.is_fencing_on else (),
-        )
-        if left_running != self._left_running:
-            self._left_running = left_running
-            self._outlet.emit(self.journal.write_state(self._durable()))
+        removed = self._removed if settings.is_fencing_on else ()
+        return find_left_running(state, also_of={*self._witness_of, *removed})
 
     def _durable(self) -> DurableState:
-        return replace(durable_state(self._log.state), left_running=self._left_running)
+        durable = durable_state(self._log.state)
+        return replace(durable, left_running=self._left_running, has_left=self._has_left)
 
     def _follow_format(self) -> None:
         """Begin the journal anew with another format: no record of the one before stays in it."""
@@ -163,6 +198,9 @@ class Disk:
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
         self._keep(KeepStanding(is_current=True, promised=promised))
+        if self._has_left:
+            self._has_left = False
+            self._outlet.emit(self.journal.write_state(self._durable()))
 
     def count_on_no_more(self) -> None:
         """The others may go on without this node from here on."""

@@ -1,20 +1,24 @@
 """The clean way out (DESIGN 7): the plan moves everything away, then `Left`, then the end.
 
 staying --Shutdown--> asking (the node's `shutdown` attribute) --plan lets it go--> allowed
-allowed --own operations ended--> Left sent --delivered--> gone
+allowed --own operations ended--> journaled --> Left sent --delivered--> gone
+Left delivered, resources left under a watchdog or sbd --all answered--> gone (`left_running`)
 asking, allowed --shutdown-escalation over, or no view for too long--> gone, and said so
 any --fenced, and alive--> gone, and said so
 """
 
-from paceline.model.identifiers import RequestId
+from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
-from paceline.replica.log.entries import AttributesSet, Left
+from paceline.replica.log.apply_activations import activations_on
+from paceline.replica.log.apply_nodes import WITH_ANSWERED_LEAVES
+from paceline.replica.log.entries import AttributesSet, Left, Pong
 from paceline.replica.log.happenings import (
     NodeChanged,
     NodeLeft,
     PlanBegan,
+    PongHeard,
     ShutdownReached,
     ViewEstablished,
     ViewOpened,
@@ -25,6 +29,8 @@ from paceline.replica.log.views import View
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
+from paceline.replica.member.fencing.watchdog import OwnWatchdog
+from paceline.replica.member.left_running import find_unanswered, find_unaware, uses_sbd
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
@@ -32,6 +38,8 @@ from paceline.replica.requests import Outcome, RequestAnswer
 
 NO_VIEW_MS = 30_000
 """How long a node that wants to leave waits for a view in which it could."""
+DISK_MS = 2000
+"""How long it waits for its journal. Without that it leaves as nobody's witness."""
 
 
 class Leaving:
@@ -47,6 +55,7 @@ class Leaving:
         fencing: FenceOrders,
         disk: Disk,
         waits: NodeWaits,
+        watchdog: OwnWatchdog,
     ) -> None:
         """Begin staying."""
         self._identity = identity
@@ -57,10 +66,18 @@ class Leaving:
         self._fencing = fencing
         self._disk = disk
         self._waits = waits
+        self._watchdog = watchdog
+        self._unmanaged_on: tuple[str, ...] = ()
+        self._answered: set[NodeId] | None = None
+        """Who has answered this node's leave in the current view; None before it is delivered."""
+        self._is_known_to_have_left = disk.has_left_running(identity.boot_id)
         self._is_leaving = False
         self._is_allowed = False
         self._asked_in = ""
+        self._prepared_in = ""
         self._left_in = ""
+        self._witness_of: tuple[NodeName, ...] = ()
+        self._disk_wait = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.GOODBYE))
         self._escalation = Timer(name="shutdown", owner=self._escalate)
         self._no_view = Timer(name="shutdown-without-view", owner=self._look_for_view)
         self.is_over = False
@@ -79,14 +96,17 @@ class Leaving:
         """The plan lets a node go."""
         if happening.node == self._identity.node:
             self._is_leaving = self._is_allowed = True
+            self._unmanaged_on = happening.unmanaged_on
             self._outlet.want(Turn.GOODBYE)
 
     def plan_began(self, _: PlanBegan) -> None:
         """Another plan: what the one before allowed may not hold any more."""
         self._is_allowed = False
 
-    def view_established(self, _: ViewEstablished) -> None:
-        """Others are asked, and told, anew."""
+    def view_established(self, happening: ViewEstablished) -> None:
+        """Ask and tell the members of the new view."""
+        self._answered = None
+        self._is_known_to_have_left &= not happening.view.is_quorate
         self._outlet.want(Turn.GOODBYE)
 
     def go_on(self) -> None:
@@ -94,17 +114,49 @@ class Leaving:
         view = self._log.view
         if not self._is_leaving or view is None:
             return
+        if self._answered is not None:
+            self._leave_when_answered(view, self._answered)
+            return
         self._ask(view)
         if not self._is_allowed or self._left_in == view.id or self._waits.is_daemon_awaited:
             return
         if not self._execution.is_quiet:
             self._outlet.want(Turn.GOODBYE)
             return
+        me = self._identity
+        if self._prepared_in != view.id:
+            self._prepared_in, self._witness_of = view.id, self._find_witnessed(view)
+            self._disk.prepare_to_leave(self._witness_of)
+            self._outlet.set_timer(self._disk_wait, DISK_MS)
+        is_writing = self._disk.journal.is_writing
+        if is_writing and self._outlet.has_timer(self._disk_wait):
+            self._outlet.want(Turn.GOODBYE)
+            return
         self._left_in = view.id
         self._disk.count_on_no_more()
-        me = self._identity
         self._outlet.send(
-            Left(view=view.id, node=me.node, boot_id=me.boot_id, incarnation=me.incarnation)
+            Left(
+                view=view.id,
+                node=me.node,
+                boot_id=me.boot_id,
+                incarnation=me.incarnation,
+                witness_of=() if is_writing else (me.node, *self._witness_of),
+            )
+        )
+
+    def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
+        """Return the members that may leave resources running after this one has gone.
+
+        If this one leaves any itself, the whole cluster may be stopping that way.
+        """
+        state, me = self._log.state, self._identity.node
+        is_for_all = self._settings.read().is_in_maintenance or activations_on(state, me)
+        return tuple(
+            node
+            for node in view.nodes
+            if node != me
+            and (is_for_all or node in self._unmanaged_on)
+            and activations_on(state, node)
         )
 
     def _ask(self, view: View) -> None:
@@ -123,13 +175,44 @@ class Leaving:
 
     def view_opened(self, happening: ViewOpened) -> None:
         """Changes count in this view, and this copy is one of its own: if this node stays in it."""
-        if self._left_in != happening.view.id:
+        if self._prepared_in != happening.view.id:
             self._disk.count_on()
 
     def node_left(self, happening: NodeLeft) -> None:
-        """A goodbye was delivered; our own is the end."""
-        if self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
+        """A leave was delivered: answer another member's, and end with our own."""
+        state, view = self._log.state, self._log.view
+        row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
+        self._outlet.want(Turn.GOODBYE)
+        if not self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
+            if view and row and is_running and state.core.value.level >= WITH_ANSWERED_LEAVES:
+                self._outlet.send(Pong(view=view.id, to=row.node_id, nonce=0))
+        elif is_running and (self._watchdog.is_bound or uses_sbd(self._settings)):
+            self._answered = set()
+        else:
             self.leave("left the cluster", is_clean=True)
+
+    def pong_heard(self, happening: PongHeard) -> None:
+        """A member may have answered this node's leave."""
+        if self._answered is not None and not happening.nonce:
+            self._answered.add(happening.sender.node_id)
+            self._outlet.want(Turn.GOODBYE)
+
+    def _leave_when_answered(self, view: View, answered: set[NodeId]) -> None:
+        """End, and stop watchdog and sbd only if the others know what is left running."""
+        state, me = self._log.state, self._identity.node
+        if find_unanswered(state, view, answered):
+            return
+        unaware = find_unaware(state, view, me, answered, has_sbd=uses_sbd(self._settings))
+        if not unaware or self._is_known_to_have_left:
+            self.leave("left the cluster", is_clean=True)
+            return
+        running = ", ".join(record.resource for record in activations_on(state, me))
+        text = (
+            f"{running} may still be running here, and {', '.join(unaware)} would start a second "
+            "copy without knowing that: the watchdog stays armed and will reset this node"
+        )
+        self._outlet.note("error", "watchdog-kept", text)
+        self.leave("left with resources running, unheard by other nodes")
 
     def node_changed(self, happening: NodeChanged) -> None:
         """This node was fenced, and is alive: the others start elsewhere what still runs here.
@@ -170,7 +253,7 @@ class Leaving:
         self.leave("no agreed membership")
 
     def leave(self, why: str, *, exit_status: int = 0, is_clean: bool = False) -> None:
-        """End the daemon; `is_clean` where nothing is left running."""
+        """End the daemon; with `is_clean` its watchdog and sbd may stop too."""
         self.is_over = True
         # It may stay down for long, or distrust its state: the next daemon starts cold.
         self._outlet.emit(KeepVolatile(content=b""))

@@ -20,6 +20,7 @@ from paceline.replica.events import (
     RingId,
 )
 from paceline.replica.identity import Identity
+from paceline.replica.log.ancestry import is_blank
 from paceline.replica.log.apply_activations import has_activations
 from paceline.replica.log.entries import FORMAT, Digest, Hello, Owned, Ping, Pong, Suspect, Transfer
 from paceline.replica.log.happenings import (
@@ -195,7 +196,9 @@ class Membership:
                 electorate=core.electorate,
                 voters=core.voters,
                 is_current=self._disk.is_copy_current,
+                may_start_alone=word.device_votes > 0 and self._disk.may_start_alone,
                 is_damaged=self._disk.is_copy_damaged,
+                is_blank=is_blank(core.version, state.ancestry.value),
                 position=core.position,
                 digest=state.digest(),
                 last_view=view.id if view is not None else "",
@@ -326,7 +329,7 @@ class Membership:
 
     def _answered(self, nonce: int) -> None:
         """What this node knows is of now."""
-        if nonce == self._bar:
+        if nonce and nonce == self._bar:
             self._bar = None
 
     # Digests

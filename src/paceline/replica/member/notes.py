@@ -152,11 +152,13 @@ class Notes:
         self._outlet.note("warning", "entry-garbled", text)
 
     def copies_awaited(self, happening: CopiesAwaited) -> None:
-        """Say why there is no view though there is quorum."""
+        """Say why there is no view, or none that takes changes, though there is quorum."""
         text = (
             f"this partition has quorum but is waiting for {', '.join(happening.nodes)}, which may "
             "have newer configuration changes"
         )
+        if self._log.view is not None:
+            text += "; resources are started, but the configuration cannot be changed meanwhile"
         self._outlet.note("warning", "copies-awaited", text)
 
     def copy_damaged(self, happening: CopyDamaged) -> None:

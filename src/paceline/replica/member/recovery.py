@@ -5,7 +5,7 @@ from msgspec import Struct
 
 from paceline.model.status import TicketStatus
 from paceline.replica.identity import CibCopy, Stored
-from paceline.replica.log.durability import read_version
+from paceline.replica.log.ancestry import read_version
 from paceline.replica.log.journal_records import (
     DurableState,
     EpochRecord,

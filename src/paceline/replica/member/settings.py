@@ -117,7 +117,7 @@ class SettingsReader:
             self._of, self._sets = document, _read_sets(document)
             self._has_rules = any(each.rule is not None for each in self._sets)
         if is_new or self._has_rules:
-            now_ms = max(self._wall_ms(), self._state.core.value.time_ms)
+            now_ms = self._wall_ms()
             if is_new or now_ms != self._read_at_ms:
                 self._read_at_ms, self._settings = now_ms, _settings_at(self._sets, now_ms)
         return self._settings

@@ -98,7 +98,7 @@ def read_status(
     coordinator = view.coordinator if view is not None else NodeName("")
     row = state.nodes.get(coordinator)
     return ClusterStatus(
-        now_ms=max(now_ms, core.time_ms),
+        now_ms=now_ms,
         is_quorate=is_quorate,
         coordinator=coordinator,
         local_node=local_node,

@@ -4,6 +4,7 @@ Staying resources get an optional stop and start too: if something they depend o
 become required (`spread`), and that is the restart.
 """
 
+from paceline.model.plan import UNMANAGED_ON
 from paceline.scheduler.actions import INVERSE, cluster_action, get_action, tie
 from paceline.scheduler.state.op_history_names import nodes_of_other_agent
 from paceline.scheduler.state.remote import is_closing, serves_resources
@@ -236,6 +237,9 @@ def order_shutdown(work: Work, node: Node) -> None:
     if any(each.assigned is node or is_closing(each) for each in connections):
         return  # A change of the remote node's holder brings a new plan.
     action = cluster_action(work, "do_shutdown", node)
+    unmanaged = (rsc for rsc in work.primitives() if not (rsc.is_managed or rsc.is_fence_device))
+    if hosts := sorted({each.name for rsc in unmanaged for each in rsc.running_on}):
+        action.facts = (("why", action.reason), (UNMANAGED_ON, " ".join(hosts)))
     for connection in connections:
         for start in connection.actions_of("start"):
             tie(start, action, Tie.ORDER)

@@ -23,7 +23,7 @@ from paceline.replica.log.entries import Guarded, Ping
 from paceline.replica.log.happenings import FlightBegan, PingHeard, PongHeard, ViewEstablished
 from paceline.replica.log.history_rows import MONITORS
 from paceline.replica.log.log import Log
-from paceline.replica.log.tables import Watchdog
+from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.watchdog_fencing import is_long_enough
@@ -211,7 +211,9 @@ class OwnWatchdog:
         me = self._identity
         mine = Watchdog(boot_id=me.boot_id, incarnation=me.incarnation, reset_ms=reset_ms)
         is_said = self._said == (view.id, reset_ms)
-        if is_said or self._log.state.watchdogs.get(me.node) == mine:
+        row = self._log.state.nodes.get(me.node)
+        has_left = row is not None and row.presence is Presence.LEFT
+        if is_said or has_left or self._log.state.watchdogs.get(me.node) == mine:
             return
         self._said = (view.id, reset_ms)
         self._outlet.send(

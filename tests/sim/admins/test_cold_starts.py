@@ -1,0 +1,114 @@
+"""What a cluster does when it starts without one of its nodes, and when that node returns."""
+
+import pytest
+from calm_cluster import calm_cluster
+
+from paceline.sim.admins.drawing import Line
+
+SERVICE = "ocf:heartbeat:Dummy"
+STICKY = "pcs resource defaults update resource-stickiness=100"
+PROMOTABLE = (
+    "ocf:heartbeat:Stateful op monitor interval=10s role=Unpromoted"
+    " monitor interval=9s role=Promoted promotable"
+)
+
+
+def unplug(cluster, *names):
+    for name in names:
+        cluster.machine(name).power_off("a power cut")
+        cluster.machine(name).unplugged += 1
+
+
+def plug_in(cluster, name):
+    cluster.machine(name).unplugged -= 1
+    cluster.machine(name).power_on()
+    cluster.wait(90)
+
+
+def set_aside(cluster):
+    return [node for _, node, text in cluster.world.trace.lines if "copy-superseded" in text]
+
+
+def resources(cluster, on):
+    return cluster.do("crm_resource --list-raw", on=on).split()
+
+
+@pytest.fixture
+def alone():
+    """node1 is back after a power cut, and node2 had acknowledged `Newer` without it."""
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit") as cluster:
+        cluster.change(
+            STICKY, f"pcs resource create R {SERVICE}", f"pcs resource create P {PROMOTABLE}"
+        )
+        unplug(cluster, "node1")
+        cluster.wait(60)
+        cluster.do(f"pcs resource create Newer {SERVICE}", on="node2")
+        unplug(cluster, "node2")
+        plug_in(cluster, "node1")
+        yield cluster
+
+
+def test_node_with_a_quorum_device_fences_the_other_and_serves(alone):
+    assert alone.fenced() == ["node1", "node2"]
+    assert alone.nodes_of("R") == alone.nodes_of("P", is_promoted=True) == ["node1"]
+    assert "read-only until node2 is back" in alone.run("paceline overview").out
+
+
+def test_changes_are_refused_until_the_node_with_the_newer_ones_is_back(alone):
+    for _ in range(2):
+        end = alone.run(f"pcs resource create Mine {SERVICE}")
+        assert end.status == 1
+        assert "pcs quorum unblock" in end.err
+        alone.machine("node1").kill_daemon()
+        alone.wait(30)
+    before = alone.events("R")
+    plug_in(alone, "node2")
+    assert "Newer" in resources(alone, "node1")
+    assert alone.events("R") == before
+    assert set_aside(alone) == []
+    alone.do(f"pcs resource create Mine {SERVICE}")
+    assert alone.violations() == []
+
+
+def test_changes_after_a_confirmation_win_and_the_others_are_set_aside(alone):
+    alone.do(Line(argv=("pcs", "stonith", "confirm", "node2", "--force"), vouches_off="node2"))
+    end = alone.run(f"pcs resource create Mine {SERVICE}")
+    assert (end.status, end.err.count("not yet safe")) == (0, 0)
+    plug_in(alone, "node2")
+    assert "Mine" in resources(alone, "node2")
+    assert set_aside(alone) == ["node2"]
+
+
+def rebuild_without_node3(cluster):
+    cluster.change(STICKY, f"pcs resource create Old {SERVICE}")
+    for _ in range(3):
+        cluster.do("pcs cluster stop --all", "pcs cluster start --all --wait=60")
+    cluster.do("pcs cluster cib /root/backup.xml", "pcs cluster stop --all")
+    unplug(cluster, "node3")
+    for name in ("node1", "node2"):
+        cluster.machine(name).disk.wipe()
+    cluster.do("pcs cluster start node1 node2")
+    cluster.wait(10)
+    cluster.do(Line(argv=("pcs", "stonith", "confirm", "node3", "--force"), vouches_off="node3"))
+
+
+def test_old_node_does_not_overwrite_a_rebuilt_cluster():
+    with calm_cluster(is_empty=True) as cluster:
+        rebuild_without_node3(cluster)
+        cluster.do("pcs cluster cib-push /root/backup.xml --config")
+        cluster.change(f"pcs resource create Later {SERVICE}")
+        plug_in(cluster, "node3")
+        assert "Later" in resources(cluster, "node3")
+        assert len(cluster.events("Later")) == 1
+        assert set_aside(cluster) == ["node3"]
+
+
+def test_old_node_restores_a_cluster_that_was_left_blank():
+    with calm_cluster(is_empty=True) as cluster:
+        rebuild_without_node3(cluster)
+        for _ in range(20):
+            cluster.machine("node2").kill_daemon()
+            cluster.wait(5)
+        plug_in(cluster, "node3")
+        assert "Old" in resources(cluster, "node1")
+        assert set_aside(cluster) == []

@@ -1,0 +1,120 @@
+"""A node that leaves resources running stops its watchdog and sbd only if the others know that."""
+
+import pytest
+from calm_cluster import calm_cluster
+
+from paceline.sim.admins.drawing import Line
+
+USE_SBD = """cibadmin --modify --xml-text '<primitive id="power" type="fence_sbd"/>'"""
+UNMANAGE = (
+    "pcs node maintenance {node}",
+    "pcs resource unmanage R",
+    "pcs resource meta R maintenance=true",
+)
+
+
+def create(cluster, node):
+    cluster.push(
+        "pcs resource create R ocf:heartbeat:Dummy", f"pcs constraint location R prefers {node}=50"
+    )
+    cluster.change()
+    assert cluster.nodes_of("R") == [node]
+
+
+def stop(cluster, node):
+    """Stop the cluster on a node; return whether it may stop its watchdog and sbd."""
+    machine = cluster.machine(node)
+    cluster.world.operators.type(Line(argv=("pcs", "cluster", "stop", "--force")), machine)
+    for _ in range(3000):
+        cluster.wait(0.02)
+        if machine.leave is not None:
+            is_clean = machine.leave.is_clean
+            cluster.wait(2)
+            return is_clean
+    raise AssertionError(f"{node} does not leave")
+
+
+@pytest.mark.parametrize("seconds", [0, 0.3, 4])
+def test_node_that_is_cut_off_and_then_stopped_is_reset(seconds):
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node3")
+        cluster.change("pcs resource unmanage R")
+        cluster.world.engine.cut([frozenset({3})])
+        cluster.wait(seconds)
+        assert not stop(cluster, "node3")
+        cluster.do("pcs resource manage R")
+        cluster.wait(40)
+        assert cluster.machine("node3").boots == 2
+        assert cluster.nodes_of("R") in (["node1"], ["node2"])
+        assert cluster.violations() == []
+
+
+def test_node_that_is_cut_off_keeps_its_sbd():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node3")
+        cluster.change(USE_SBD, "pcs resource unmanage R")
+        cluster.world.devices.trouble = "slow"
+        cluster.world.engine.cut([frozenset({3})])
+        assert not stop(cluster, "node3")
+
+
+def test_node_that_the_others_heard_leave_is_not_reset():
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node3")
+        cluster.change("pcs resource unmanage R")
+        assert stop(cluster, "node3")
+        cluster.wait(60)
+        assert cluster.events("R") == ["start R node3"]
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("has_sbd", [False, True], ids=["watchdogs", "sbd"])
+def test_whole_cluster_stops_in_maintenance_without_a_reset(has_sbd, seed):
+    with calm_cluster(seed, is_empty=True, has_watchdogs=not has_sbd) as cluster:
+        create(cluster, "node2")
+        cluster.change(*[USE_SBD][:has_sbd], "pcs property set maintenance-mode=true")
+        cluster.do("pcs cluster stop --all")
+        assert [machine.leave.is_clean for machine in cluster.world.machines] == [True] * 3
+        cluster.wait(30)
+        assert cluster.events("R") == ["start R node2"]
+
+
+@pytest.mark.parametrize("unmanage", UNMANAGE, ids=["node", "unmanaged", "resource"])
+def test_nodes_that_left_first_wait_for_the_one_that_left_its_resources_running(unmanage):
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node1")
+        cluster.change(USE_SBD, unmanage.format(node="node1"))
+        cluster.do("pcs cluster stop node2 node3 --force")
+        assert stop(cluster, "node1")
+        cluster.do("pcs cluster start node2 node3", on="node2")
+        cluster.wait(60)
+        assert cluster.fenced() == []
+        assert cluster.events("R") == ["start R node1"]
+        assert "paceline release R node1" in cluster.do("pcs status", on="node2")
+
+        cluster.do("pcs cluster stop node2 node3 --force", "pcs cluster start node1", on="node2")
+        cluster.wait(20)
+        assert stop(cluster, "node1"), "nothing has changed since they last heard of it"
+
+
+def test_node_keeps_its_sbd_if_the_others_left_before_its_resources_were_unmanaged():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node1")
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.do("pcs cluster stop node2 node3 --force")
+        cluster.wait(5)
+        cluster.do("pcs resource unmanage R")
+        assert not stop(cluster, "node1")
+
+
+@pytest.mark.parametrize("device", ["none", "ffsplit"])
+def test_last_of_two_nodes_may_enter_maintenance_and_stop(device):
+    with calm_cluster(nodes=2, is_empty=True, quorum_device=device) as cluster:
+        create(cluster, "node1")
+        cluster.change(USE_SBD, "pcs cluster stop node2")
+        cluster.change("pcs node maintenance node1")
+        assert stop(cluster, "node1")
+        cluster.do("pcs cluster start node2", on="node2")
+        cluster.wait(120)
+        assert cluster.fenced() == []
+        assert cluster.events("R") == ["start R node1"]
