@@ -505,6 +505,7 @@ class Answerer:
                     is_forced=ask.force,
                     is_repeated=ask.repeated,
                     wants_durable=ask.durable or peer.remote is not None,
+                    continues=ask.continues,
                 )
             case AskSetAttributes():
                 node = self._node(ask.node) if ask.node else peer.remote or self._identity.node

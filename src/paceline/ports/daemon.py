@@ -144,11 +144,16 @@ class Daemon(ABC):
         force: bool = False,
         durable: bool = False,
         repeated: bool = False,
+        continues: int = 0,
     ) -> ChangeAnswer:
-        """Replace the configuration, if its version is still `based_on`."""
+        """Replace the configuration, if its version is still `based_on`.
+
+        `continues` is the epoch that the same command made with its previous change, if any.
+        """
         return self._change(
             "configure", configuration=configuration.decode(), based_on=based_on, user=user,
             client=client, request_id=request_id, force=force, durable=durable, repeated=repeated,
+            continues=continues,
         )  # fmt: skip
 
     def try_configure(self, configuration: bytes, *, based_on: str) -> ChangeAnswer:

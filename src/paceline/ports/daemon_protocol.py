@@ -119,6 +119,8 @@ class AskConfigure(Struct, frozen=True, kw_only=True, tag_field="do", tag="confi
     request_id: str = ""
     repeated: bool = False
     durable: bool = False
+    continues: int = 0
+    """The epoch that the same command made with its previous change; 0 for its first."""
 
 
 class AskTryConfigure(AskConfigure, frozen=True, kw_only=True, tag_field="do", tag="try-configure"):

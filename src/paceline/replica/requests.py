@@ -27,6 +27,8 @@ class Configure(Struct, frozen=True, gc=False, kw_only=True, tag="Configure"):
     is_forced: bool = False
     is_repeated: bool = False
     wants_durable: bool = False
+    continues: int = 0
+    """The epoch that the same command made with its previous change; 0 for its first."""
 
 
 class SetAttributes(Struct, frozen=True, gc=False, kw_only=True, tag="SetAttributes"):

@@ -43,3 +43,11 @@ def test_batch_equals_the_typed_command(line: str, tmp_path: Path) -> None:
     assert settings() == before
     cluster.run(f"pcs {line}")
     assert settings() == batched
+
+
+def test_restart_leaves_nothing_to_undo(tmp_path: Path) -> None:
+    cluster = ExampleCluster(tmp_path)
+    cluster.run("pcs resource create again ocf:heartbeat:Dummy")
+    cluster.run("pcs resource restart again")
+    assert "Nothing to undo" in cluster.run("pcs config undo")
+    assert "target-role" not in cluster.run("pcs resource config again")

@@ -23,6 +23,7 @@ _Answer = TypeVar("_Answer")
 
 SUBMITS_MAX = 5
 """How often a change is sent (with one id) before its outcome is called unknown."""
+EPOCH_DIGITS_MAX = 18
 RETRY_SECONDS = 1.0
 """Between two of them: a daemon that was killed is back by then."""
 UNKNOWN = (
@@ -38,7 +39,10 @@ NOT_RUNNING = "cluster is not currently running on this node"
 
 
 class LiveCib:
-    """Reads and replaces the configuration by asking the daemon."""
+    """Reads and replaces the configuration by asking the daemon.
+
+    One object serves one command: `config undo` takes all its pushes for one change.
+    """
 
     is_live = True
 
@@ -62,6 +66,7 @@ class LiveCib:
         self._pause = pause
         self._user = user
         self._client = client
+        self._last_epoch = 0
 
     def read(self) -> CibSnapshot:
         """Return configuration and status.
@@ -103,10 +108,12 @@ class LiveCib:
                 force=is_forced,
                 durable=self._wants_durable,
                 repeated=is_repeated,
+                continues=self._last_epoch,
             )
 
         answer = self._submit(send)
         if (outcome := outcome_of(answer)) is not None:
+            self._last_epoch = _epoch_after(document)
             return outcome
         code, message = answer.code or "refused", answer.message
         if answer.is_unknown:
@@ -138,6 +145,13 @@ class LiveCib:
             except UnreachableError as error:
                 lost = error
         raise UnreachableError(f"{UNKNOWN} ({lost})") from lost
+
+
+def _epoch_after(document: bytes) -> int:
+    """Return the epoch that a push of this document makes, or 0. It spares small tools a parser."""
+    attributes = document.partition(b"<cib")[2].partition(b">")[0]
+    epoch = attributes.partition(b' epoch="')[2].partition(b'"')[0]
+    return int(epoch) + 1 if epoch.isdigit() and len(epoch) <= EPOCH_DIGITS_MAX else 0
 
 
 def _ask(send: Callable[[], _Answer]) -> _Answer:

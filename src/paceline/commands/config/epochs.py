@@ -36,6 +36,13 @@ def epoch_of(root: Element) -> int:
     return clamped_int(text) if text.isdecimal() else 0
 
 
+def _previous_epoch(root: Element) -> int | None:
+    """Return the epoch that the same command made before this one; see `cib_root.stamp`."""
+    text = root.get("num_updates", "")
+    distance = clamped_int(text) if text.isdecimal() else 0
+    return epoch_of(root) - distance if 0 < distance < epoch_of(root) else None
+
+
 def parse_epoch(text: str) -> int:
     """Return the epoch that the user typed. Raises InvalidRequestError."""
     if not text.isdecimal():
@@ -75,6 +82,16 @@ class Epochs:
         """Return the version that has exactly this epoch."""
         version = self.since(epoch)[-1]
         return version if epoch_of(version.root) == epoch else None
+
+    def of_same_command(self, epoch: int) -> set[int]:
+        """Return this epoch, and all others that the same command made."""
+        found = {epoch}
+        for version in reversed(self.since(epoch)):
+            if _previous_epoch(version.root) in found:
+                found.add(epoch_of(version.root))
+        while (first := self.find(min(found))) and (previous := _previous_epoch(first.root)):
+            found.add(previous)
+        return found
 
     def conflicts(self, epoch: int, settings: Collection[Setting]) -> list[Conflict]:
         """Return the changes of these settings after an epoch, oldest first."""

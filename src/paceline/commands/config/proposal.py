@@ -61,6 +61,8 @@ class Proposal:
     conflicts: list[Conflict] = field(default_factory=list)
     secrets: list[str] = field(default_factory=list)
     """Those that may be in no configuration, because their command failed."""
+    if_unchanged: str = ""
+    """What to say if `document` does not differ from the live configuration."""
 
 
 class Result(Struct, kw_only=True):
@@ -106,10 +108,11 @@ def carry_out(
     read = ports.cib.read()
     before = ParsedVersion(read.document)
     result, secrets = Result(epoch=epoch_of(before.root)), Secrets()
+    if_unchanged = ""
     try:
         _check_epoch(request, result.epoch)
         proposal = propose(read)
-        after = ParsedVersion(proposal.document)
+        after, if_unchanged = ParsedVersion(proposal.document), proposal.if_unchanged
         more = (*proposal.secrets, *secrets_of_document(before.root))
         secrets = find_secrets(after.root, more=more)
         result.commands = tuple(
@@ -135,7 +138,7 @@ def carry_out(
     if result.epochs and not request.findings.has_errors():
         wait_if_asked(replace(request, arguments=()), ports)
     if not is_json:
-        return Outcome(text=_closing_text(request, result))
+        return Outcome(text=_closing_text(request, result, if_unchanged))
     result.reports = _masked(request.findings.reports, secrets)
     is_refused = result.conflicts or any(has_errors(each.reports) for each in result.commands)
     return Outcome(text=msgspec.json.encode(result).decode(), status=1 if is_refused else None)
@@ -194,11 +197,11 @@ def _tell(request: Request, result: Result) -> None:
         request.progress(f"Stopped before they are deleted: {', '.join(result.stopped_first)}")
 
 
-def _closing_text(request: Request, result: Result) -> str:
+def _closing_text(request: Request, result: Result, if_unchanged: str) -> str:
     if request.findings.has_errors() or result.forecast:
         return "\n".join(result.forecast)
     if not result.differences:
-        return "No differences."
+        return if_unchanged or "No differences."
     epochs = " ".join(map(str, result.epochs))
     return f"To undo this change:  {request.program} config undo {epochs}" if epochs else ""
 

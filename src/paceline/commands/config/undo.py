@@ -1,6 +1,6 @@
-"""`config undo`: revert one change of the configuration, and keep the later ones."""
+"""`config undo`: revert what one command did to the configuration, and keep later changes."""
 
-from collections.abc import Sequence
+from collections.abc import Collection
 from functools import partial
 
 from paceline.cib.diff.carry_over import carry_over
@@ -16,14 +16,15 @@ from paceline.ports.cib_store import CibSnapshot
 
 def undo(request: Request, ports: Ports) -> Outcome:
     """Revert changes: `config undo [EPOCH]...`."""
-    wanted = sorted({parse_epoch(each) for each in request.arguments}, reverse=True)
+    wanted = {parse_epoch(each) for each in request.arguments}
     return carry_out(request, ports, partial(_revert, ports, wanted))
 
 
-def _revert(ports: Ports, newest_first: Sequence[int], read: CibSnapshot) -> Proposal:
+def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposal:
     epochs = Epochs(ports, read.document)
     root = live = epochs.live.root
-    for epoch in newest_first or [epoch_of(live)]:
+    whole = {one for each in wanted or [epoch_of(live)] for one in epochs.of_same_command(each)}
+    for epoch in sorted(whole, reverse=True):
         after, before = epochs.find(epoch), epochs.find(epoch - 1)
         if after is None or before is None:
             message = f"cannot undo change {epoch}: this node has no checkpoints of it"
@@ -40,7 +41,12 @@ def _revert(ports: Ports, newest_first: Sequence[int], read: CibSnapshot) -> Pro
     if errors := new_errors(live, root):
         why = "; ".join(each.message for each in errors)
         raise refusal("undo-invalid", f"cannot undo: a later change depends on this one ({why})")
-    return Proposal(document=serialize(root), deleted=deleted_resources(live, root))
+    names = ", ".join(map(str, sorted(whole)))
+    return Proposal(
+        document=serialize(root),
+        deleted=deleted_resources(live, root),
+        if_unchanged=f"Nothing to undo: changes {names} cancel each other out." * (len(whole) > 1),
+    )
 
 
 def _members(root: Element) -> set[str | None]:
@@ -57,7 +63,8 @@ COMMANDS = (
         options=OPTIONS,
         help="Revert the last change of the configuration, or an earlier one, and keep all others.",
         details="A change is named by the epoch that it made: 'config batch' prints it, and "
-        "'config checkpoint list --json' has it. The command is refused if a later change touched "
+        "'config checkpoint list --json' has it. All changes that one command made are undone "
+        "together. The command is refused if a later change touched "
         "the same settings or depends on them. Running resources that the undo deletes are stopped "
         "first. With --if-epoch, nothing is applied unless the configuration still has that epoch.",
     ),

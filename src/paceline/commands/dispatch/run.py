@@ -212,7 +212,7 @@ def _run_command(
         ports = make_ports(_places(route.command, request, session))
         ports = replace(
             ports,
-            run_command=partial(_run_step, session, make_ports),
+            run_command=partial(_run_step, session, partial(_with_store, make_ports, ports.cib)),
             rehearse=partial(_rehearse, request, session, make_ports),
         )
         outcome = _carry_out(route.command, request, ports)
@@ -242,6 +242,12 @@ def _run_command(
     if outcome.status is not None:
         return outcome.status
     return 1 if has_error or findings.has_errors() else 0
+
+
+def _with_store(make_ports: PortsMaker, store: CibStore, places: Places) -> Ports:
+    """Let a step change the cluster through its command's store, so that both are undone as one."""
+    ports = make_ports(places)
+    return replace(ports, cib=store) if store.is_live and ports.cib.is_live else ports
 
 
 def _run_step(

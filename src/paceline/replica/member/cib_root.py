@@ -35,9 +35,13 @@ class EpochError(ValueError):
         self.code = code
 
 
-def stamp(new: bytes, current: bytes, origin: ChangeOrigin, wall_ms: int) -> bytes:
+def stamp(
+    new: bytes, current: bytes, origin: ChangeOrigin, wall_ms: int, continues: int = 0
+) -> bytes:
     """Return the new document with its epoch counted on and the origin of the change written in.
 
+    `continues` is the epoch of the same command's previous change. `num_updates` says how many
+    epochs ago that was, for `config undo`: Pacemaker's schema allows no attribute of our own.
     Raises EpochError where it is no CIB or has lower counts than the current one.
     """
     root, old = _parse(new), _root_of(current)
@@ -50,7 +54,8 @@ def stamp(new: bytes, current: bytes, origin: ChangeOrigin, wall_ms: int) -> byt
         )
     root.set("admin_epoch", str(admin))
     root.set("epoch", str(epoch + 1 if admin == old_admin else epoch))
-    root.set("num_updates", "0")
+    is_continued = admin == old_admin and 0 < continues <= epoch
+    root.set("num_updates", str(epoch + 1 - continues if is_continued else 0))
     written = datetime.fromtimestamp((origin.time_ms or wall_ms) // 1000, UTC)
     root.set("cib-last-written", written.strftime("%a %b %e %H:%M:%S %Y"))
     root.set("update-origin", origin.node)

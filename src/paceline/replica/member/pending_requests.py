@@ -225,7 +225,9 @@ def make_entry(
             if request.based_on != version:
                 return refused("version-moved", REFUSALS["version-moved"], version)
             try:
-                stamped = stamp(request.configuration, configuration, request.origin, wall_ms)
+                stamped = stamp(
+                    request.configuration, configuration, request.origin, wall_ms, request.continues
+                )
             except EpochError as problem:
                 return refused(problem.code, str(problem))
             return Changed(
