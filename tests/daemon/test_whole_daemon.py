@@ -1,6 +1,7 @@
 """The daemon from its start to its exit status, on a made-up Corosync."""
 
 import asyncio
+import contextlib
 import dataclasses
 import gc
 import signal
@@ -14,6 +15,8 @@ import pytest
 from tests.adapters.corosync.corosync_in_memory import VOTES, CorosyncInMemory, node_list
 from tests.fips_mode import enter_fips_mode
 from tests.forgetful_disk import ForgetfulDisk
+from tests.full_disk import small_disk
+from tests.harness.waiting import wait_until
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clock import BOOT_ID_FILE_VARIABLE, DaemonLife
@@ -144,6 +147,23 @@ def test_what_was_acknowledged_is_there_after_a_power_loss(node: Node, disk: For
     assert node.run(after_the_boot) == 0
 
 
+def test_upgrade_pauses_the_daemon_and_then_ends_it_without_a_leave(node: Node) -> None:
+    paused = node.folder / "run/paused"
+
+    def story() -> None:
+        node.systemd.recv(1000)
+        node.ask("wait", until="settled")
+        node.signal(signal.SIGUSR1)
+        with contextlib.suppress(AssertionError):
+            wait_until(paused.exists, "the pause")
+        node.signal(signal.SIGUSR2 if paused.exists() else signal.SIGTERM)
+
+    threading.Thread(target=story).start()
+    assert daemon.main() == 75
+    assert (node.folder / "run/node").exists(), "sbd and the next daemon know that it did not leave"
+    assert not paused.exists()
+
+
 def test_level_that_is_none_is_told(
     node: Node, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -175,6 +195,21 @@ def test_services_of_a_daemon_that_died_are_looked_after_without_corosync(node: 
         assert node.ask("wait", until="settled")["is_reached"] is True
 
     assert node.run(story) == 0
+
+
+def test_restarted_daemon_waits_for_a_corosync_that_is_synchronizing(node: Node) -> None:
+    life = DaemonLife(node.folder / "run", "first")
+    life.keep_node(NodeId(1), NodeName("worker1"))
+    life.close()
+    node.corosync.is_synchronizing = True
+
+    def end_synchronization() -> None:
+        wait_until(lambda: node.corosync.attempts > 20, "several attempts")
+        node.corosync.is_synchronizing = False
+
+    threading.Thread(target=end_synchronization).start()
+    assert node.run(lambda: node.ask("wait", until="settled")) == 0
+    assert "engine-away" not in (node.folder / "log/paceline.log").read_text()
 
 
 def test_daemon_that_waits_for_corosync_can_be_stopped(node: Node) -> None:
@@ -257,3 +292,49 @@ def test_daemon_runs_in_fips_mode_with_what_it_stored_before(
     assert node.run(configure) == 0
     enter_fips_mode(monkeypatch)
     assert node.run(in_fips_mode) == 0
+
+
+@pytest.mark.parametrize(
+    ("folder", "trouble"),
+    [
+        ("run", "full before"),
+        ("run", "full"),
+        ("log", "full before"),
+        ("log", "read-only"),
+        ("state", "full"),
+        ("state", "read-only"),
+    ],
+)
+def test_daemon_starts_and_reports_a_disk_that_it_cannot_write(
+    node: Node, folder: str, trouble: str
+) -> None:
+    def story() -> None:
+        node.ask("wait", until="quorate")
+        wait_until(lambda: f"/{folder}'" in str(node.ask("state")["status"]), "the report")
+
+    with small_disk(node.folder / folder) as disk:
+        if trouble != "full before":
+            node.run(lambda: node.ask("wait", until="settled"))
+        disk.make_read_only() if trouble == "read-only" else disk.fill()
+        assert node.run(story) == 0
+
+
+def test_change_that_cannot_be_planned_is_refused_even_if_forced(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paceline.adapters.scheduler.process.TRIAL_SHARE", 0.02)
+    endless = CIB.replace(
+        "<resources/><constraints/>",
+        f'<resources><primitive id="{"a" * 60}_" class="ocf" provider="heartbeat" type="Dummy"/>'
+        '</resources><constraints><rsc_location id="l" rsc-pattern="^(a+)+$" node="worker1"'
+        ' score="1"/></constraints>',
+    )
+
+    def story() -> None:
+        node.ask("wait", until="settled")
+        version = node.ask("state")["version"]
+        answer = node.ask("configure", configuration=endless, based_on=version, force=True)
+        assert "cannot compute a plan" in str(answer["message"])
+        assert node.ask("state")["version"] == version
+
+    assert node.run(story) == 0

@@ -39,6 +39,7 @@ from paceline.adapters.process.sched_priority import Urgency, go_first, is_engin
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
 from paceline.adapters.scheduler.process import SchedulerProcess
+from paceline.adapters.storage.boot_files import spare_folder
 from paceline.adapters.storage.durable_files import make_folder
 from paceline.adapters.storage.journal import FileJournal
 from paceline.adapters.storage.offline_cib import StoppedCib
@@ -47,7 +48,7 @@ from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
-from paceline.daemon.answers import Answerer, Checker
+from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import check_configuration, check_watchdog_timeout
 from paceline.daemon.driver import Driver
 from paceline.daemon.late_edit import LateEdit
@@ -62,6 +63,7 @@ from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.start_state import apply_start_state
 from paceline.daemon.tool_links import link_tools
+from paceline.daemon.upgrade import Upgrade
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.ports.node_calls import FileName
@@ -203,7 +205,7 @@ class Daemon:
             self._life.keep_node(identity.node_id, identity.node)
             if engine.is_away:
                 inlet(EngineLost())
-            folders = _folders(self._settings)
+            folders = _folders(self._settings, self._boot_id)
             executor = AgentExecutor(
                 inlet,
                 folders=folders,
@@ -247,10 +249,35 @@ class Daemon:
                     now_ms=self._clock.wall_ms(),
                 )
 
-            own = SelfCheck(identity.node, folders, self._settings.log_dir, os.environ)
+            own = SelfCheck(
+                identity.node,
+                folders,
+                self._settings.log_dir,
+                os.environ,
+                executor.shortage,
+                planner.last_error,
+            )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
+            upgrade = Upgrade(
+                executor,
+                self._settings.runtime_dir,
+                self._notes,
+                is_idle=lambda: not driver.is_busy and replica.is_idle(),
+                is_stopping=lambda: self._is_stop_wanted.is_set() or driver.leaving.done(),
+                leave=lambda status: driver.leaving.set_result(
+                    Leave(exit_status=status, why="restarting; resources keep running")
+                ),
+            )
+            driver.leaving.add_done_callback(lambda _: upgrade.close())
             return await self._serve(
-                driver, identity, inlet, figures, edit, check=check, reporter=reporter
+                driver,
+                identity,
+                inlet,
+                figures,
+                edit,
+                check=check,
+                trial=planner.find_plan_error,
+                reporter=reporter,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -460,6 +487,7 @@ class Daemon:
         edit: LateEdit,
         *,
         check: Checker,
+        trial: PlanTrial,
         reporter: Reporter,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
@@ -470,6 +498,7 @@ class Daemon:
             notes=self._notes,
             clock=self._clock,
             check_configuration=check,
+            find_plan_error=trial,
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
             reports=reporter.reports,
@@ -581,10 +610,11 @@ class Daemon:
             self._driver.leaving.set_result(Leave(exit_status=EXIT_BUG, why="internal error"))
 
 
-def _folders(settings: Settings) -> AgentFolders:
+def _folders(settings: Settings, boot_id: str) -> AgentFolders:
     return AgentFolders(
         tools=link_tools(Path(sys.executable).parent, settings.runtime_dir),
         runtime=settings.runtime_dir,
+        spare=spare_folder(settings.state_dir, boot_id),
         diagnosis=settings.log_dir / "diagnosis",
         secrets=node_paths(os.environ).secrets,
         variables=settings.variables,
@@ -602,12 +632,12 @@ def main() -> int:
         leave_reaper_behind()
         boot_id = read_boot_id()
         make_folder(settings.state_dir)
-        life = DaemonLife(settings.runtime_dir, boot_id)
+        life = DaemonLife(settings.runtime_dir, boot_id, spare_folder(settings.state_dir, boot_id))
         if "--remote" in sys.argv[1:] or Path(sys.argv[0]).name == "pacemaker-remoted":
             from paceline.daemon.remote.service import serve  # a member needs none of it
 
-            asyncio.run(serve(settings, _folders(settings), boot_id, life.incarnation))
-            return 0
+            folders = _folders(settings, boot_id)
+            return asyncio.run(serve(settings, folders, boot_id, life.incarnation))
     except (UnreachableError, OSError) as problem:
         print(f"paceline-daemon: {problem}", file=sys.stderr)
         return EXIT_NOT_STARTED

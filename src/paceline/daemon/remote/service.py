@@ -37,6 +37,7 @@ from paceline.daemon.remote.relay import Relay
 from paceline.daemon.remote.start_state import store_start_state
 from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import Settings
+from paceline.daemon.upgrade import Upgrade
 from paceline.model.identifiers import NodeName
 from paceline.ports.executor import ExecutorEvent
 from paceline.replica.events import OperationFinished
@@ -51,13 +52,13 @@ LEAVING_MS_MAX = 20 * 60_000
 PORT_MAX = 65535
 
 
-async def serve(settings: Settings, folders: AgentFolders, boot_id: str, incarnation: int) -> None:
-    """Run until the node has left. Raises OSError where it cannot begin."""
+async def serve(settings: Settings, folders: AgentFolders, boot_id: str, incarnation: int) -> int:
+    """Run until the node has left; return the exit status. Raises OSError where it cannot begin."""
     port = settings.remote_port or str(PORT)
     if not port.isdecimal() or not 0 < int(port) <= PORT_MAX:
         raise OSError(f"PACELINE_REMOTE_PORT={port} is not a valid port, use 1 to {PORT_MAX}")
     context = _read_key(os.environ)
-    await RemoteService(settings, folders, boot_id, incarnation).run(int(port), context)
+    return await RemoteService(settings, folders, boot_id, incarnation).run(int(port), context)
 
 
 def _read_key(environment: Mapping[str, str]) -> ssl.SSLContext:
@@ -100,13 +101,21 @@ class RemoteService:
         self._socket = SocketServer(settings.runtime_dir, self._relay, self._notes.say)
         self._writers: dict[int, asyncio.StreamWriter] = {}
         self._numbers = count(1)
-        self._leaves_by_ms = 0
+        self._leaves_by_ms = self._exit_status = 0
+        self._upgrade = Upgrade(
+            self._executor,
+            settings.runtime_dir,
+            self._notes,
+            is_idle=lambda: True,
+            is_stopping=lambda: self._outpost.is_leaving,
+            leave=self._exit,
+        )
         self._start_state = settings.start_state
         # If services run on, an earlier process has crashed and the node has not left.
         self._has_joined = bool(self._executor.started())
 
-    async def run(self, port: int, context: ssl.SSLContext) -> None:
-        """Serve until the node has left. Raises OSError where it cannot listen."""
+    async def run(self, port: int, context: ssl.SSLContext) -> int:
+        """Serve until the node has left; return the exit status. Raises OSError."""
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, self._leave)
         for line in await self._executor.settle_orphans():
@@ -129,7 +138,9 @@ class RemoteService:
             server.close()
             left = ", ".join(each.resource for each in self._executor.started()) or "nothing"
             self._notes.say("notice", "remote-leaves", f"exiting; resources left running: {left}")
+            return self._exit_status
         finally:
+            self._upgrade.close()
             await self._socket.close()
             await self._executor.close(wait_ms_max=CLOSE_MS_MAX)
             self._notes.close()
@@ -139,7 +150,12 @@ class RemoteService:
         self._outpost.is_leaving = True
         self._leaves_by_ms = self._clock.now_ms() + LEAVING_MS_MAX
 
+    def _exit(self, status: int) -> None:
+        self._exit_status = status
+
     def _has_left(self) -> bool:
+        if self._exit_status:
+            return True
         is_late = self._clock.now_ms() >= self._leaves_by_ms
         return self._outpost.is_leaving and (is_late or not self._is_held())
 
