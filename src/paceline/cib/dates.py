@@ -84,7 +84,10 @@ def _zone(text: str | None) -> timezone:
 
 
 def add_calendar_ms(start_ms: int, *, years: int, months: int, days: int, seconds: int) -> int:
-    """Return `start_ms` plus a calendar duration; a day past a month's end becomes its last day."""
+    """Return `start_ms` plus a calendar duration; a day past a month's end becomes its last day.
+
+    Raises ValueError or OverflowError outside the years 1 to 9999.
+    """
     start = datetime.fromtimestamp(start_ms // 1000, UTC)
     month_count = start.month - 1 + months + years * 12
     year, month = start.year + month_count // 12, month_count % 12 + 1

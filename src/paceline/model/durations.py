@@ -31,7 +31,7 @@ def parse_duration_ms(text: str) -> int:
     if simple:
         number, unit = int(simple[1]), simple[2].lower()
         if unit in _US_UNITS:
-            return number // 1000
+            return min(MS_MAX, number // 1000)
         if unit in _UNITS_MS:
             return min(MS_MAX, number * _UNITS_MS[unit])
     iso = _ISO.fullmatch(text.strip())

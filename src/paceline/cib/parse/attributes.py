@@ -20,6 +20,8 @@ from paceline.model.durations import parse_duration_ms
 from paceline.model.numbers import clamped_int
 from paceline.model.scores import parse_score
 
+_CALENDAR_END_MS = 253_402_128_000_000
+"""9999-12-30: a date in every time zone."""
 RULE_DEPTH_MAX = 32
 """How deep rules may be nested; deeper ones are cut (they hold as if absent)."""
 
@@ -193,16 +195,7 @@ def read_date(element: Element) -> DateExpression:
     end = _moment(element.get("end"))
     duration = element.find("duration")
     if duration is not None and start is not None and end is None:
-        amounts = {str(key): number_or(str(value), 0) for key, value in duration.attrib.items()}
-        end = add_calendar_ms(
-            start,
-            years=amounts.get("years", 0),
-            months=amounts.get("months", 0),
-            days=amounts.get("days", 0) + 7 * amounts.get("weeks", 0),
-            seconds=amounts.get("seconds", 0)
-            + 60 * amounts.get("minutes", 0)
-            + 3600 * amounts.get("hours", 0),
-        )
+        end = _end_of(start, duration)
     spec = element.find("date_spec")
     return DateExpression(
         operation=element.get("operation", "in_range"),
@@ -210,6 +203,23 @@ def read_date(element: Element) -> DateExpression:
         end_ms=end,
         spec=None if spec is None else _read_spec(spec),
     )
+
+
+def _end_of(start_ms: int, duration: Element) -> int:
+    """Return the end of a range. One that leaves the calendar never ends, or is empty."""
+    amounts = {str(key): number_or(str(value), 0) for key, value in duration.attrib.items()}
+    try:
+        return add_calendar_ms(
+            start_ms,
+            years=amounts.get("years", 0),
+            months=amounts.get("months", 0),
+            days=amounts.get("days", 0) + 7 * amounts.get("weeks", 0),
+            seconds=amounts.get("seconds", 0)
+            + 60 * amounts.get("minutes", 0)
+            + 3600 * amounts.get("hours", 0),
+        )
+    except (ValueError, OverflowError):
+        return start_ms - 1 if sum(amounts.values()) < 0 else _CALENDAR_END_MS
 
 
 def _moment(text: str | None) -> int | None:
