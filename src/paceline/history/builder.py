@@ -192,7 +192,8 @@ class HistoryBuilder:
 
     def _tell_status(self, status: ClusterStatus) -> None:
         before, self._agreed = self._agreed, status
-        self.memory.last_fenced = last_real_fencings(status.fencing, self.memory.last_fenced)
+        known = self.memory.last_fenced  # All of it stays: the wrong clock may be the present one.
+        self.memory.last_fenced = known | last_real_fencings(status.fencing, known, self._now_ms)
         if before is None:
             node = status.local_node
             text = f"{node} joined the cluster"

@@ -61,8 +61,9 @@ class RingRecord(Struct, frozen=True, kw_only=True):
 
     def in_last(self, days: int, *, wall_ms: int) -> Seen:
         """Return the sum of so many days, of which today is one."""
-        first = wall_ms // DAY_MS - days + 1
-        return reduce(added, (seen for day, seen in self.days.items() if day >= first), Seen())
+        today = wall_ms // DAY_MS
+        recent = (seen for day, seen in self.days.items() if today - days < day <= today)
+        return reduce(added, recent, Seen())
 
 
 def rounded_up(pause_ms: int) -> int:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from paceline.model.check_result import CheckResult
+from paceline.model.node_report import CLOCK_APART_MS
 from paceline.model.secret_names import masked_url
 from paceline.model.status import ClusterStatus
 
@@ -120,7 +121,8 @@ class Observer:
             last = self._result or self._before
             since_ms = self._failing_since_ms or now_ms
             if last is not None and bool(last.problem) == bool(problem):
-                since_ms = last.since_ms
+                is_ahead = last.since_ms > now_ms + CLOCK_APART_MS  # The clock was corrected.
+                since_ms = now_ms if is_ahead else last.since_ms
             self._result = CheckResult(
                 node=self._node,
                 resource=self._check.resource,
@@ -133,5 +135,5 @@ class Observer:
 
     def pause_ms(self, interval_ms: int, now_ms: int) -> int:
         """Return how long to wait: briefly in a new outage, so that its end is timed well."""
-        is_new = self._failing_since_ms and now_ms - self._failing_since_ms < RETRYING_MS_MAX
+        is_new = self._failing_since_ms and abs(now_ms - self._failing_since_ms) < RETRYING_MS_MAX
         return min(interval_ms, RETRY_MS) if is_new else interval_ms

@@ -213,10 +213,13 @@ class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
 
 
 def last_real_fencings(
-    records: Iterable[FencingRecord], known: Mapping[str, int]
+    records: Iterable[FencingRecord], known: Mapping[str, int], now_ms: int
 ) -> dict[str, int]:
-    """Return when each node was last really fenced, by the records and by what was known before."""
-    found = dict(known)
+    """Return when each node was last really fenced, by the records and by what was known before.
+
+    A known time that is more than a day ahead came from a wrong clock, and is left out.
+    """
+    found = {node: at_ms for node, at_ms in known.items() if at_ms < now_ms + 86_400_000}
     for record in records:
         if record.is_real:
             found[record.target] = max(record.completed_ms, found.get(record.target, 0))

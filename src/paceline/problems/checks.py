@@ -35,7 +35,7 @@ def check_problems(known: Known) -> Iterator[Problem]:
             yield _outdated(check, url)
         elif verdict.problem:
             yield _failed(check, service, nodes, verdict, results)
-        elif known.now_ms - max(each.since_ms for each in results) >= DISAGREEMENT_MS_MIN:
+        elif abs(known.now_ms - max(each.since_ms for each in results)) >= DISAGREEMENT_MS_MIN:
             yield _partly_failed(check, service, failing[0], results)
 
 

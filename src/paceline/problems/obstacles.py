@@ -75,7 +75,7 @@ def _of_node(
     if not node.task:
         return _endless(node_text(node), confirm) if leaving else node_text(node)
     tries = [one for one in status.fencing if one.target == node.node]
-    recent = [one.state for one in tries if status.now_ms - one.completed_ms < RECENT_MS]
+    recent = [one.state for one in tries if abs(status.now_ms - one.completed_ms) < RECENT_MS]
     if node.task != "on" and recent[-2:] == ["failed", "failed"]:
         own = (problems[each] for each in ids_of(node.node, ABSENT) if each in problems)
         remedies = (remedy_text(remedy) for each in own for remedy in each.remedies)

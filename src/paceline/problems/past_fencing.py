@@ -20,7 +20,8 @@ def recent_fencings(status: ClusterStatus, now_ms: int) -> dict[str, FencingReco
     return {
         each.target: each
         for each in records
-        if each.is_real and each.client != TEST_CLIENT and now_ms - each.completed_ms < RECENT_MS
+        if each.is_real and each.client != TEST_CLIENT
+        if abs(now_ms - each.completed_ms) < RECENT_MS  # A wrong clock may have dated it ahead.
     }
 
 

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from paceline.adapters.auth.expiry import FIRST_RELEASE_S
 from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import read_if_there, replace_file
@@ -22,8 +23,9 @@ from paceline.model.web_certificate import WebCertificate
 YEARS_VALID = 20
 """As long as a cluster lives: an expired certificate must never be what stops one. Keys are
 replaced by setting up anew or by `pcs pcsd sync-certificates`, tokens by `pcs host deauth`."""
-BACKDATED_DAYS = 2
-"""Nodes whose clocks are apart accept a new certificate at once."""
+VALID_FROM = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
+"""Not the day of signing: a clock that was ahead then would leave a certificate that nobody
+accepts once the clock is corrected."""
 PEM_SIZE_MAX = 64 * 1024
 
 
@@ -112,7 +114,7 @@ class NodeCertificates:
     def _builder(
         self, subject: x509.Name, issuer: x509.Name, public: ec.EllipticCurvePublicKey
     ) -> x509.CertificateBuilder:
-        begin = self._now() - datetime.timedelta(days=BACKDATED_DAYS)
+        today = max(self._now(), datetime.datetime.fromtimestamp(FIRST_RELEASE_S, datetime.UTC))
         return (
             x509.CertificateBuilder()
             .subject_name(subject)
@@ -120,8 +122,8 @@ class NodeCertificates:
             .public_key(public)
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(public), critical=False)
             .serial_number(x509.random_serial_number())
-            .not_valid_before(begin)
-            .not_valid_after(begin + datetime.timedelta(days=365 * YEARS_VALID))
+            .not_valid_before(VALID_FROM)
+            .not_valid_after(today + datetime.timedelta(days=365 * YEARS_VALID))
         )
 
 

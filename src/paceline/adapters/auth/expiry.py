@@ -3,6 +3,8 @@
 import base64
 import calendar
 
+FIRST_RELEASE_S = 1_793_491_200
+"""2026-11-01. Paceline stored no time before this, unless the clock was wrong."""
 _VERSION, _UTC_TIME = 0xA0, 0x17
 _LONG_LENGTH = 0x80
 _FIRST_YEAR = 1950

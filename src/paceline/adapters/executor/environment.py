@@ -95,8 +95,8 @@ def _settled_stamps(folders: tuple[Path, ...]) -> tuple[tuple[int, int], ...] | 
         stamps = tuple((each.st_ino, each.st_ctime_ns) for each in map(os.stat, folders))
     except OSError:
         return None
-    settled_ns = time.time_ns() - SETTLED_NS
-    return stamps if all(changed_ns < settled_ns for _, changed_ns in stamps) else None
+    now_ns = time.time_ns()
+    return stamps if all(abs(now_ns - at_ns) > SETTLED_NS for _, at_ns in stamps) else None
 
 
 def _link(path: str, target: str) -> None:

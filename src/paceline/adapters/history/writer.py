@@ -4,6 +4,7 @@ import contextlib
 import os
 import shutil
 import sqlite3
+from itertools import pairwise
 from pathlib import Path
 
 from msgspec.structs import asdict, astuple, replace
@@ -33,6 +34,8 @@ ROOM_BYTES = 128 * MIB
 """Left to the journal: twice two of the largest configurations. Of a small disk, a quarter."""
 STRETCH_BYTES, STRETCH_MS = MIB // 4, 24 * 3600 * 1000
 """A stretch ends after so much or so long: it is read for one moment, and goes at once."""
+GAP_MS_MAX = 14 * STRETCH_MS
+"""A longer step in time does not age the history: the clock may be wrong."""
 NUMBERS = "numbers"
 """A second copy of the numbers: no reader must be given one twice, also where the rest is lost."""
 
@@ -44,7 +47,7 @@ class HistoryFileWriter:
         """Nothing is opened yet."""
         self._folder, self._path, self._limits = folder, folder / DATABASE, limits
         self._span = self._stretch = 0
-        self._stretch_bytes_left = self._stretch_ends_ms = 0
+        self._stretch_bytes_left = self._stretch_began_ms = 0
         self._is_damaged = False
 
     def recall(self) -> Memory:
@@ -76,7 +79,7 @@ class HistoryFileWriter:
             if not problem:
                 with connected(self._path) as database:
                     self._store(database, pages, chronicler.memory)
-                    self._let_go(database, pages.changes[-1].time_ms)
+                    self._let_go(database)
         except PROBLEMS as error:
             self._is_damaged = self._is_damaged or is_damage(error)
             problem = f"{self._path}: {error}"
@@ -86,7 +89,8 @@ class HistoryFileWriter:
         remove_quiet_mark(self._folder)
         with contextlib.suppress(OSError):
             (self._folder / NUMBERS).write_bytes(pack(chronicler.memory.numbers))
-        is_over = self._stretch_bytes_left < 0 or pages.changes[-1].time_ms > self._stretch_ends_ms
+        length_ms = abs(pages.changes[-1].time_ms - self._stretch_began_ms)
+        is_over = self._stretch_bytes_left < 0 or length_ms > STRETCH_MS
         chronicler.turn_page(is_whole=is_over)
         return ""
 
@@ -151,20 +155,17 @@ class HistoryFileWriter:
                 _put(database, "memory", name, pack(value))
         if pages.is_whole:  # Whole ones are to be the smaller part of the file.
             self._stretch_bytes_left = STRETCH_BYTES + 3 * len(changes)
-            self._stretch_ends_ms = first.time_ms + STRETCH_MS
+            self._stretch_began_ms = first.time_ms
         self._stretch_bytes_left -= _used_bytes(database) - bytes_before
 
-    def _let_go(self, database: sqlite3.Connection, now_ms: int) -> None:
+    def _let_go(self, database: sqlite3.Connection) -> None:
         """Delete the oldest stretches while they are too old or too much; never the newest."""
         while second := database.execute(
             "SELECT moment, configuration FROM moments"
             " WHERE stretch > (SELECT min(stretch) FROM moments) ORDER BY stretch, moment LIMIT 1"
         ).fetchone():
             moment, configuration = second
-            is_young = database.execute(
-                "SELECT 1 FROM moments WHERE moment < ? AND ended_ms >= ?",
-                (moment, max(0, now_ms - self._limits.age_ms_max)),
-            ).fetchone()
+            is_young = _age_of_first_stretch_ms(database) <= self._limits.age_ms_max
             if is_young and _used_bytes(database) <= self._limits.bytes_max:
                 return
             if not database.execute("DELETE FROM moments WHERE moment < ?", (moment,)).rowcount:
@@ -172,6 +173,16 @@ class HistoryFileWriter:
             database.execute("DELETE FROM events WHERE moment < ?", (moment,))
             database.execute("DELETE FROM episodes WHERE moment < ?", (moment,))
             database.execute("DELETE FROM configurations WHERE moment < ?", (configuration,))
+
+
+def _age_of_first_stretch_ms(database: sqlite3.Connection) -> int:
+    """Return how much time has passed since its end, without the jumps of a clock that was set."""
+    rows = database.execute(
+        "SELECT ended_ms FROM moments"
+        " WHERE moment IN (SELECT max(moment) FROM moments GROUP BY stretch) ORDER BY moment"
+    )
+    steps_ms = (later - earlier for (earlier,), (later,) in pairwise(rows))
+    return sum(each for each in steps_ms if 0 < each <= GAP_MS_MAX)
 
 
 def _put(database: sqlite3.Connection, table: str, *row: object) -> None:

@@ -53,11 +53,13 @@ class DiagnosisFolder:
         path = self._folder / f"{stamp}-{_UNSAFE.sub('_', name)[:100]}-{pid}.txt"
         content = f"{name}: timed out at {stamp} UTC\n\n{text}".encode(errors="replace")
         write_private(path, content, syncs=False)  # A stuck disk is a common cause of timeouts.
-        self._drop_old()
+        self._drop_old(path)
         return str(path)
 
-    def _drop_old(self) -> None:
+    def _drop_old(self, newest: Path) -> None:
         files = sorted(entry for entry in self._folder.iterdir() if entry.suffix == ".txt")
+        # Later names come from a clock that was ahead, so they are the older files.
+        files.sort(key=lambda path: path.name.partition("-")[0] <= newest.name.partition("-")[0])
         for path in files[:-FILES_MAX]:
             with contextlib.suppress(OSError):
                 path.unlink()

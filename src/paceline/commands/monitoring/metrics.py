@@ -121,7 +121,7 @@ def _of_history(ports: Ports, known: Known | None) -> Iterator[Family]:
     resources = {base_name(each.id) for each in primitives(known.view.resources)} if known else None
     yield outage_family(episodes, resources)
     fencings = known.snapshot.status.fencing if known else ()
-    fenced_ms = last_real_fencings(fencings, past.last_fenced())
+    fenced_ms = last_real_fencings(fencings, past.last_fenced(), ports.now_ms())
     yield fencing_family(fenced_ms, nodes, ports.now_ms())
 
 

@@ -92,7 +92,9 @@ def _recordings(request: Request, ports: Ports, window: Span) -> Iterator[Record
         first_ms = episodes[0].began_ms if len(episodes) == RECORDS_MAX else 0
         for span in with_quorum(spans, episodes):
             began_ms = max(joined_ms(span, episodes), window.began_ms, first_ms)
-            for gap in uncovered(Span(began_ms=began_ms, ended_ms=span.ended_ms), covered):
+            # What a wrong clock dated in the future would hide all that happened after it.
+            ended_ms = min(span.ended_ms, window.ended_ms)
+            for gap in uncovered(Span(began_ms=began_ms, ended_ms=ended_ms), covered):
                 during = [
                     (source.name_of(each), each)
                     for each in episodes

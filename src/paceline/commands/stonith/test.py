@@ -112,7 +112,7 @@ def _find_due(ports: Ports, read: CibSnapshot) -> NodeState | None:
         )
     view, tester = view_of_snapshot(read, now_ms), status_of(read, now_ms).local_node
     # A history that cannot be read is an error here: it must not make all nodes due.
-    fenced = last_real_fencings(view.fencing, ports.open_history().last_fenced())
+    fenced = last_real_fencings(view.fencing, ports.open_history().last_fenced(), now_ms)
     name = find_due(view, schedule, fenced, tester=tester, now_ms=now_ms)
     return None if name is None else view.node(name)
 

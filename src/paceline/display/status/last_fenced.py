@@ -27,7 +27,7 @@ def last_fenced_of(view: StatusView, kept: Mapping[str, int]) -> tuple[LastFence
     """Return it for each member, by the status and the history; for none without fencing."""
     if not view.is_fencing_enabled or not (view.has_devices or view.has_watchdogs):
         return ()
-    times = last_real_fencings(view.fencing, kept)
+    times = last_real_fencings(view.fencing, kept, view.updated_ms)
     schedule = find_schedule(view.option(FENCE_TESTS))
     trusted_ms = TRUSTED_MS if schedule is None else 2 * schedule.every_ms
     return tuple(

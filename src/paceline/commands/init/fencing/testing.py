@@ -14,7 +14,7 @@ def never_fenced(site: Site, nodes: Sequence[str]) -> list[str]:
     """Return those of the nodes that the running cluster has no record of fencing."""
     ports = site.ports
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
-    fenced = last_real_fencings(view.fencing, ports.open_history().last_fenced())
+    fenced = last_real_fencings(view.fencing, ports.open_history().last_fenced(), ports.now_ms())
     return [node for node in nodes if node not in fenced]
 
 
