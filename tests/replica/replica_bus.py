@@ -93,6 +93,7 @@ class Node:
         self.name = NodeName(name)
         self.node_id = NodeId(node_id)
         self.boot = 1
+        self.machine_id = name
         self.incarnation = 0
         self.checkpoint: bytes | None = None
         self.records: tuple[bytes, ...] = ()
@@ -149,6 +150,7 @@ class Node:
                 boot_id=f"boot-{self.name}-{self.boot}",
                 incarnation=self.incarnation,
                 version="0.1.0",
+                machine_id=self.machine_id,
                 has_watchdog=self.watchdog_ms is not None,
             ),
             Stored(

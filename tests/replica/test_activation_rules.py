@@ -5,11 +5,13 @@ from msgspec.structs import replace
 from replica_ledger import Ledger, history_row, migration
 from replica_plans import DUMMY, action, cluster, fence
 
-from paceline.model.activation import Activation, ActiveRole
+from paceline.model.activation import Activation, ActiveRole, Machine
 from paceline.model.plan import Agent
+from paceline.model.service_identity import fingerprint_of
 from paceline.model.status import OperationOutcome
 from paceline.replica.activations import (
     NodeActivations,
+    activated_by,
     as_started,
     begun_by,
     is_recorded,
@@ -63,7 +65,10 @@ def test_fence_devices_and_connections_get_no_records(agent):
     ],
 )
 def test_record_is_written_before_an_agent_can_activate_something(task, known, expected):
-    assert begun_by(act(task, migrate_source="n2"), known) == expected
+    action = act(task, migrate_source="n2")
+    assert activated_by(action, known) == expected
+    stored = expected or known
+    assert begun_by(action, known) == (stored and replace(stored, interrupted=task))
 
 
 def test_record_leaves_out_the_parameters_of_one_operation():
@@ -215,7 +220,12 @@ def test_migration_is_recorded_at_its_target_with_the_definition_it_arrives_with
         replace(migration(1, "migrate_to", "n1", "n2"), parameters=OLD), *[arrival] * arrivals
     )
     assert find_activation(ledger.state, "n2", "A") == record(
-        node="n2", boot_id="first", parameters=parameters, migrates_from="n1"
+        node="n2",
+        boot_id="first",
+        parameters=parameters,
+        migrates_from="n1",
+        fingerprint=parameters and fingerprint_of(parameters),
+        machine=Machine(),
     )
 
 

@@ -194,7 +194,11 @@ def _is_of(resource: ResourceState, name: str) -> bool:
 
 
 def _records(resource: ResourceState, view: StatusView) -> list[BlockingRecord]:
-    return [each for each in view.blocking_records if _is_of(resource, each.record.resource)]
+    return [
+        each
+        for each in view.blocking_records
+        if any(_is_of(resource, name) for name in (each.record.resource, *each.successors))
+    ]
 
 
 def _repetitions(resource: ResourceState, view: StatusView) -> list[Repetition]:

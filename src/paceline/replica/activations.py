@@ -5,7 +5,7 @@ The replicated table, a member's own records and the node's files in /run all fo
 
 from msgspec.structs import replace
 
-from paceline.model.activation import Activation, ActiveRole
+from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.replica.remote.messages import CONNECTION_AGENT
@@ -17,6 +17,8 @@ RELEASE_TASK = "delete"
 _STARTS = ("start", "migrate_from")
 _RELOADS = ("reload", "reload-agent")
 _ON_RUNNING_COPY = ("stop", "demote", "promote", "migrate_to")
+CHANGES = (*_STARTS, *_ON_RUNNING_COPY)
+_ROLE_TASKS = ("promote", "demote")
 _OK, _NOT_RUNNING = 0, 7
 _ROLE_BY_EXIT_STATUS = {
     _OK: ActiveRole.STARTED,
@@ -28,6 +30,8 @@ _ROLE_BY_EXIT_STATUS = {
 }
 _REJECTED = (2, 5, 6)
 """Invalid arguments, not installed, not configured: the agent refused before it did anything."""
+_SETTLED = (OperationOutcome.DONE, OperationOutcome.NOT_INSTALLED, OperationOutcome.CANCELLED)
+"""The agent has answered, or does not exist. A remote node reports later what was cancelled."""
 _FAILURE_ACCEPTED = ("ignore", "restart-container")
 """Values of `on-fail` by which the administrator counts a failed stop or demotion as done."""
 
@@ -63,9 +67,9 @@ def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction
     keep the new definition, and prove nothing about the old copy.
     """
     is_probe = action.task == "monitor" and not action.interval_ms
-    if known is None or not (
-        is_probe or action.task in _ON_RUNNING_COPY or _is_arrival(action, known)
-    ):
+    if known is None or action.ignores_record:
+        return action
+    if not (is_probe or action.task in _ON_RUNNING_COPY or _is_arrival(action, known)):
         return action
     wanted = record_of(action)
     if wanted is not None and is_same_copy(known, wanted):
@@ -90,7 +94,17 @@ def _is_arrival(action: PlannedAction, known: Activation) -> bool:
 
 
 def begun_by(action: PlannedAction, known: Activation | None) -> Activation | None:
-    """Return the record to write before the action's agent runs, None if there is none to write."""
+    """Return the record to store before the action's agent runs, None if there is none to store.
+
+    It names the operation as interrupted, which is true if the daemon dies before the result.
+    """
+    if action.task not in CHANGES or (record := activated_by(action, known) or known) is None:
+        return None
+    return replace(record, interrupted=_outlasting(action, known) or action.task)
+
+
+def activated_by(action: PlannedAction, known: Activation | None) -> Activation | None:
+    """Return the record of a start or promotion, None for any other action."""
     if action.task in _STARTS:
         role = known.role if known is not None else ActiveRole.STARTED
         record = record_of(as_started(action, known), role)
@@ -104,6 +118,30 @@ def begun_by(action: PlannedAction, known: Activation | None) -> Activation | No
     return replace(known, role=ActiveRole.PROMOTED)
 
 
+def _outlasting(action: PlannedAction, known: Activation | None) -> str:
+    """Return the interrupted operation that this one does not make up for, if there is one."""
+    interrupted = known.interrupted if known is not None else ""
+    is_partial = action.task in _ROLE_TASKS and interrupted not in _ROLE_TASKS
+    return interrupted if is_partial or action.task not in CHANGES else ""
+
+
+def is_rejected(outcome: OperationOutcome, rc: int) -> bool:
+    """Say whether the agent is missing, or has refused its parameters."""
+    is_done = outcome is OperationOutcome.DONE
+    return outcome is OperationOutcome.NOT_INSTALLED or (is_done and rc in _REJECTED)
+
+
+def is_found(outcome: OperationOutcome, rc: int) -> bool:
+    """Say whether a monitor's result shows an active resource."""
+    return outcome is OperationOutcome.DONE and rc != _NOT_RUNNING and rc in _ROLE_BY_EXIT_STATUS
+
+
+def is_cut_short(action: PlannedAction, outcome: OperationOutcome) -> bool:
+    """Say whether an operation that changes the resource has ended without its agent's answer."""
+    is_open = outcome not in _SETTLED
+    return action.task in CHANGES and is_open and action.on_fail not in _FAILURE_ACCEPTED
+
+
 def proven_by(
     action: PlannedAction,
     outcome: OperationOutcome,
@@ -112,23 +150,46 @@ def proven_by(
     *,
     is_first: bool,
 ) -> Activation | None:
-    """Return the record as a result proves it, with the role Stopped where it ends.
+    """Return the record as a result leaves it, with the role Stopped where it ends.
 
-    Returns None where the result proves nothing: a failure, a timeout, or a look at another copy.
+    Returns None where the result changes nothing, such as a failure or a look at another copy.
     `is_first` says that this very action began the record.
     """
     seen = record_of(action)
     if seen is None:
         return None
-    status = rc if outcome is OperationOutcome.DONE else None
-    task = action.task
-    if task == RELEASE_TASK:
+    is_unstarted = action.task in _STARTS and is_first and is_rejected(outcome, rc)
+    if is_unstarted or action.task == RELEASE_TASK:
         return replace(seen, role=ActiveRole.STOPPED)
-    if task in _STARTS:
-        is_rejected = status in _REJECTED or outcome is OperationOutcome.NOT_INSTALLED
-        if is_rejected and is_first:
-            return replace(seen, role=ActiveRole.STOPPED)
-    if task in (*_STARTS, *_RELOADS) and status == _OK:
+    if action.ignores_record:
+        return replace(seen, role=_ROLE_BY_EXIT_STATUS[rc]) if is_found(outcome, rc) else None
+    proof = _answered(action, rc if outcome is OperationOutcome.DONE else None, seen, known)
+    if known is None or (proof is None and outcome is OperationOutcome.CANCELLED):
+        return proof
+    interrupted = _outlasting(action, known)
+    if is_cut_short(action, outcome):
+        interrupted = interrupted or action.task
+    if proof is None:
+        return None if interrupted == known.interrupted else replace(known, interrupted=interrupted)
+    return _despite(interrupted, action, proof, known) if interrupted else proof
+
+
+def _despite(
+    interrupted: str, action: PlannedAction, proof: Activation, known: Activation
+) -> Activation | None:
+    """Weaken a proof: what a killed agent has begun may go on, where no monitor sees it."""
+    if proof.role is ActiveRole.STOPPED:
+        return None
+    if interrupted in MIGRATIONS:
+        return proof  # The copy is in one place only, and that is here.
+    is_lowered = known.role is ActiveRole.PROMOTED and action.task != "demote"
+    return replace(proof, role=known.role if is_lowered else proof.role, interrupted=interrupted)
+
+
+def _answered(
+    action: PlannedAction, status: int | None, seen: Activation, known: Activation | None
+) -> Activation | None:
+    if action.task in (*_STARTS, *_RELOADS) and status == _OK:
         return replace(seen, role=known.role if known is not None else ActiveRole.STARTED)
     if known is not None and not is_same_copy(known, seen):
         return None
@@ -156,8 +217,12 @@ def _proven_role(action: PlannedAction, status: int | None) -> ActiveRole | None
 class NodeActivations:
     """The records that one node keeps of itself, by resource."""
 
-    def __init__(self, records: tuple[Activation, ...] = ()) -> None:
-        """Begin with the records that earlier daemons of this boot left."""
+    def __init__(self, records: tuple[Activation, ...] = (), *, is_stored: bool = True) -> None:
+        """Begin with the records that earlier daemons of this boot left.
+
+        `is_stored` is false for a copy that ends with its daemon, and so sees every result.
+        """
+        self._begun_by = begun_by if is_stored else activated_by
         self._records = {record.resource: record for record in records}
 
     def all(self) -> tuple[Activation, ...]:
@@ -169,9 +234,9 @@ class NodeActivations:
         return self._records.get(action.resource)
 
     def begin(self, action: PlannedAction) -> bool:
-        """Record a start or promotion before its agent runs. Return whether the record is new."""
+        """Record an operation before its agent runs. Return whether there was no record."""
         known = self.find(action)
-        self._put(begun_by(action, known))
+        self._put(self._begun_by(action, known))
         return known is None
 
     def end(

@@ -32,6 +32,11 @@ from paceline.scheduler.transition.fencing import block_unfenced_starts, make_fe
 from paceline.scheduler.transition.former_names import order_former_names
 from paceline.scheduler.transition.held_moves import hold_moves
 from paceline.scheduler.transition.in_flight import wait_for_unwanted_flights
+from paceline.scheduler.transition.leftovers import (
+    block_successors,
+    find_leftovers,
+    order_successors,
+)
 from paceline.scheduler.transition.limits import block_surplus, find_families
 from paceline.scheduler.transition.migration import (
     mark_migratable,
@@ -106,8 +111,12 @@ def decide(work: Work, reader: HistoryReader) -> None:
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)
-    while block_unfenced_starts(work) or block_surplus(families):
+    leftovers = find_leftovers(work)
+    while (
+        block_unfenced_starts(work) or block_surplus(families) or block_successors(work, leftovers)
+    ):
         spread_with_migrations(work)
+    order_successors(work, leftovers)
     order_instances(work)
     settle_migrations(work)
     wait_for_unwanted_flights(work)

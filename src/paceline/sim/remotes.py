@@ -121,7 +121,9 @@ class RemoteMachine:
     def _start_service(self) -> None:
         if self._outpost is None:
             self.agents.kill_orphans()
-            self._outpost = Outpost(self, f"boot-{self.boots}", self.hold, self._deeds.values())
+            self._outpost = Outpost(
+                self, f"boot-{self.boots}", self.hold, self._deeds.values(), machine_id=self.name
+            )
 
     def _end_service(self, down_ms: int) -> None:
         self._tell("service ends")

@@ -30,10 +30,25 @@ def test_resource_runs_until_it_is_certain_that_it_does_not(
     runs: bool,
 ) -> None:  # fmt: skip
     book = StartedBook(BootFiles(tmp_path))
-    book.begins(make_operation("start", parameters=OLD).action)
+    start = make_operation("start", parameters=OLD).action
+    book.begins(start)
+    book.ended(start, OperationOutcome.DONE, 0)
     book.ended(book.as_started(make_operation(task, parameters=NEW)).action, outcome, rc)
     for each in (book, StartedBook(BootFiles(tmp_path))):
         assert [one.resource for one in each.started()] == (["R"] if runs else [])
+
+
+@pytest.mark.parametrize("task", ["start", "stop", "promote", "demote", "migrate_to"])
+def test_next_daemon_knows_of_an_operation_without_a_result(
+    tmp_path: Path, make_operation: OperationMaker, task: str
+) -> None:
+    book, start = StartedBook(BootFiles(tmp_path)), make_operation("start").action
+    book.begins(start)
+    book.ended(start, OperationOutcome.DONE, 0)
+    book.begins(make_operation(task).action)
+    after = StartedBook(BootFiles(tmp_path))
+    after.ended(make_operation("monitor").action, OperationOutcome.DONE, 7)
+    assert [one.interrupted for one in after.started()] == [task]
 
 
 @pytest.mark.parametrize(

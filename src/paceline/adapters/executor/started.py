@@ -11,7 +11,7 @@ from paceline.model.activation import Activation
 from paceline.model.operation import Operation
 from paceline.model.plan import PlannedAction
 from paceline.model.status import OperationOutcome
-from paceline.replica.activations import NodeActivations, as_started, begun_by
+from paceline.replica.activations import NodeActivations, activated_by, as_started, begun_by
 
 
 class StartedBook:
@@ -39,13 +39,18 @@ class StartedBook:
         return msgspec.structs.replace(operation, action=action)
 
     def begins(self, action: PlannedAction) -> bool:
-        """Record a start or promotion before its agent runs; return whether the record is new.
+        """Record an operation before its agent runs; return whether there was no record.
 
-        Raises OSError, and then the agent must not run.
+        Raises OSError for a start or promotion, and then the agent must not run. Anything else is
+        safer run than held back.
         """
-        record = begun_by(action, self._records.find(action))
-        if record is not None:
-            self._write(record)
+        known = self._records.find(action)
+        try:
+            if (record := begun_by(action, known)) is not None:
+                self._write(record)
+        except OSError:
+            if activated_by(action, known) is not None:
+                raise
         return self._records.begin(action)
 
     def ended(

@@ -99,7 +99,18 @@ def _check_gone(ports: Ports, name: str) -> bool:
             advice="  to see why, and what to do:  paceline overview",
         )
     # A node whose daemon is only restarting counts too: its services still run.
-    return state is not None and state.is_online and not state.is_pending
+    if state is not None and state.is_online and not state.is_pending:
+        return True
+    records = (each.record for each in view.blocking_records)
+    if active := [each.resource for each in records if each.node == name and not each.is_stranded]:
+        raise refusal(
+            "resources-active",
+            f"the old {name} left the cluster without stopping {', '.join(active)}, and the new "
+            "machine cannot stop anything there",
+            advice=f"  fence the old machine:  pcs stonith fence {name} --off\n"
+            f"  or, if you are sure that it is off or reinstalled:  pcs stonith confirm {name}",
+        )
+    return False
 
 
 def _reach(

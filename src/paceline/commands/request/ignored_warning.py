@@ -1,13 +1,18 @@
 """Warn when a command or tool sets an option that is ignored, however it changes the configuration.
 
-The same goes for a deleted resource whose `cibsecret` values stay on the nodes.
+The same goes for a deleted resource whose `cibsecret` values stay on the nodes, or that
+may still be active on a node that cannot stop it.
 Tools must start fast, so the tables of options are imported only when a change is pushed.
 """
 
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from paceline.model.secret_word import SECRET_WORD
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
+
+if TYPE_CHECKING:
+    from paceline.model.status import ClusterStatus
 
 
 class IgnoredWarning:
@@ -39,7 +44,18 @@ class IgnoredWarning:
         if self.is_live and self._last and SECRET_WORD.encode() in self._last.document:
             for sentence in _left_behind(self._last.document, document):
                 self._warn(sentence)
+        if self.is_live and self._last and self._last.status:
+            for sentence in _left_running(self._last.status, self._last.document, document):
+                self._warn(sentence)
         return outcome
+
+
+def _left_running(status: "ClusterStatus", before: bytes, after: bytes) -> list[str]:
+    if not any(node.activations or node.stranded for node in status.nodes):
+        return []
+    from paceline.display.status.activations import deletion_warnings
+
+    return deletion_warnings(status, before, after)
 
 
 def _left_behind(before: bytes, after: bytes) -> list[str]:

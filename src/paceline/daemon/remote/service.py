@@ -18,6 +18,7 @@ from paceline.adapters.clock import SystemClock
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.executor import AgentExecutor
 from paceline.adapters.host.pacemaker_environment import START_STATE
+from paceline.adapters.machine_id import read_machine_id
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.remote.frames import (
     AT_NODE,
@@ -96,7 +97,7 @@ class RemoteService:
             self._finished, folders=folders, clock=clock, incarnation=incarnation
         )
         self._kept = KeptDeeds(settings.runtime_dir, boot_id)
-        self._outpost = Outpost(self, boot_id, *self._kept.read())
+        self._outpost = Outpost(self, boot_id, *self._kept.read(), machine_id=read_machine_id())
         self._relay = Relay(self._ask, self._is_held)
         self._socket = SocketServer(settings.runtime_dir, self._relay, self._notes.say)
         self._writers: dict[int, asyncio.StreamWriter] = {}

@@ -1,10 +1,12 @@
 """The activation records that keep a resource from being recovered, and how to end each one."""
 
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
+from paceline.cib.tree import parse_cib
 from paceline.model.activation import Activation, ActiveRole, Refusal
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Remedy
@@ -15,6 +17,9 @@ LEFT = (
     "which left the cluster without stopping its resources (start the node again first, or"
     " recovery may fence it)"
 )
+UNVERIFIED = "where its agent is missing or rejects the parameters that it was started with"
+UNMANAGED = "where the cluster is not allowed to stop it"
+REPLACED = "on the machine that had this name before it was replaced or reinstalled"
 _ANSWERS = (0, 7, 8, 190, 191)
 """The exit statuses by which a probe says whether a resource runs."""
 
@@ -27,6 +32,8 @@ class BlockingRecord(Struct, frozen=True, kw_only=True):
     command: str
     precondition: str = "Make sure that {} stopped on that node"
     """What to do before the command; `{}` stands for "it is" or "they are"."""
+    successors: tuple[str, ...] = ()
+    """The resources that wait for it, because they may be the same service."""
 
     @property
     def text(self) -> str:
@@ -35,9 +42,19 @@ class BlockingRecord(Struct, frozen=True, kw_only=True):
         return f"{cause} {remedy.text}:  {remedy.command}"
 
 
-def blocking_records(status: ClusterStatus) -> tuple[BlockingRecord, ...]:
-    """Return the records that need an administrator, or a node that returns."""
-    return tuple(each for node in status.nodes for each in _of_node(status, node))
+def blocking_records(
+    status: ClusterStatus, waiting: Mapping[Activation, tuple[str, ...]] | None = None
+) -> tuple[BlockingRecord, ...]:
+    """Return the records that need an administrator, or a node that returns.
+
+    `waiting` has the other resources that a record keeps from starting.
+    """
+    found = {each.record: each for node in status.nodes for each in _of_node(status, node)}
+    for record, names in (waiting or {}).items():
+        command = _release(record.resource, record.node)
+        known = found.get(record) or BlockingRecord(record=record, why=UNMANAGED, command=command)
+        found[record] = replace(known, successors=names)
+    return tuple(found.values())
 
 
 def record_groups(records: Iterable[BlockingRecord]) -> list[list[BlockingRecord]]:
@@ -67,6 +84,9 @@ def record_text(group: Sequence[BlockingRecord]) -> tuple[str, Remedy]:
             f"{names} are recorded as active on {record.node}, {first.why}. Those that require"
             " fencing will not start elsewhere."
         )
+    for each in [one for one in group if one.successors][:NAMES_SHOWN_MAX]:
+        waiting = ", ".join(each.successors[:NAMES_SHOWN_MAX])
+        cause += f" {waiting} cannot start: {each.record.resource} may be the same service."
     is_shared = first.command == group[-1].command
     return cause, Remedy(
         text=f"{first.precondition.format('it is' if len(group) == 1 else 'they are')}, then run",
@@ -77,6 +97,24 @@ def record_text(group: Sequence[BlockingRecord]) -> tuple[str, Remedy]:
 
 def _release(resource: str, node: str) -> str:
     return shlex.join(("paceline", "release", resource, node))
+
+
+def deletion_warnings(status: ClusterStatus, before: bytes, after: bytes) -> list[str]:
+    """Return a warning for each resource that a change deletes, and that cannot be stopped now."""
+    stuck = [each.record for each in blocking_records(status)]
+    stuck += (each for node in status.nodes if node.is_silent for each in node.activations)
+    deleted = _primitive_ids(before) - _primitive_ids(after) if stuck else set()
+    return [
+        f"{each.resource} was deleted, but may still be active on {each.node}, where the cluster"
+        " cannot stop it now. A resource that may be the same service will not start until it has"
+        f" stopped. If you have stopped it yourself, run:  {_release(each.resource, each.node)}"
+        for each in dict.fromkeys(stuck)
+        if base_name(each.resource) in deleted
+    ]
+
+
+def _primitive_ids(document: bytes) -> set[str | None]:
+    return {each.get("id") for each in parse_cib(document).iter("primitive")}
 
 
 def refusal_text(refusal: Refusal) -> str:
@@ -90,6 +128,13 @@ def refusal_text(refusal: Refusal) -> str:
 
 
 def _of_node(status: ClusterStatus, node: NodeStatus) -> Iterator[BlockingRecord]:
+    for record in node.stranded:
+        yield BlockingRecord(
+            record=record,
+            why=REPLACED,
+            command=_release(record.resource, node.name),
+            precondition="Make sure that {} stopped on the previous machine",
+        )
     if not node.activations:
         return
     if node.is_lost or node.reach is Reach.LOST:
@@ -129,7 +174,7 @@ def _failed_checks(node: NodeStatus) -> dict[str, str]:
             continue
         is_done = row.outcome is OperationOutcome.DONE
         if row.task == "stop" and not (is_done and row.rc == 0):
-            found[row.resource] = "where its stop failed"
+            found[row.resource] = UNVERIFIED if row.is_unverified else "where its stop failed"
         elif row.task == "monitor" and not (is_done and row.rc in _ANSWERS):
             found[row.resource] = "where its probe failed"
     return found

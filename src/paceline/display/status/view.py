@@ -272,7 +272,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         has_devices=any(each.agent_class == "stonith" for each in primitives(resources)),
         has_watchdogs=bool(status.local_node) and status.has_watchdog_fencing,
         awaited=status.awaited,
-        blocking_records=blocking_records(status),
+        blocking_records=blocking_records(status, dict(now.waiting)),
         refusals=status.refusals,
         repetitions=status.repetitions,
         silent=tuple(node.name for node in status.nodes if node.is_silent),

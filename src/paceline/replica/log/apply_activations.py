@@ -1,24 +1,29 @@
 """Keep the replicated activation records: begin them, apply proofs, and merge what nodes report.
 
-Records only end here by proof, or in `end_activations` when a node is known to be empty. Clearing
-the history, a restart of the daemon and a clean leave do not touch them.
+Records only end here by proof, in `end_activations` when a node is known to be empty, and in
+`enter_boot` when its machine has booted. Clearing the history, a restart of the daemon and a clean
+leave do not touch them. A stranded record is of a machine that no longer has the node's name.
 """
 
 from collections.abc import Callable, Iterable, Sequence
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
-from paceline.model.activation import Activation, ActiveRole
+from paceline.model.activation import Activation, ActiveRole, Machine
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import Agent, PlannedAction
+from paceline.model.service_identity import fingerprint_of
 from paceline.model.status import HistoryEntry, Reach
-from paceline.replica.activations import begun_by, is_recorded, record_of
+from paceline.replica.activations import activated_by, is_recorded, record_of
 from paceline.replica.log.entries import Hello
 from paceline.replica.log.history_rows import is_promoted, is_stopped, rows_by_resource
 from paceline.replica.log.tables import Presence, ShutdownLock, State
 
 WITH_ACTIVATIONS = 4
 """From this feature level on there are activation records and shutdown locks."""
+WITH_STRICT_PROOFS = 5
+"""From this feature level on, a record names its machine, its service and a killed operation."""
 
 
 def has_activations(state: State) -> bool:
@@ -26,10 +31,19 @@ def has_activations(state: State) -> bool:
     return state.core.value.level >= WITH_ACTIVATIONS
 
 
+def has_strict_proofs(state: State) -> bool:
+    """Say whether all members keep the machine, the service and interruptions in the records."""
+    return state.core.value.level >= WITH_STRICT_PROOFS
+
+
 def find_activation(state: State, node: NodeName, resource: str) -> Activation | None:
-    """Return the record of a resource on a node."""
+    """Return the record of a resource on a node's present machine."""
     records = state.activations.get(base_name(resource)) or ()
-    return next((each for each in records if (each.node, each.resource) == (node, resource)), None)
+    return next((each for each in records if _is_at(each, node, resource)), None)
+
+
+def _is_at(record: Activation, node: NodeName, resource: str) -> bool:
+    return record.node == node and record.resource == resource and not record.is_stranded
 
 
 def activations_on(state: State, node: NodeName) -> list[Activation]:
@@ -59,22 +73,28 @@ def is_reachable(state: State, node: NodeName) -> bool:
 
 
 def put_activation(state: State, record: Activation) -> None:
-    """Write a record, or end it if its role is Stopped."""
+    """Write a record of the node's present boot, or end it if its role is Stopped."""
     if not has_activations(state):
         return
     name = base_name(record.resource)
-    place = (record.node, record.resource)
-    kept = [
-        each for each in state.activations.get(name) or () if (each.node, each.resource) != place
-    ]
+    known = state.activations.get(name) or ()
+    kept = [each for each in known if not _is_at(each, record.node, record.resource)]
     if record.role is not ActiveRole.STOPPED:
         owner = state.remotes.get(record.node) or state.nodes.get(record.node)
-        kept.append(replace(record, boot_id=owner.boot_id if owner is not None else ""))
+        machine = owner.machine if owner is not None and owner.machine is not UNSET else None
+        record = replace(record, boot_id=owner.boot_id if owner else "", machine=machine)
+        kept.append(_at_level(state, record))
         state.locks.drop(record.resource)
-    if kept:
-        state.activations.put(name, tuple(kept))
-    else:
-        state.activations.drop(name)
+    _store(state, name, kept)
+
+
+def apply_proof(state: State, proof: Activation) -> None:
+    """Write a record as a result has left it."""
+    known = find_activation(state, proof.node, proof.resource)
+    put_activation(state, proof)
+    doubt_arrival(state, proof)
+    if known is not None and known.interrupted and not proof.interrupted:
+        state.want_plan(f"the interrupted {known.interrupted} of {known.resource} is settled")
 
 
 def load_activation(state: State, record: Activation) -> None:
@@ -102,6 +122,15 @@ def _store(state: State, name: str, records: list[Activation]) -> None:
         state.activations.drop(name)
 
 
+def _at_level(state: State, record: Activation) -> Activation:
+    """Return the record with all fields of the cluster's feature level, and no others."""
+    if not has_strict_proofs(state):
+        return replace(record, interrupted="", fingerprint=None, machine=None, is_stranded=False)
+    if record.parameters is None or record.fingerprint is not None:
+        return record
+    return replace(record, fingerprint=fingerprint_of(record.parameters))
+
+
 def find_wanted(
     state: State, action: PlannedAction, plan: Iterable[PlannedAction]
 ) -> Activation | None:
@@ -124,7 +153,23 @@ def find_wanted(
             parameters=sent.parameters if arrival is not None else None,
             migrates_from=action.node,
         )
-    return begun_by(action, find_activation(state, action.node, action.resource))
+    return activated_by(action, find_activation(state, action.node, action.resource))
+
+
+def find_leftovers(
+    state: State, named: Sequence[Activation], wanted: Activation
+) -> list[Activation]:
+    """Return those of a plan's leftovers that still exist; none if `wanted` adds no activity."""
+    known = find_activation(state, wanted.node, wanted.resource)
+    if not has_strict_proofs(state) or (known is not None and known.role is wanted.role):
+        return []
+    return [
+        record
+        for each in named
+        for record in state.activations.get(base_name(each.resource)) or ()
+        if (record.node, record.resource, record.service, record.is_stranded)
+        == (each.node, each.resource, each.service, each.is_stranded)
+    ]
 
 
 def begin_activation(state: State, wanted: Activation) -> bool:
@@ -143,11 +188,67 @@ def take_back(state: State, action: PlannedAction) -> None:
         put_activation(state, replace(known, role=role))
 
 
-def end_activations(state: State, node: NodeName, *, except_of_boot: str | None = None) -> None:
-    """End the records of a node that was fenced, is confirmed off, or has booted again."""
+def end_activations(state: State, node: NodeName) -> None:
+    """End the records of a node that was fenced or is confirmed off."""
     for record in activations_on(state, node):
-        if record.boot_id != except_of_boot:
-            put_activation(state, replace(record, role=ActiveRole.STOPPED))
+        drop_activation(state, record)
+
+
+def enter_boot(state: State, node: NodeName, boot_id: str, machine: Machine | None) -> None:
+    """A node has reported its boot: end the records of earlier boots of the same machine.
+
+    Those of another machine are stranded. Where a remote node does not identify its machine, the
+    records stay until probes end them: `pacemaker-remoted` calls each of its restarts a new boot.
+    """
+    if not has_strict_proofs(state):
+        for record in activations_on(state, node):
+            if record.boot_id != boot_id:
+                put_activation(state, replace(record, role=ActiveRole.STOPPED))
+        return
+    is_boot_sure = machine is None or bool(machine.id) or node not in state.remotes
+    for record in records_of(state, node):
+        here = replace(record, boot_id=boot_id, machine=machine, is_stranded=False)
+        if record.boot_id == boot_id:
+            _exchange(state, record, here)
+        elif record.machine and machine and record.machine.differs_from(machine):
+            _exchange(state, record, replace(record, is_stranded=True))
+        else:
+            _exchange(state, record, None if is_boot_sure else here)
+
+
+def write_off_lost_machines(state: State) -> None:
+    """With fencing off a lost node counts as empty, so any machine may come back in its place."""
+    names = (*state.nodes.keys(), *state.remotes.keys())
+    for node in filter(lambda name: is_lost(state, name), names):
+        for record in activations_on(state, node):
+            _exchange(state, record, replace(record, machine=None))
+
+
+def note_interruption(state: State, node: NodeName, resource: str, task: str) -> None:
+    """Note that an operation on a recorded resource was killed, or that its result is unknown."""
+    known = find_activation(state, node, resource)
+    if known is not None and has_strict_proofs(state):
+        _exchange(state, known, replace(known, interrupted=known.interrupted or task))
+
+
+def doubt_arrival(state: State, source: Activation) -> None:
+    """An interrupted migration may still arrive, so no probe ends the record at its target."""
+    if source.interrupted == "migrate_to":
+        for each in state.activations.get(base_name(source.resource)) or ():
+            if (each.migrates_from, each.resource) == (source.node, source.resource):
+                note_interruption(state, each.node, each.resource, "migrate_from")
+
+
+def _adapt_to_level(state: State) -> None:
+    """Add or drop the fields of the feature level, which a new view may have changed."""
+    for records in state.activations.values():
+        for record in records:
+            _exchange(state, record, _at_level(state, record))
+    if not has_strict_proofs(state):
+        for name, row in state.nodes.items():
+            state.nodes.put(name, replace(row, machine=UNSET))
+        for name, remote in state.remotes.items():
+            state.remotes.put(name, replace(remote, machine=UNSET))
 
 
 def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations: bool) -> None:
@@ -161,14 +262,21 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
         state.activations.clear()
         state.locks.clear()
         state.refusals.value = ()
+    _adapt_to_level(state)
     present = [hello.node for hello in hellos]
     for hello in hellos:
-        end_activations(state, hello.node, except_of_boot=hello.boot_id)
+        machine, row = Machine(id=hello.machine_id), state.nodes.get(hello.node)
+        if row is not None and has_strict_proofs(state):
+            state.nodes.put(hello.node, replace(row, machine=machine))
+        enter_boot(state, hello.node, hello.boot_id, machine)
         for record in hello.activations:
             known = find_activation(state, hello.node, record.resource)
             is_promoted_here = known is not None and known.role is ActiveRole.PROMOTED
             role = ActiveRole.PROMOTED if is_promoted_here else record.role
             put_activation(state, replace(record, node=hello.node, role=role))
+    for hello in hellos:
+        for record in hello.activations:
+            doubt_arrival(state, replace(record, node=hello.node))
     if not had_activations:
         for node in sorted(state.history):
             if node not in present:

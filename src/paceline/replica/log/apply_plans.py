@@ -44,7 +44,7 @@ from paceline.replica.log.happenings import (
     RequestApplied,
     ShutdownReached,
 )
-from paceline.replica.log.interlock import find_refusal
+from paceline.replica.log.interlock import find_predecessor, find_refusal
 from paceline.replica.log.plan_run import (
     SHUTDOWN_TASK,
     Eligible,
@@ -179,6 +179,8 @@ class PlanApplier:
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
         self._planned.value = replace(entry, plan=PackedPlan())
         self.based.value = entry.based_position
+        if not entry.is_fencing_on:
+            activations.write_off_lost_machines(state)
         late = [
             action
             for position, actions in self._finished.items()
@@ -301,20 +303,26 @@ class PlanApplier:
         state, planned = self._state, self._planned.value
         if planned is None:
             raise InvariantError("only a plan that was delivered has actions")
-        records = state.activations.get(base_name(wanted.resource)) or ()
+        own = state.activations.get(base_name(wanted.resource)) or ()
+        records = [each for each in own if not each.is_stranded]
+        leftovers = activations.find_leftovers(state, planned.limits.leftovers, wanted)
         if not planned.is_fencing_on:
-            records = tuple(each for each in records if not activations.is_lost(state, each.node))
-        return find_refusal(
-            action.task,
-            wanted,
-            records,
-            planned.limits.allowance_of(wanted.resource),
-            unfenced=[
-                each.node
-                for each in records
-                if each.node in run.fence_targets or not activations.is_reachable(state, each.node)
-            ],
-        )
+            records = [each for each in records if not activations.is_lost(state, each.node)]
+            leftovers = [
+                each
+                for each in leftovers
+                if each.is_stranded or not activations.is_lost(state, each.node)
+            ]
+        allowance = planned.limits.allowance_of(wanted.resource)
+        unfenced = [
+            each.node
+            for each in (*records, *leftovers)
+            if each.node in run.fence_targets or not activations.is_reachable(state, each.node)
+        ]
+        refusal = find_refusal(action.task, wanted, records, allowance, unfenced=unfenced)
+        if refusal is None and leftovers:
+            return find_predecessor(action.task, wanted, leftovers, allowance, unfenced=unfenced)
+        return refusal
 
     def _report_refusal(self, run: PlanRun, refusal: Refusal) -> None:
         """Report a bug in the scheduler, unless the plan is already outdated."""
@@ -475,7 +483,7 @@ class PlanApplier:
             if flight.has_recorded and not reported.was_begun:
                 activations.take_back(state, flight.action)
         for proof in reported.proofs:
-            activations.put_activation(state, proof)
+            activations.apply_proof(state, proof)
             self._retry_refused()
         remotes.forget_broken(state, reported)
         self._happened.extend(put_result(state, sender, reported))

@@ -10,12 +10,22 @@ is lost may have done anything there: "stopped" counts no more until the node it
 
 from collections.abc import Container
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome, Reach
-from paceline.replica.log.apply_activations import activations_on, end_activations, record_history
+from paceline.replica.activations import CHANGES
+from paceline.replica.log.apply_activations import (
+    activations_on,
+    end_activations,
+    enter_boot,
+    has_strict_proofs,
+    note_interruption,
+    record_history,
+    records_of,
+)
 from paceline.replica.log.apply_results import put_result
 from paceline.replica.log.entries import HoldChange, HoldStep, Reported
 from paceline.replica.log.happenings import RemoteChanged
@@ -23,7 +33,7 @@ from paceline.replica.log.history_rows import is_stopped, pending_row, rows_by_r
 from paceline.replica.log.plan_run import START_LIKE, executor_of
 from paceline.replica.log.tables import RemoteRow, State
 from paceline.replica.log.unheard_migrations import find_arrivals, is_awaited
-from paceline.replica.remote.messages import CONNECTION_AGENT
+from paceline.replica.remote.messages import CONNECTION_AGENT, is_interrupted
 
 WITH_REMOTES = 3
 """From this feature level on there are remote nodes; below it their table is empty."""
@@ -101,10 +111,14 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
     if change.step is HoldStep.TAKEN:
         if row.boot_id not in ("", change.boot_id):
             state.forget_attributes(node)
-        state.remotes.put(node, replace(row, hold=change.hold, boot_id=change.boot_id))
-        _take_deeds(state, change)
-        end_activations(state, node, except_of_boot=change.boot_id)
+        machine = change.machine if change.machine and has_strict_proofs(state) else UNSET
+        taken = replace(row, hold=change.hold, boot_id=change.boot_id, machine=machine)
+        state.remotes.put(node, taken)
+        enter_boot(state, node, change.boot_id, change.machine)
+        unheard = _take_deeds(state, change)
         record_history(state, node)
+        for deed in unheard if has_strict_proofs(state) else ():
+            _note_if_cut_short(state, node, deed)
         return _move(state, node, Reach.HELD)
     if row.reach is not Reach.HELD or row.hold != change.hold:
         return ()
@@ -150,9 +164,9 @@ def _doubt(state: State, node: NodeName, resource: str) -> tuple[RemoteChanged, 
     return _lose(state, node) if is_let_go(state, node) else ()
 
 
-def _take_deeds(state: State, change: HoldChange) -> None:
-    """Bring the history to what the node says of itself; what it does not know is probed."""
-    node = change.hold.node
+def _take_deeds(state: State, change: HoldChange) -> list[HistoryEntry]:
+    """Bring the history to what the node says of itself; return the results that are new."""
+    node, unheard = change.hold.node, []
     table, known = state.history_of(node), _rows_by_resource(state, node)
     deeds = {deed.rows[-1].resource: deed for deed in change.deeds if deed.rows}
     for key, row in table.items():
@@ -164,8 +178,21 @@ def _take_deeds(state: State, change: HoldChange) -> None:
         rows = known.get(resource, [])
         is_heard = any(row.call_id == deed.rows[-1].call_id for row in rows)
         if not is_heard and (rows or not is_stopped(deed.rows)):
-            reported = Reported(node=node, rows=deed.rows, failure=deed.failure)
-            put_result(state, change.hold.member, reported)
+            is_excused = has_strict_proofs(state) and is_interrupted(deed.rows[-1])
+            failure = None if is_excused else deed.failure
+            put_result(
+                state, change.hold.member, Reported(node=node, rows=deed.rows, failure=failure)
+            )
+            unheard.append(deed.rows[-1])
+    return unheard
+
+
+def _note_if_cut_short(state: State, node: NodeName, row: HistoryEntry) -> None:
+    """The end of the node's own daemon is no failure of the resource: the record keeps it."""
+    if row.task in CHANGES and row.outcome is not OperationOutcome.DONE:
+        note_interruption(state, node, row.resource, row.task)
+        if is_interrupted(row):
+            state.forget_resource(node, row.resource)
 
 
 def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
@@ -182,7 +209,7 @@ def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
 def forget_remote(state: State, node: NodeName) -> None:
     """Drop a remote node that was removed; not while a member holds it, or it has records."""
     row = state.remotes.get(node)
-    if row is not None and row.reach is not Reach.HELD and not activations_on(state, node):
+    if row is not None and row.reach is not Reach.HELD and not records_of(state, node):
         state.remotes.drop(node)
         state.history_of(node).clear()
         state.forget_attributes(node)

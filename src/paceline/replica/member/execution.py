@@ -16,7 +16,7 @@ from paceline.model.identifiers import ActionId, NodeName, OperationId, Resource
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.replica.activations import RELEASE_TASK
+from paceline.replica.activations import RELEASE_TASK, is_found
 from paceline.replica.effects import CancelRecurring, Execute
 from paceline.replica.events import OperationFinished, StartsHeld
 from paceline.replica.identity import Identity, Started
@@ -97,6 +97,8 @@ class Execution:
         self._starts_from: int | None = 0
         """Only plans based on this position or a later one may start anything; None: no plan."""
         self._begun: dict[OperationId, Begun] = {}
+        self._trials: dict[OperationId, tuple[Operation, OperationResult]] = {}
+        """Probes with a new definition, each with the result that waits for it."""
         self._recurring: dict[Watch, OperationId] = {}
         self._batches = Batches()
         self._probes = 0
@@ -246,18 +248,43 @@ class Execution:
         self._take_result(event.result, None)
 
     def _take_result(self, result: OperationResult, change: HoldChange | None) -> None:
-        begun = self._begun.get(result.operation_id)
-        if begun is None:
+        if result.operation_id in self._trials:
+            self._take_trial(result)
+        elif (begun := self._begun.get(result.operation_id)) is None:
             text = f"ignored a late result of {result.operation_id}"
             self._outlet.note("info", "result-late", text)
-            return
-        action = begun.operation.action
+        elif probe := self.activations.find_trial(
+            begun.flight.action, begun.operation.action, result.entry
+        ):
+            trial = self._number(probe)
+            self._trials[trial.operation_id] = (trial, result)
+            self._run(trial)
+        else:
+            self._settle(begun, begun.operation.action, result, change)
+
+    def _take_trial(self, result: OperationResult) -> None:
+        """Adopt a copy that runs with the new definition; otherwise the first result stands."""
+        trial, first = self._trials.pop(result.operation_id)
+        begun = self._begun[first.operation_id]
+        if is_found(result.entry.outcome, result.entry.rc):
+            self._settle(begun, trial.action, replace(first, entry=result.entry), None)
+        else:
+            self._settle(begun, begun.operation.action, first, None)
+
+    def _settle(
+        self,
+        begun: Begun,
+        action: PlannedAction,
+        result: OperationResult,
+        change: HoldChange | None,
+    ) -> None:
+        result = replace(result, entry=self.activations.as_judged(action, result.entry))
         proofs = self.activations.end(action, result.entry, is_first=begun.is_first)
         if action.interval_ms > 0 and result.entry.outcome is not OperationOutcome.CANCELLED:
             self._begun[result.operation_id] = replace(begun, is_reported=True)
         else:
             del self._begun[result.operation_id]
-            self._probes -= is_probe(action)
+            self._probes -= is_probe(begun.operation.action)
             self._outlet.want(Turn.RESULTS)
             key = (action.node, action.resource, action.task, action.interval_ms)
             if self._recurring.get(key) == result.operation_id:
@@ -273,9 +300,7 @@ class Execution:
             recurring=_recurring_rows(action, history.values()) if action.task == "stop" else (),
             standing=history.get((action.resource, f"{action.resource}_last_0")),
         )
-        if self.activations.needs_probe(action, result.entry):
-            forgets = tuple(key for key, _ in history.items() if key[0] == action.resource)
-            report = replace(report, rows=(), forgets=forgets, failure=None, is_expected=False)
+        report = self.activations.amend(report, begun.flight.action, action, result.entry)
         report = replace(report, change=change, proofs=proofs)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
 
@@ -307,7 +332,7 @@ class Execution:
             node=record.node,
             agent=record.agent,
         )
-        if find_doer(self._log.state, action) == self._identity.node:
+        if not record.is_stranded and find_doer(self._log.state, action) == self._identity.node:
             self.activations.forget(action)
             self._end_recurring(record.node, record.resource)
             self._run(self._number(action))

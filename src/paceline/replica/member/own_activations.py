@@ -9,18 +9,33 @@ from msgspec.structs import replace
 
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.identifiers import NodeName
-from paceline.model.plan import PlannedAction
+from paceline.model.plan import UNMANAGED, PlannedAction
+from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.activations import (
     NodeActivations,
     as_started,
+    is_cut_short,
+    is_found,
+    is_rejected,
     is_same_copy,
     proven_by,
     record_of,
 )
-from paceline.replica.log.apply_activations import find_activation, has_activations
-from paceline.replica.log.entries import Flight
+from paceline.replica.log.apply_activations import (
+    find_activation,
+    has_activations,
+    has_strict_proofs,
+)
+from paceline.replica.log.entries import Flight, Reported
+from paceline.replica.log.history_rows import is_probe
 from paceline.replica.log.tables import State
+from paceline.replica.remote.messages import is_interrupted
+from paceline.scheduler.state.digests import digest_of
+
+RC_ERROR, RC_NOT_RUNNING = 1, 7
+_COMPLETE = {"stop": (), "demote": (), "promote": (8, 191)}
+"""The exit statuses of a probe by which an operation has reached its goal; else any running one."""
 
 
 class OwnActivations:
@@ -30,7 +45,9 @@ class OwnActivations:
         """Begin with the records that earlier daemons of this boot left on the node."""
         self._node = node
         self._state = state
-        self._own = NodeActivations(tuple(replace(each, node=node) for each in stored))
+        self._own = NodeActivations(
+            tuple(replace(each, node=node) for each in stored), is_stored=False
+        )
         self._redefined: set[tuple[NodeName, str]] = set()
         """Resources that were checked while an old copy ran on after their definition changed."""
 
@@ -66,10 +83,70 @@ class OwnActivations:
         if proof.role is ActiveRole.STOPPED:
             is_news = before is not None or shared is not None
         else:
-            is_news = shared is None or not proof == before == replace(shared, boot_id="")
+            is_news = shared is None or not proof == before == _as_own(shared)
         return (*((proof,) if is_news else ()), *_ended_at_source(action, result))
 
-    def needs_probe(self, action: PlannedAction, result: HistoryEntry) -> bool:
+    def find_trial(
+        self, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
+    ) -> PlannedAction | None:
+        """Return a probe with the new definition, if the resource may have been restarted with it.
+
+        That is so if the agent rejects the recorded definition, as after the application was moved
+        by hand. Or if it finds an unmanaged resource whose identifying parameters are unchanged.
+        """
+        if ran == planned:
+            return None
+        known, wanted = self._find(planned), record_of(planned)
+        if known is None or wanted is None:
+            return None
+        if wanted.agent == known.agent and not wanted.parameters:
+            return None  # So looks a deleted resource, which has no new definition.
+        if is_rejected(result.outcome, result.rc):
+            is_wanted = is_probe(ran) or ran.task in ("stop", "demote")
+        else:
+            is_running = UNMANAGED in planned.facts and is_found(result.outcome, result.rc)
+            is_wanted = is_running and not is_redefined(_service_of(known), _service_of(wanted))
+        return _probe_of(planned, wanted.parameters or ()) if is_wanted else None
+
+    def as_judged(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
+        """Return a probe's result as a failure, if older members must learn of an interruption.
+
+        Their records cannot say it, and they stop a resource whose probe has failed.
+        """
+        known = self._find(action) if is_probe(action) else None
+        if known is None or not known.interrupted or has_strict_proofs(self._state):
+            return result
+        is_complete = result.rc in _COMPLETE.get(known.interrupted, (0, 8, 190, 191))
+        if is_complete or result.outcome is not OperationOutcome.DONE:
+            return result
+        return replace(result, rc=RC_ERROR, exit_reason=f"its {known.interrupted} was interrupted")
+
+    def amend(
+        self, report: Reported, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
+    ) -> Reported:
+        """Return the report of a result with what its record adds. Call this after `end`."""
+        history = self._state.history_of(ran.node)
+        known = self._find(ran)
+        is_excused = is_interrupted(result) and is_cut_short(ran, result.outcome)
+        needs_probe = self._ends_old_copy(ran, result) or (
+            is_excused and has_strict_proofs(self._state)
+        )
+        if needs_probe or ran.ignores_record:
+            forgets = tuple(key for key, _ in history.items() if key[0] == ran.resource)
+            rows = () if needs_probe else report.rows
+            return replace(report, rows=rows, forgets=forgets, failure=None, is_expected=False)
+        if known is not None and known.interrupted and is_probe(ran):
+            return replace(report, is_expected=False)
+        if known is not None and ran.task == "stop" and is_rejected(result.outcome, result.rc):
+            last = history.get((ran.resource, f"{ran.resource}_last_0"))
+            is_probed = last is not None and last.task == "monitor"
+            if ran != planned or (last and is_probed and is_rejected(last.outcome, last.rc)):
+                # Nothing but our record says that it runs, or how it was started.
+                rows = tuple(replace(row, is_unverified=True) for row in report.rows)
+                return replace(report, rows=rows, failure=None)
+        return report
+
+    def _ends_old_copy(self, action: PlannedAction, result: HistoryEntry) -> bool:
         """Say whether the result ends an old copy beside which a new one may be running.
 
         While a resource is left alone after a change of its definition, an administrator may start
@@ -78,8 +155,14 @@ class OwnActivations:
         place = (action.node, action.resource)
         if place not in self._redefined or action.interval_ms:
             return False
+        if action.ignores_record:
+            self._redefined.remove(place)
+            return False
         proof = proven_by(action, result.outcome, result.rc, None, is_first=False)
         if proof is None or proof.role is not ActiveRole.STOPPED:
+            return False
+        known = self._find(action)
+        if is_probe(action) and known is not None and known.interrupted:
             return False
         self._redefined.remove(place)
         return True
@@ -87,6 +170,30 @@ class OwnActivations:
     def _find(self, action: PlannedAction) -> Activation | None:
         own = self._own.find(action) if action.node == self._node else None
         return own or find_activation(self._state, action.node, action.resource)
+
+
+def _as_own(shared: Activation) -> Activation:
+    return replace(shared, boot_id="", fingerprint=None, machine=None)
+
+
+def _service_of(record: Activation) -> Service:
+    known = record.parameters
+    return Service(record.agent, record.fingerprint if known is None else fingerprint_of(known))
+
+
+def _probe_of(action: PlannedAction, parameters: tuple[tuple[str, str], ...]) -> PlannedAction:
+    """Return a probe of the action's resource that runs with exactly these parameters."""
+    meta = {**dict(action.meta), "name": "monitor", "op_target_rc": str(RC_NOT_RUNNING)}
+    probe = replace(
+        action,
+        task="monitor",
+        target_rc=RC_NOT_RUNNING,
+        parameters=parameters,
+        resource_parameters=None,
+        meta=tuple(sorted(meta.items())),
+        digest=digest_of(dict(parameters)),
+    )
+    return replace(action if is_probe(action) else probe, ignores_record=True)
 
 
 def _ended_at_source(action: PlannedAction, result: HistoryEntry) -> tuple[Activation, ...]:

@@ -15,6 +15,7 @@ from typing import assert_never
 from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import number_or
+from paceline.model.activation import Machine, address_of
 from paceline.model.identifiers import NodeName, OperationId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.status import OperationOutcome
@@ -50,6 +51,7 @@ PATIENCE_MS = 30_000
 """How long a node may be silent where its connection has no monitor that says it."""
 PATIENCE_MS_MIN = 3 * TICK_MS
 RC_ERROR = 1
+MACHINE_ID_CHARACTERS_MAX = 64
 TOO_OLD = "a member's release knows no remote nodes: upgrade all members"
 
 
@@ -211,8 +213,15 @@ class RemoteLinks:
         if link.taking is not None:
             operation, link.taking, link.patience_ms = link.taking, None, PATIENCE_MS
             deeds = self._read_deeds(link.hold.node, taken)
+            address = address_of(link.hold.node, dict(operation.action.parameters))
+            machine = Machine(id=taken.machine_id[:MACHINE_ID_CHARACTERS_MAX], address=address)
             change = HoldChange(
-                hold=link.hold, step=HoldStep.TAKEN, boot_id=taken.boot_id, deeds=deeds
+                hold=link.hold,
+                step=HoldStep.TAKEN,
+                boot_id=taken.boot_id,
+                deeds=deeds,
+                # A bundle's container is a new machine at each start, and replaces the old one.
+                machine=None if link.is_of_bundle else machine,
             )
             self._answer(operation, RC_OK, change)
         else:

@@ -14,14 +14,16 @@ Fields may be added with a default; that is how two releases talk.
 
 from msgspec import Struct
 
+from paceline.model.activation import REMOTE_PORT
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 
-PORT = 3121
+PORT = REMOTE_PORT
 CONNECTION_AGENT = Agent(agent_class="ocf", provider="pacemaker", agent_type="remote")
 """No program: the member that runs this resource holds the node of the same name."""
+INTERRUPTED = "the remote node's service ended while this ran"
 
 
 class Hold(Struct, frozen=True, gc=False, order=True, kw_only=True):
@@ -87,6 +89,7 @@ class Taken(Struct, frozen=True, gc=False, kw_only=True, tag="Taken"):
 
     boot_id: str
     deeds: tuple[Deed, ...] = ()
+    machine_id: str = ""
 
 
 class Denied(Struct, frozen=True, gc=False, kw_only=True, tag="Denied"):
@@ -107,6 +110,11 @@ class Released(Struct, frozen=True, gc=False, kw_only=True, tag="Released"):
 
 ToNode = Take | Run | Cancel | Release | Beat
 ToMember = Taken | Denied | Ended | Released | Beat
+
+
+def is_interrupted(result: HistoryEntry) -> bool:
+    """Say whether the result is unknown because the remote node's daemon ended meanwhile."""
+    return result.outcome is OperationOutcome.UNKNOWN and result.exit_reason == INTERRUPTED
 
 
 def plain_result(

@@ -15,6 +15,7 @@ from paceline.model.identifiers import NodeName, OperationId, ResourceId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.status import OperationOutcome
 from paceline.replica.remote.messages import (
+    INTERRUPTED,
     Beat,
     Cancel,
     Deed,
@@ -37,7 +38,6 @@ RESULTS_KEPT_MAX = 2000
 """Results that can be said again: twice what a plan has in flight."""
 NO_DEEDS = ("notify", "reload", "reload-agent")
 """Tasks that say nothing of whether a resource runs."""
-INTERRUPTED = "the remote node's service ended while this ran"
 
 
 class Hands(Protocol):
@@ -68,11 +68,18 @@ class Outpost:
     """One life of a remote node's service."""
 
     def __init__(
-        self, hands: Hands, boot_id: str, hold: Hold | None, deeds: Iterable[Deed]
+        self,
+        hands: Hands,
+        boot_id: str,
+        hold: Hold | None,
+        deeds: Iterable[Deed],
+        *,
+        machine_id: str = "",
     ) -> None:
         """Begin with what earlier lives of this boot kept."""
         self._hands = hands
         self._boot_id = boot_id
+        self._machine_id = machine_id
         self._hold = hold
         self._deeds: dict[ResourceId, Deed] = {deed.action.resource: deed for deed in deeds}
         self._results = {deed.result.operation_id: deed.result for deed in self._deeds.values()}
@@ -136,7 +143,7 @@ class Outpost:
         if self._is_draining and not self._running:
             self._is_draining = False
             deeds = tuple(deed for _, deed in sorted(self._deeds.items()))
-            self._say(Taken(boot_id=self._boot_id, deeds=deeds))
+            self._say(Taken(boot_id=self._boot_id, deeds=deeds, machine_id=self._machine_id))
 
     def _run(self, run: Run, wall_ms: int) -> None:
         operation = run.operation

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from paceline.model.activation import Activation
 from paceline.model.configuration import Configuration, LocationConstraint, TicketConstraint
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.snapshot import Snapshot
@@ -21,6 +22,7 @@ from paceline.scheduler.state.constraints import read_locations
 from paceline.scheduler.state.failures import FailCounts
 from paceline.scheduler.state.remote import guest_of
 from paceline.scheduler.state.resources import wanted_role
+from paceline.scheduler.transition.leftovers import find_waiting
 from paceline.scheduler.work import ROLE_NAMES, Kind, Node, Resource, Role, Work
 
 PENDING_WORDS = {
@@ -50,6 +52,8 @@ class Current(NamedTuple):
     failures: tuple[FailedOperation, ...]
     fail_counts: tuple[FailCount, ...]
     bans: tuple[BannedNode, ...] = ()
+    waiting: tuple[tuple[Activation, tuple[str, ...]], ...] = ()
+    """The records that keep other resources from starting, with the names of those."""
 
 
 def read_current(snapshot: Snapshot, *, has_bans: bool = False) -> Current:
@@ -75,6 +79,7 @@ def _current(work: Work, *, has_bans: bool) -> Current:
         failures=_failures(work),
         fail_counts=_fail_counts(work),
         bans=_bans(work) if has_bans else (),
+        waiting=tuple(find_waiting(work).items()),
     )
 
 

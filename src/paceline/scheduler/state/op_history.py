@@ -326,6 +326,8 @@ class HistoryReader:
     ) -> None:
         work, task = self._work, entry.task
         on_fail, _ = on_fail_of(work, rsc, task, entry.interval_ms)
+        if entry.is_unverified and on_fail is OnFail.FENCE:
+            on_fail = OnFail.BLOCK
         is_ignored = on_fail is OnFail.IGNORE
         work.failed_entries.append((rsc, node, entry, is_ignored))
         rsc.failures.append(work.failed_entries[-1])

@@ -4,12 +4,16 @@ The history usually shows the same as the records. They differ after a refresh, 
 daemon, or a clean leave with resources still running. A node that can be asked is then probed,
 whatever `resource-discovery` and `enable-startup-probes` say, and starts and promotions wait for
 the answer. On any other node the resource counts as active. Files have no records.
+
+An interrupted operation has failed, whatever the probe says. A stop is repeated. A start or a
+change of role is repeated if the resource runs, and is followed by a stop if it does not.
 """
 
 from collections.abc import Callable, Iterable
 
-from paceline.model.activation import Activation, ActiveRole
+from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
 from paceline.model.identifiers import base_name
+from paceline.model.plan import UNMANAGED
 from paceline.model.scores import MINUS_INFINITY
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.scheduler.actions import tie
@@ -38,6 +42,8 @@ def read_with_records(work: Work, node: Node, read_history: Callable[[Node], Non
     node.in_maintenance |= is_kept
     if read_history is not None:
         read_history(node)
+    for record in _interrupted(node):
+        _read_interruption(work, node, record)
     for record, running in _unconfirmed(node):
         if running is None:
             _assume_active(work, node, record)
@@ -63,6 +69,53 @@ def _is_fenced_by_itself(work: Work, node: Node) -> bool:
             rsc.agent and rsc.agent.agent_type in SELF_FENCING_AGENTS for rsc in work.primitives()
         )
     )
+
+
+def _interrupted(node: Node) -> list[Activation]:
+    """Return the records with an interrupted operation that can be made up for now."""
+    records = [each for each in _records(node) if each.interrupted]
+    if not records or node.status is None or not _can_be_asked(node):
+        return []
+    rows = node.status.history
+    probed = {row.resource for row in rows if row.outcome is not OperationOutcome.PENDING}
+    busy = {
+        row.resource
+        for row in rows
+        if row.outcome is OperationOutcome.PENDING and row.task != "monitor"
+    }
+    return [each for each in records if each.resource in probed and each.resource not in busy]
+
+
+def _find_running(node: Node, record: Activation) -> Resource | None:
+    return next((rsc for rsc in node.running if rsc.agent_id == record.resource), None)
+
+
+def _read_interruption(work: Work, node: Node, record: Activation) -> None:
+    running, row = _find_running(node, record), _row_of(record)
+    rsc = running or HistoryNames(work).find(node, record.resource, [row])
+    if rsc is None or rsc.failed_nodes.get(node.name, OnFail.IGNORE) is not OnFail.IGNORE:
+        return  # The history has the failure, and its recovery follows.
+    is_managed = rsc.is_managed and not node.in_maintenance
+    if running is None and record.interrupted in MIGRATIONS and is_managed:
+        # The copy may be healthy at the other end, so this end is only cleaned up.
+        if node not in rsc.dangling_on:
+            rsc.dangling_on.append(node)
+    elif running is None or record.interrupted == "stop":
+        role = rsc.role_on.get(node.name, Role.UNPROMOTED if rsc.is_promotable else Role.STARTED)
+        rsc.history.setdefault(node.name, [row])
+        settle(work, Found(role=role, is_failed=True, on_fail=OnFail.RESTART), rsc, node)
+    elif is_managed and record.interrupted not in MIGRATIONS:
+        rsc.start_pending |= record.interrupted == "start"
+        if record.role is ActiveRole.PROMOTED:
+            add_running(rsc, node, Role.PROMOTED)
+
+
+def _repeat_promotion(node: Node, record: Activation) -> None:
+    """It counts as promoted. If it is to stay so, only a promotion makes sure that it is."""
+    rsc = _find_running(node, record)
+    promote = rsc.find_action("promote", node) if rsc is not None and rsc.is_managed else None
+    if promote is not None and record.interrupted in ("promote", "demote"):
+        promote.is_repeated |= promote.require(f"its {record.interrupted} was interrupted")
 
 
 def _assume_active(work: Work, node: Node, record: Activation) -> None:
@@ -105,12 +158,14 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
         _wait_for_daemon(rsc, members=sum(not node.is_remote for node in work.nodes))
     names, copies = HistoryNames(work), _Copies(work)
     for node in filter(_can_be_asked, work.nodes):
+        for record in _interrupted(node):
+            _repeat_promotion(node, record)
         for record, running in _unconfirmed(node):
             if running is not None:
                 # It may still be promoted: its demotion failed, or never began.
                 stop = running.find_action("stop", node)
                 gate = stop if stop is not None and not stop.is_optional else None
-                if gate is None and _last_probe(node, record) is None:
+                if gate is None and not record.interrupted and _last_probe(node, record) is None:
                     gate = probe_action(work, running, node)
                 _wait(gate, copies.actions(record, "promote"))
             elif stop := copies.find_dangling_stop(record, node):
@@ -121,7 +176,13 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
                     owner := names.find(node, record.resource, [_row_of(record)])
                 ):
                     probe = probe_action(work, owner, node)
+                if probe is not None and _is_left_alone(probe, node):
+                    probe.facts = (("why", probe.reason), UNMANAGED)
                 _wait(probe, copies.actions(record, "start") + copies.actions(record, "promote"))
+
+
+def _is_left_alone(probe: Action, node: Node) -> bool:
+    return node.in_maintenance or (probe.resource is not None and not probe.resource.is_managed)
 
 
 def _wait_for_daemon(rsc: Resource, *, members: int) -> None:

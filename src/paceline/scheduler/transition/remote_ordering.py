@@ -7,7 +7,10 @@ fencing stops what runs there. A guest node adds its container: what ran inside 
 container comes back, and counts as stopped when the container failed.
 """
 
+from paceline.model.activation import Activation, address_of
+from paceline.model.status import Reach
 from paceline.scheduler.actions import tie
+from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.state.remote import ConnectionState, connection_state, is_guest_to_dial
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
@@ -16,6 +19,8 @@ def order_remote_actions(work: Work) -> None:
     """Tie every action on a remote or guest node to the node's connection."""
     if not any(node.is_remote for node in work.nodes):
         return
+    for remote in work.nodes:
+        _stop_before_readdressing(work, remote)
     for rsc in work.primitives():
         for action in rsc.actions:
             node = action.node
@@ -32,6 +37,35 @@ def order_remote_actions(work: Work) -> None:
                     _order_inside_guest(node, action)
             else:
                 _order_on_remote(node, action, connection_state(node.remote_resource))
+
+
+def _stop_before_readdressing(work: Work, node: Node) -> None:
+    """A new address may lead to another machine: stop what runs through the old connection.
+
+    What is unmanaged runs on. If it is another machine, the log then strands those records.
+    """
+    connection, state = node.remote_resource, node.status
+    if connection is None or state is None or state.reach is not Reach.HELD or node.bundle:
+        return
+    if connection.failed or not connection.is_managed or not connection.running_on:
+        return
+    address = address_of(node.name, resource_parameters(work, connection, connection.assigned))
+
+    def is_left_behind(record: Activation) -> bool:
+        if record.machine is None:  # The connection is older than feature level 5.
+            return connection.changed_on is not None
+        return record.machine.address != address
+
+    names = {record.resource for record in state.activations if is_left_behind(record)}
+    for rsc in node.running:
+        stop = rsc.find_action("stop", node)
+        if stop is not None and rsc.is_managed and rsc.agent_id in names:
+            stop.require("the address of its node has changed")
+            for action in (*rsc.actions, *connection.actions):
+                action.is_migratable = False
+            for closing in connection.actions_of("stop"):
+                closing.require("parameters changed")
+                tie(stop, closing, Tie.ORDER | Tie.BLOCKS)
 
 
 def _stay_until_connected(rsc: Resource, node: Node) -> None:

@@ -1,0 +1,127 @@
+"""Another boot id ends a record only if it is the same machine that has booted."""
+
+import pytest
+from replica_services import prefers
+from replica_site import make_sites, meta, service
+from test_activation_stories import restart_the_others
+
+from paceline.display.status.activations import blocking_records
+from paceline.replica.remote.outpost import Outpost
+from paceline.replica.requests import FenceNode, ForgetNode, ReleaseActivation
+
+make = pytest.fixture(make_sites)
+R, ON_2, ON_FAR = service("R"), prefers("R", "worker2"), prefers("R", "far")
+
+
+def far(server, **more):
+    return service("far", agent="remote", server=server, **more)
+
+
+def with_remotes(make, *, has_id=True, **shape):
+    site = make(**shape)
+    site.add_remote("one", has_id=has_id)
+    site.add_remote("two", has_id=has_id)
+    site.configure(far("one") + R, ON_FAR)
+    assert site.where() == ["one"]
+    return site
+
+
+def commands(site):
+    return [each.command for each in blocking_records(site.status())]
+
+
+@pytest.mark.parametrize("has_id", [True, False])
+@pytest.mark.parametrize("holder", ["", prefers("far", "worker3")])
+def test_new_server_is_connected_after_the_services_have_stopped_on_the_old(make, has_id, holder):
+    site = with_remotes(make, has_id=has_id)
+    site.configure(far("two") + R, ON_FAR + holder)
+    assert (site.done[1], site.where(), site.most, site.fenced) == ("stop R one", ["two"], 1, [])
+
+
+def test_other_change_of_a_connection_stops_no_service(make):
+    site = with_remotes(make)
+    site.configure(far("one", reconnect_interval="30s", port="3121") + R, ON_FAR)
+    assert site.done == ["start R one"]
+
+
+@pytest.mark.parametrize("has_id", [True, False])
+def test_service_that_was_unmanaged_at_the_change_waits_for_its_release(make, has_id):
+    site = with_remotes(make, has_id=has_id)
+    site.configure(far("two") + service("R", meta=meta("is-managed", "false")), ON_FAR)
+    site.configure(far("two") + R, ON_FAR)
+    assert (site.where(), commands(site)) == (["one"], ["paceline release R far"])
+    site.switch_off("one")
+    site.ask(ReleaseActivation(resource="R", node="far", user="root"))
+    assert (site.where(), site.most, commands(site)) == (["two"], 1, [])
+
+
+def test_name_that_leads_to_another_machine_is_no_proof_and_the_way_back_is_open(make):
+    site = with_remotes(make)
+    for machine, node in (("two", "worker3"), ("one", "worker2")):
+        site.addresses["one"] = site.remotes[machine]
+        site.configure(far("one") + R, ON_FAR + prefers("far", node, 5000))
+        site.wait(30)
+        assert (site.where(), site.done, site.fenced) == (["one"], ["start R one"], [])
+    assert (commands(site), site.records()) == ([], [("R", "far", "Started")])
+
+
+def test_new_life_of_a_remote_daemon_without_a_machine_id_is_no_boot(make):
+    site = with_remotes(make, has_id=False)
+    machine, never = site.remotes["one"], prefers("R", "far", 50, discovery="never")
+    site.configure(far("one") + R, never + prefers("far", "worker2", 5000))
+    site.kill_daemon("worker2")
+    machine.outpost = Outpost(machine, "another life", None, ())
+    site.configure(far("one") + R, prefers("R", "far", -50, discovery="never"))
+    site.start("worker2")
+    site.wait(30)
+    assert (site.most, site.done[1], site.fenced) == (1, "stop R one", [])
+
+
+def left_running(make, **shape):
+    site = make(**shape)
+    site.configure(R, ON_2)
+    site.configure(R, ON_2, maintenance_mode="true")
+    site.stop("worker2")
+    site.replace_machine("worker2", "new")
+    site.configure(R, ON_2)
+    return site
+
+
+@pytest.mark.parametrize("fencing", [True, False])
+def test_member_on_a_new_machine_says_nothing_about_the_old_one(make, fencing):
+    site = left_running(make, fencing=fencing)
+    assert (site.where(), commands(site)) == (["worker2"], ["paceline release R worker2"])
+    site.switch_off("worker2")
+    site.ask(ReleaseActivation(resource="R", node="worker2", user="root"))
+    assert (site.where(), site.most, site.fenced) == (["new"], 1, [])
+
+
+def test_nothing_that_happens_to_the_new_machine_ends_the_record_of_the_old(make):
+    site = left_running(make)
+    site.ask(FenceNode(target="worker2", task="reboot", client="root"))
+    site.disconnect("worker2")
+    assert site.ask(ForgetNode(node="worker2", is_off=True)).code == "node-active"
+    site.reboot("worker2")
+    site.power_off("worker2")
+    site.bus["worker2"].boot += 1
+    site.kill_daemon("worker2")
+    restart_the_others(site)
+    assert (site.where(), site.most) == (["worker2"], 1)
+
+
+def test_old_machine_ends_its_records_when_it_comes_back_rebooted(make):
+    site = left_running(make)
+    site.stop("worker2")
+    site.switch_off("worker2")
+    site.replace_machine("worker2", "worker2")
+    assert (site.where(), commands(site), site.done[-1]) == (["worker2"], [], "start R worker2")
+
+
+@pytest.mark.parametrize("fencing", [True, False])
+def test_node_that_was_lost_and_recovered_is_replaced_without_a_release(make, fencing):
+    site = make(fencing=fencing)
+    site.configure(R, ON_2)
+    site.power_off("worker2")
+    site.disconnect("worker2")
+    site.replace_machine("worker2", "new")
+    assert (site.where(), commands(site)) == (["new"], [])
