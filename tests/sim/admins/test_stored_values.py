@@ -78,3 +78,21 @@ def test_status_says_why_if_the_scheduler_fails(cluster, monkeypatch):
     said = cluster.do("paceline overview")
     assert "cannot compute a plan (OverflowError: too large)" in said
     assert "web" in said
+
+
+@pytest.mark.parametrize("value", ["9" * 30, "9" * 5000, "-5", "²", "nan"], ids=lambda x: x[:40:9])
+def test_odd_transient_attributes_do_not_prevent_a_recovery(cluster, value):
+    (node,) = cluster.nodes_of("web")
+    counts = ("fail-count-web", "fail-count-web#monitor_10000", "last-failure-web#monitor_10000")
+    cluster.do("pcs resource meta web failure-timeout=60s")
+    for name in (*counts, "master-web", "count"):
+        cluster.do(f"attrd_updater -N {node} -n '{name}' --update={value}")
+    cluster.run(f"attrd_updater -N {node} -n count --update=value++")
+    cluster.change(f"crm_resource --fail -r web -N {node}")
+    assert cluster.nodes_of("web")
+    assert "Started" in cluster.do("pcs status --full")
+    cluster.do("paceline overview", "pcs resource failcount show")
+    other = next(each for each in ("node2", "node3") if [each] != cluster.nodes_of("web"))
+    cluster.run(f"attrd_updater -N {other} -n shutdown --update={value}")
+    cluster.change("pcs resource disable web")
+    assert cluster.nodes_of("web") == []
