@@ -84,7 +84,7 @@ class FilesInMemory:
     def __init__(self) -> None:
         self.texts: dict[str, str] = {}
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         if path not in self.texts:
             raise FileNotFoundError(2, "No such file or directory", path)
         return self.texts[path]

@@ -671,7 +671,7 @@ class MemoryFiles:
     def __init__(self, node: MemoryNode) -> None:
         self._node = node
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         content = self._node.files.get(FileName.COROSYNC_CONF)
         if content is None:
             raise FileNotFoundError(path)

@@ -6,8 +6,11 @@ from typing import Protocol
 class TextFiles(Protocol):
     """Files by path; a relative path is taken from where the user stands."""
 
-    def read(self, path: str) -> str:
-        """Return the text. Raises FileNotFoundError or OSError, ValueError where it is no UTF-8."""
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
+        """Return the text. Raises FileNotFoundError or OSError, ValueError where it is no UTF-8.
+
+        With `bytes_max`, a larger file raises ValueError, and is not read to its end.
+        """
         ...
 
     def write(self, path: str, text: str) -> None:

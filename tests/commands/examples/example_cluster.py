@@ -223,7 +223,7 @@ class Files(FilesInMemory):
         is_conf = path == COROSYNC_CONF and FileName.COROSYNC_CONF in self._node_files
         return is_conf or super().exists(path)
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         if path == COROSYNC_CONF and self.exists(path):
             return self._node_files[FileName.COROSYNC_CONF].decode()
         return super().read(path)

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from tests.commands.command_line import CommandLine
 
+from paceline.adapters.storage.local_files import LocalFiles
 from paceline.commands import storage
 from paceline.commands.request.contract import Command, Needs, Outcome
 from paceline.commands.request.questions import ask_secret, ask_value, ask_yes_no
@@ -125,8 +126,8 @@ def test_secret_is_the_first_line_of_its_file(composite):
     assert composite(pcs, body, "--password-file pw")[1] == " two words\n"
 
 
-def test_huge_password_file_is_refused() -> None:
-    request = SimpleNamespace(value=lambda _option: "huge")
-    ports = SimpleNamespace(files=SimpleNamespace(read=lambda _path: "x" * 100_000))
-    with pytest.raises(InvalidRequestError, match="huge is not a password file"):
+def test_huge_password_file_is_refused_before_it_is_read() -> None:
+    request = SimpleNamespace(value=lambda _option: "/dev/zero")
+    ports = SimpleNamespace(files=LocalFiles("/"))
+    with pytest.raises(InvalidRequestError, match=r"not a password file: .* larger than 65536"):
         ask_secret(request, ports, "password-file", "Password")

@@ -78,10 +78,10 @@ class UserFiles:
         """Wrap `files`."""
         self._files, self._ids = files, ids
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         """Return the text."""
         with rights_of(self._ids):
-            return self._files.read(path)
+            return self._files.read(path, bytes_max=bytes_max)
 
     def write(self, path: str, text: str) -> None:
         """Replace the file as a whole."""

@@ -24,11 +24,11 @@ class LocalFiles:
         """Return the path from the root."""
         return os.path.join(self._folder, path)
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         """Return the file's text. Raises OSError, and ValueError where it is no text."""
         from paceline.model.file_text import text_of  # small tools read bytes, and load no `re`
 
-        return text_of(read_bytes(self.absolute(path)))
+        return text_of(read_bytes(self.absolute(path), bytes_max))
 
     def write(self, path: str, text: str) -> None:
         """Replace the file's text; a packed one stays packed, a new one is 0600. Raises OSError."""
@@ -47,16 +47,17 @@ class LocalFiles:
         return os.path.exists(self.absolute(path))
 
 
-def read_bytes(path: str) -> bytes:
+def read_bytes(path: str, bytes_max: int | None = None) -> bytes:
     """Return the whole file, unpacked.
 
     Raises OSError; ValueError where it is unreasonably large, or packed and damaged.
     """
+    bytes_max = bytes_max or FILE_BYTES_MAX
     with open(path, "rb") as file:
-        content = read_at_most(file, FILE_BYTES_MAX + 1)
-    if len(content) > FILE_BYTES_MAX:
-        raise ValueError(f"{path} is larger than {FILE_BYTES_MAX} bytes")
-    return unpack(content, size_max=FILE_BYTES_MAX)
+        content = read_at_most(file, bytes_max + 1)
+    if len(content) > bytes_max:
+        raise ValueError(f"{path} is larger than {bytes_max} bytes")
+    return unpack(content, size_max=bytes_max)
 
 
 def packed_like(path: str, content: bytes) -> bytes:

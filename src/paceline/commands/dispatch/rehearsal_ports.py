@@ -46,8 +46,8 @@ class _ReadOnly:
     def __init__(self, files: TextFiles) -> None:
         self._files = files
 
-    def read(self, path: str) -> str:
-        return self._files.read(path)
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
+        return self._files.read(path, bytes_max=bytes_max)
 
     def names_in(self, path: str) -> tuple[str, ...] | None:
         return self._files.names_in(path)

@@ -105,10 +105,10 @@ def ask_secrets(request: Request, ports: Ports, option: str, questions: Sequence
 
 
 def _read_secrets(ports: Ports, path: str) -> str:
-    if len(text := ports.files.read(path)) > SECRETS_LENGTH_MAX:
-        message = f"{path} is not a password file: it is larger than {SECRETS_LENGTH_MAX >> 10} KiB"
-        raise refusal("invalid-answer", message)
-    return text
+    try:
+        return ports.files.read(path, bytes_max=SECRETS_LENGTH_MAX)
+    except ValueError as problem:
+        raise refusal("invalid-answer", f"{path} is not a password file: {problem}") from problem
 
 
 def _ask_until_valid(

@@ -83,7 +83,7 @@ class Host:
 
     # The port `TextFiles`.
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, *, bytes_max: int | None = None) -> str:
         """Return a file's text. Raises FileNotFoundError."""
         return self.read_bytes(path).decode()
 
