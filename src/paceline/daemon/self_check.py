@@ -20,6 +20,7 @@ from paceline.adapters.host.disks import short_disks
 from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import node_paths
+from paceline.adapters.storage.cib_mirror import find_superseded
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.foresight.design.software import Needs, needs_of
@@ -43,6 +44,8 @@ SERVICE_HOLD_MS = 5_000
 """The quorum device and the API service get this long to start or restart."""
 SETUP_MS = 5_000
 """Files and installed software change rarely and cost the most, so most looks skip them."""
+SUPERSEDED_MS = 7 * 86_400_000
+"""How long a configuration that was set aside is reported, unless its file is deleted."""
 DIGEST_LENGTH = 8
 """As much of a key's checksum as `doctor` shows to anybody who may read."""
 NAMES_MAX = 100
@@ -197,6 +200,7 @@ class SelfCheck:
             link_count=len(self._addresses),
             files=tuple(files.values()),
             certificate_ends_ms=self._certificate_ends_ms(),
+            superseded=find_superseded(self._paths.state, since_ms=wall_ms - SUPERSEDED_MS),
         )
         return self._with_software(report)
 

@@ -107,6 +107,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Why this node's last plan failed. It matters only while the node is the coordinator."""
     certificate_ends_ms: int = 0
     """When the first of the node's certificates expires."""
+    superseded: tuple[str, ...] = ()
+    """The files with recent changes of this node that another configuration has replaced."""
     clocks_ahead: tuple[tuple[str, int], ...] = ()
     """Members whose clocks are ahead of this node's, with by how many seconds at least."""
     has_checked_needs: bool = False

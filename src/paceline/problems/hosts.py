@@ -55,6 +55,7 @@ def host_problems(known: Known) -> Iterator[Problem]:
         yield from _shortage(report)
         yield from _services(report)
         yield from _certificate(report, known.now_ms)
+        yield from _superseded(report)
     for name in _FILES:
         yield from _differing(name, reports, known.now_ms)
     yield from _clocks(reports)
@@ -187,6 +188,23 @@ def _certificate(report: NodeReport, now_ms: int) -> Iterator[Problem]:
             "Without a valid certificate, the nodes cannot send commands to each other.",
             Remedy(text=f"Check the date on {name} first", command="timedatectl"),
             Remedy(text=f"If it is right, remove {name} from the cluster and add it again"),
+        )
+
+
+def _superseded(report: NodeReport) -> Iterator[Problem]:
+    name, paths = report.node, report.superseded
+    if paths:
+        yield _warning(
+            "configuration-superseded",
+            name,
+            f"configuration changes of {name} were set aside",
+            f"The cluster's configuration does not descend from the one that {name} had, for"
+            " example after a split brain or a rebuild. That one is saved, but not used.",
+            Remedy(
+                text=f"On {name}, see what it has, and repeat the changes that you still need",
+                command=join(("pcs", "-f", paths[-1], "config")),
+            ),
+            Remedy(text="Then clear this warning there", command=join(("rm", *paths))),
         )
 
 

@@ -154,6 +154,15 @@ def keep_superseded(folder: Path, configuration: bytes, version: str) -> None:
         old.unlink(missing_ok=True)
 
 
+def find_superseded(folder: Path, *, since_ms: int) -> tuple[str, ...]:
+    """Return the paths of the configurations that lost since a time, sorted; none on an error."""
+    try:
+        paths = sorted((folder / SUPERSEDED_FOLDER).glob("cib-*.xml"))
+        return tuple(str(path) for path in paths if path.stat().st_mtime * 1000 >= since_ms)
+    except OSError:
+        return ()
+
+
 def _keep_older(folder: Path, path: Path) -> None:
     older = folder / OLDER_FOLDER
     older.mkdir(mode=0o700, exist_ok=True)

@@ -16,9 +16,12 @@ from paceline.model.problem import Problem, flattened
 FAULTS = frozenset((
     "link-down", "interface-down", "quorum-device-down", "qdevice-stopped", "qdevice-not-voting",
     "disk-low", "file-differs", "remote-key-missing", "clock-skew", "certificate-expiring",
-    "api-down", "unfenceable", "fence-test-failed",
+    "api-down", "unfenceable", "fence-test-failed", "configuration-unconfirmed",
 ))  # fmt: skip
-SETTINGS = frozenset(("fencing-disabled", "not-at-boot", "program-missing", "unit-enabled"))
+SETTINGS = frozenset((
+    "fencing-disabled", "not-at-boot", "program-missing", "unit-enabled",
+    "configuration-superseded",
+))  # fmt: skip
 """These are sent when they begin, and not again at each start of the API service."""
 HOLD_MS = 5_000
 """A warning must last this long. The nodes' reports of one fault do not all arrive at once."""
