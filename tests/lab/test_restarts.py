@@ -30,7 +30,7 @@ def restart_daemons(lab, *names):
         run(node, f"kill -9 {pid}")
     for node, pid in zip(nodes, killed, strict=True):
         wait_until(lambda: node.shell(DAEMON).out.strip() not in ("", pid), "a new daemon")  # noqa: B023  # called at once
-    wait_until(lambda: nodes[0].shell("crm_resource --wait --timeout 5s").status == 0, "idleness")
+    wait_until(lambda: nodes[0].shell("crm_resource --wait --timeout 5s").is_ok, "idleness")
 
 
 @pytest.mark.expects("paceline")
