@@ -125,3 +125,23 @@ def test_dependant_has_to_stop_first_unless_its_node_is_in_maintenance(
     world.start("B", N2)
     world.stop("A", N1)
     assert len(problems(world)) == count
+
+
+@pytest.mark.parametrize(("number", "count"), [(0, 1), (1, 0)])
+def test_instances_of_a_group_that_is_no_longer_cloned_stop_independently(
+    number: int, count: int
+) -> None:
+    world = Judged(cib(f'<group id="g">{BOTH}</group>'))
+    world.begin("stop", f"B:{number}", N1)
+    world.begin("stop", "A:0", N1)
+    assert len(problems(world)) == count
+
+
+@pytest.mark.parametrize(("rc", "count"), [(0, 0), (1, 1)])
+def test_stop_at_the_source_of_a_migration_waits_for_nothing(rc: int, count: int) -> None:
+    world = Judged(cib(f'<group id="g">{BOTH}</group>'))
+    world.begin("migrate_to", "A", N1)
+    world.end("A", N1, rc=rc)
+    world.begin("stop", "B", N1)
+    world.begin("stop", "A", N1)
+    assert len(problems(world)) == count

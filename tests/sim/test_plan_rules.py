@@ -8,11 +8,11 @@ from lxml import etree
 from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_file
-from paceline.model.activation import Activation
+from paceline.model.activation import Activation, ActiveRole
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Agent, Finding, Plan, PlannedAction
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import ERROR, STATEFUL, Scene
+from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
 from paceline.sim.plan_rules import Rule, check_plan
 
 
@@ -256,3 +256,52 @@ def test_copy_counts_when_only_the_record_of_a_node_that_left_shows_it(
     left = replace(left, activations=(Activation(resource=ResourceId("a"), agent=agent),))
     snapshot = replace(snapshot, status=replace(snapshot.status, nodes=(stays, left)))
     assert {each.rule for each in check_plan(snapshot, plan_of(step))} == expected
+
+
+@pytest.mark.parametrize(("on_fail", "expected"), [("ignore", set()), ("restart", {Rule.ONCE})])
+def test_failed_monitor_for_the_role_stopped_is_a_copy_unless_it_is_ignored(
+    on_fail: str, expected: set[Rule]
+) -> None:
+    def monitored(scene: Scene) -> None:
+        monitor = {"name": "monitor", "interval": "20s", "role": "Stopped", "on-fail": on_fail}
+        scene.primitive("a", operations=[monitor])
+        scene.ran("a", "n1", "monitor", interval_ms=20_000, rc=ERROR, wanted=NOT_RUNNING)
+
+    assert broken_rules(monitored, plan_of("start a n2")) == expected
+
+
+@pytest.mark.parametrize(
+    ("steps", "expected"),
+    [("reboot n1 > start far n2 > start b n2", set()), ("reboot n1 > start b n2", {Rule.ORDERED})],
+)
+def test_resource_on_a_remote_node_is_up_if_its_connection_is_opened_again(
+    steps: str, expected: set[Rule]
+) -> None:
+    def behind_a_lost_member(scene: Scene) -> None:
+        scene.primitive("far", REMOTE)
+        scene.primitive("a", meta={"requires": "nothing"})
+        scene.primitive("b")
+        scene.constraint("order", first="a", then="b")
+        scene.seen("far")
+        scene.ran("far", "n1", "start")
+        scene.ran("a", "far", "start")
+        scene.is_now("n1", "lost")
+
+    assert broken_rules(behind_a_lost_member, plan_of(steps)) == expected
+
+
+@pytest.mark.parametrize(
+    ("role", "expected"), [(ActiveRole.PROMOTED, set()), (ActiveRole.STARTED, {Rule.ORDERED})]
+)
+def test_failed_probe_leaves_the_recorded_role(role: ActiveRole, expected: set[Rule]) -> None:
+    scene = Scene(random.Random(0), nodes=1)
+    scene.primitive("a", STATEFUL, parent=scene.collective("clone", "all", promotable="true"))
+    scene.primitive("b")
+    scene.constraint("order", first="all", first_action="promote", then="b", then_action="start")
+    scene.ran("a", "n1", "monitor", rc=ERROR, wanted=NOT_RUNNING)
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    agent = Agent(agent_class="ocf", provider="pacemaker", agent_type="Stateful")
+    record = Activation(resource=ResourceId("a"), agent=agent, role=role)
+    nodes = tuple(replace(node, activations=(record,)) for node in snapshot.status.nodes)
+    snapshot = replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+    assert {each.rule for each in check_plan(snapshot, plan_of("start b n1"))} == expected

@@ -42,13 +42,17 @@ class OrderJudge:
         """When the plan of the latest operation was computed."""
         self._reported: dict[str, set[Place]] = {task: set() for task in RISING}
         """By start and promote: where an agent reported that state, and nothing undid it since."""
+        self._migrated: set[Place] = set()
+        """The sources of migrations, until their next operation."""
 
     def saw_begin(self, action: PlannedAction, terms: Terms) -> None:
         """Check an operation that a node begins now."""
         if action.task not in INVERSE:
             return
         self._planned_us[action.resource, action.node] = terms.planned_us
-        for pair in () if terms.has_order_cycle else self._find_pairs(action, terms):
+        if terms.has_order_cycle or self._only_cleans_up(action):
+            return
+        for pair in self._find_pairs(action, terms):
             for problem in self._find_problems(pair, action, terms):
                 what = f"{action.task} {action.resource} begins although {problem}"
                 self._accuse("S11", action.node, f"{what} ({pair.source})")
@@ -62,6 +66,8 @@ class OrderJudge:
                 started.add(place)
             case "migrate_to" if may_be_done:
                 started.add((action.resource, action.migrate_target))
+                if rc == OCF_OK:
+                    self._migrated.add(place)
             case "promote" if may_be_done:
                 promoted.add(place)
             case "monitor" if rc not in (OCF_NOT_RUNNING, None):
@@ -75,6 +81,13 @@ class OrderJudge:
             case _:
                 pass
 
+    def _only_cleans_up(self, action: PlannedAction) -> bool:
+        """Say whether it is the stop at the source of a migration, which takes nothing away."""
+        place = (action.resource, action.node)
+        has_left = place in self._migrated
+        self._migrated.discard(place)
+        return has_left and action.task == "stop"
+
     def _find_pairs(self, action: PlannedAction, terms: Terms) -> list[Pair]:
         """Return the orders that every configuration in force puts before an action."""
         first, *others = (
@@ -85,7 +98,8 @@ class OrderJudge:
     def _find_problems(self, pair: Pair, action: PlannedAction, terms: Terms) -> Iterator[str]:
         def concerns(place: Place) -> bool:
             is_near = not pair.is_per_node or place[1] == action.node
-            return is_near and base_name(place[0]) == pair.first.name
+            is_own = not pair.is_in_group or _number(place[0]) == _number(action.resource)
+            return is_near and is_own and base_name(place[0]) == pair.first.name
 
         working = self._services.working
         for place, task in working.items():
@@ -143,6 +157,11 @@ class OrderJudge:
         if node == action.node:
             return True
         return node not in terms.unclean and self._are_in_contact(node, action.node)
+
+
+def _number(name: str) -> str:
+    """Return an instance's number. Each is a group of its own, also after the clone is removed."""
+    return name.partition(":")[2]
 
 
 def _is_in_maintenance(node: NodeName, terms: Terms) -> bool:

@@ -422,7 +422,9 @@ class World:
         asking.tell(f"client: fence {target.name}")
         asking.daemon.submit(RequestId("sim-drill"), request, lambda answer: None)
         self._run_ms(DRILL_MS)
-        off = [each for each in self.devices.ledger[shots:] if each.task in OFF_TASKS]
+        # A remote node is fenced too if no other member may take its connection over.
+        fencings = (each for each in self.devices.ledger[shots:] if each.target not in self.remotes)
+        off = [each for each in fencings if each.task in OFF_TASKS]
         if not off or len(off) != len({each.device for each in off}):
             what = (
                 f"{len(off)} fencing actions for one request:"

@@ -53,6 +53,12 @@ def find_copies(status: ClusterStatus, resources: Resources) -> Iterator[Copy]:
         for row in sorted(each.history, key=_age):
             histories.setdefault((each.name, row.resource), []).append(row)
     recorded = {(node.name, each.resource) for node in status.nodes for each in node.activations}
+    promoted = {
+        (node.name, each.resource)
+        for node in status.nodes
+        for each in node.activations
+        if each.role is ActiveRole.PROMOTED
+    }
     for (node, name), rows in histories.items():
         resource = resources.get(name)
         state, in_flight, has_migrated = State.STOPPED, "", False
@@ -65,6 +71,9 @@ def find_copies(status: ClusterStatus, resources: Resources) -> Iterator[Copy]:
             else:
                 state = _after(state, row, resource)
                 has_migrated = has_migrated and state is State.STOPPED
+        if state is State.RUNNING and (node, name) in promoted and all(map(_is_failed_probe, rows)):
+            # A probe without an answer leaves the role as it was recorded.
+            state = State.PROMOTED
         if state is not State.STOPPED:
             yield Copy(
                 name=name,
@@ -136,6 +145,9 @@ def _after(state: State, row: HistoryEntry, resource: Resource) -> State:
     # Exemption: with on-fail=ignore the user asks to treat a failed operation as if it had ended
     # as expected. A probe is expected to find nothing.
     is_ignored = row.task in resource.ignores_failures_of and not row.interval_ms
+    if row.interval_ms and row.target_rc == NOT_RUNNING and resource.ignores_stopped_monitors:
+        # Exemption: so is a monitor for the role Stopped.
+        return State.STOPPED
     if row.task == "monitor":
         has_failed = row.rc not in (OK, *PROMOTED_CODES) or row.outcome is not OperationOutcome.DONE
         return State.STOPPED if is_ignored and has_failed else _after_monitor(state, row)

@@ -85,6 +85,18 @@ class Facts:
         """Return the copies that may be running before the plan begins."""
         return [each for each in self._copies[resource.name] if self._counts(resource, each)]
 
+    def reconnected(self, resource: Resource) -> list[Copy]:
+        """Return the copies on remote nodes whose connection this plan opens again.
+
+        They have run on meanwhile, even those that are not waited for while the node is lost.
+        """
+        return [
+            each
+            for each in self._copies[resource.name]
+            if each.node not in self.members.names and each.node not in self.resources.containers
+            if self.operations(self.resources.get(each.node), "start")
+        ]
+
     def recorded(self, resource: Resource) -> list[Copy]:
         """Return the copies that activation records show on nodes that are online."""
         status = self.snapshot.status

@@ -138,6 +138,8 @@ def _is_up(facts: Facts, pair: Pair, copies: list[Copy], then: PlannedAction) ->
         return True
     if pair.first_task == "start" and _has_container(facts, pair.first):
         return True
+    behind = facts.reconnected(pair.first)
+    copies = [*copies, *(one for one in behind if _applies(facts, pair, one.name, one.node, then))]
     copies = [each for each in copies if each.node not in facts.fencings]
     if pair.first_task == "start" and not pair.first.is_managed:
         # With another agent or parameters its monitor misses the copy that the record shows.

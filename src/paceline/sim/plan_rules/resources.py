@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from paceline.cib.parse.attributes import number_or
 from paceline.model.agent_name import SERVICES
 from paceline.model.booleans import parse_flag
-from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Primitive
+from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Operation, Primitive
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 from paceline.sim.plan_rules.settings import read_values
@@ -40,6 +40,8 @@ class Resource:
     """It has a `failure-timeout`."""
     ignores_failures_of: frozenset[str] = frozenset()
     """The one-time operations with `on-fail=ignore`."""
+    ignores_stopped_monitors: bool = False
+    """Its monitor for the role Stopped has `on-fail=ignore`."""
 
 
 class Resources:
@@ -116,6 +118,10 @@ class Resources:
             and not parse_flag(meta.get("maintenance"), False),
             forgets_failures=meta.get("failure-timeout", "0") not in ("0", "0s"),
             ignores_failures_of=frozenset(self._ignored_operations(primitive)),
+            ignores_stopped_monitors=any(
+                values.get("role", "").lower() == "stopped" and values.get("on-fail") == "ignore"
+                for values in map(self._values_of, primitive.operations)
+            ),
         )
         if guest := read_values(primitive.meta, self._now_ms).get("remote-node"):
             self._add_guest(guest, primitive.id)
@@ -125,9 +131,12 @@ class Resources:
         defaults = read_values(self._configuration.operation_defaults, self._now_ms)
         on_fail = dict.fromkeys(("start", "stop", "demote", "monitor"), defaults.get("on-fail", ""))
         for each in (each for each in primitive.operations if not each.interval_ms):
-            values = defaults | dict(each.attributes) | read_values(each.meta, self._now_ms)
-            on_fail[each.name] = values.get("on-fail", "")
+            on_fail[each.name] = self._values_of(each).get("on-fail", "")
         return (task for task, value in on_fail.items() if value == "ignore")
+
+    def _values_of(self, operation: Operation) -> dict[str, str]:
+        defaults = read_values(self._configuration.operation_defaults, self._now_ms)
+        return defaults | dict(operation.attributes) | read_values(operation.meta, self._now_ms)
 
     def _add_guest(self, node: str, container: str) -> None:
         self.containers[node] = container
