@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 
+from paceline.cib.options.node_attributes import SHUTDOWN
 from paceline.commands.peers.dry_run import deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf
 from paceline.commands.peers.readiness import Part, wait_until_ready
@@ -47,6 +48,8 @@ START_MS_MAX = 180_000
 STOP_MS_MAX = 1_900_000
 """A clean leave takes as long as the agents' stops (unit: 30 min), and a minute."""
 STATE_MS_MAX = 10_000
+ANNOUNCEMENTS_MS = 5000
+"""How long the scheduler waits for the next of several nodes to be marked as leaving."""
 EXIT_NOT_ALL_ONLINE = 2
 JOIN_MS_DEFAULT = 15 * 60_000
 """How long `--wait` waits for nodes to start where no time is given, as in pcs."""
@@ -104,6 +107,8 @@ def stop(request: Request, ports: Ports) -> Outcome:
         return Outcome()
     with saying_obstacles(request, ports):
         if names:
+            if Service.PACELINE in services:
+                announce_shutdown(request, ports, names)
             stop_nodes(request, peers, names, services)
         else:
             _stop_here(request, ports, services)
@@ -151,6 +156,7 @@ def destroy(request: Request, ports: Ports) -> Outcome:
         if not names:
             _destroy_here(request, ports)
         else:
+            announce_shutdown(request, ports, names)
             _destroy_all(request, ports.open_peers(), names)
     return Outcome()
 
@@ -203,6 +209,29 @@ def start_nodes(
         for name in left:
             request.progress(f"{name}: Starting Cluster ({SHOWN[service]})...")
         left = _control(request, peers, left, ServiceAction.START, (service,), START_MS_MAX)
+
+
+def announce_shutdown(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """Mark all these nodes as leaving, so that nothing moves from the first to stop to the last.
+
+    A marked node leaves, so those are left out that will not get the request to stop. Without a
+    daemon on this node, each node announces its own shutdown.
+    """
+    if len(names) < 2:
+        return
+    with suppress(UnreachableError):
+        state = ports.daemon.state("status", with_history=False)
+        online = [str(node.get("name")) for node in state.nodes if node.get("is_online")]
+        asked: list[tuple[str, NodeRequest]] = [
+            (name, GetFiles(names=())) for name in names if name in online
+        ]
+        limit_ms = answer_limit_ms(request, STATE_MS_MAX)
+        answers = ports.open_peers().ask(asked, FilesRead, wait_ms_max=limit_ms)
+        leaving = [name for name, answer in answers if not isinstance(answer, PeerProblem)]
+        since = {SHUTDOWN: str(int(str(state.status.get("now_ms", 0))) // 1000)}
+        for name in leaving:
+            delay_ms = 0 if name == leaving[-1] else ANNOUNCEMENTS_MS
+            ports.daemon.set_attributes(since, node=name, delay_ms=delay_ms)
 
 
 def stop_nodes(
