@@ -8,12 +8,20 @@ from plan_lines import render_plan
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.activation import Activation
 from paceline.model.plan import Agent, Plan
+from paceline.model.snapshot import Snapshot
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import Scene
 
 
-def plan_of(scene: Scene, *, is_live: bool = False, records: dict[str, str] | None = None) -> Plan:
-    """Return the plan. With `is_live` the rows have log positions, as in a running cluster.
+def plan_of(scene: Scene, **live) -> Plan:
+    """Return the plan, checked against the safety rules."""
+    return schedule(snapshot_of(scene, **live))
+
+
+def snapshot_of(
+    scene: Scene, *, is_live: bool = False, records: dict[str, str] | None = None
+) -> Snapshot:
+    """With `is_live` nodes have boot ids and rows have log positions, as in a running cluster.
 
     `records` are activation records: the node of each resource.
     """
@@ -24,13 +32,14 @@ def plan_of(scene: Scene, *, is_live: bool = False, records: dict[str, str] | No
         nodes = tuple(
             replace(
                 node,
+                boot_id="boot",
                 history=tuple(replace(row, position=row.call_id) for row in node.history),
                 activations=tuple(each for each in made if each.node == node.name),
             )
             for node in snapshot.status.nodes
         )
         snapshot = replace(snapshot, status=replace(snapshot.status, nodes=nodes))
-    return schedule(snapshot)
+    return snapshot
 
 
 def waits_of(scene: Scene, **live) -> dict[str, set[str]]:

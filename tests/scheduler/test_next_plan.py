@@ -107,3 +107,16 @@ def test_another_plan_follows_when_an_instance_is_recovered_from_a_failed_promot
     scene.ran("db", "n1", "promote", rc=ERROR)
     assert set(waits_of(scene)) == {"demote db on n1", "stop db on n1", "start db on n1"}
     assert plan_of(scene).has_more
+
+
+def test_another_plan_follows_the_probe_that_makes_a_promotion_score_count() -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    clone = scene.collective("clone", "dbs", promotable="true", clone_max="1")
+    scene.primitive("db", STATEFUL, parent=clone)
+    scene.ran("db", "n1", "start")
+    assert not plan_of(scene).has_more
+    scene.attribute("n2", "master-db", "10")
+    assert set(waits_of(scene)) == {"monitor db (probe) on n2"}
+    assert plan_of(scene).has_more
+    scene.absent("db", "n2")
+    assert "promote db on n2" in waits_of(scene)

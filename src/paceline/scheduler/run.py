@@ -1,7 +1,10 @@
 """One run: the phases in their order. `Work` carries what they make from one to the next."""
 
+from typing import NamedTuple
+
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.placement.place import place_all
+from paceline.scheduler.placement.settling import Layout, assuming, settle
 from paceline.scheduler.placement.shutdown_lock import apply_shutdown_locks
 from paceline.scheduler.placement.tickets import apply_tickets
 from paceline.scheduler.placement.utilization import order_by_capacity, sort_by_wishes
@@ -55,13 +58,39 @@ from paceline.scheduler.transition.probes import make_probes
 from paceline.scheduler.transition.propagate_flags import spread
 from paceline.scheduler.transition.recurring import check_history, make_recurring, reload_agents
 from paceline.scheduler.transition.remote_ordering import order_remote_actions
-from paceline.scheduler.transition.remote_unknown_state import find_doubts, order_after_doubts
+from paceline.scheduler.transition.remote_unknown_state import (
+    Doubt,
+    find_doubts,
+    order_after_doubts,
+)
 from paceline.scheduler.transition.unfencing import make_unfence_actions
 from paceline.scheduler.work import Kind, Resource, Role, Work
 
 
-def decide(work: Work, reader: HistoryReader) -> None:
-    """Carry out the phases that decide: wishes, placement, actions, ties, spreading."""
+class _Placed(NamedTuple):
+    """A run after its placement, with what the later phases need from before it."""
+
+    work: Work
+    reader: HistoryReader
+    doubts: list[Doubt]
+    unheard: list[Resource]
+
+
+def decide(work: Work, reader: HistoryReader) -> Work:
+    """Carry out the phases that decide, and return the result: `work`, or one that replaces it."""
+    snapshot, with_reasons = work.snapshot, work.reasons is not None
+    placed = _place(work, reader, None)
+    settled = settle(work, lambda layout: _place(*read_state(snapshot), layout).work)
+    if settled.assumed is not None:
+        placed = _place(*read_state(snapshot, with_reasons=with_reasons), settled.assumed)
+        work.discard()
+    placed.work.is_unsettled = settled.has_more
+    _make_actions(*placed)
+    return placed.work
+
+
+def _place(work: Work, reader: HistoryReader, assumed: Layout | None) -> _Placed:
+    """Score the nodes and place the resources, as if they ran as `assumed` if that is given."""
     for rsc in work.walk():
         _want_role(rsc)
     apply_tickets(work)
@@ -71,7 +100,8 @@ def decide(work: Work, reader: HistoryReader) -> None:
     read_locations(work)
     keep_fillers_inside(work)
     # After the locations: in an asymmetric cluster only they make a node known.
-    apply_stickiness(work)
+    with assuming(work, assumed):
+        apply_stickiness(work)
     _hold_without_device(work)
     apply_health(work)
     ban_members_without_key(work)
@@ -81,8 +111,16 @@ def decide(work: Work, reader: HistoryReader) -> None:
     unheard = find_unheard(work)
     read_colocations(work)
     sort_resources(work)
-    sort_by_wishes(work)
-    place_all(work)
+    with assuming(work, assumed):
+        sort_by_wishes(work)
+        place_all(work)
+    return _Placed(work, reader, doubts, unheard)
+
+
+def _make_actions(
+    work: Work, reader: HistoryReader, doubts: list[Doubt], unheard: list[Resource]
+) -> None:
+    """Create the actions that lead to the placement, and order them."""
     suspect_lost_remotes(work)
     suspect_lost_guests(work)
     for rsc in work.primitives():
@@ -148,9 +186,7 @@ def _hold_without_device(work: Work) -> None:
 
 def run(snapshot: Snapshot, *, with_reasons: bool = False) -> Work:
     """Carry out everything and return the work as it stands at the end."""
-    work, reader = read_state(snapshot, with_reasons=with_reasons)
-    decide(work, reader)
-    return work
+    return decide(*read_state(snapshot, with_reasons=with_reasons))
 
 
 __all__ = ["decide", "run"]

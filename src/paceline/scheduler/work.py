@@ -622,6 +622,8 @@ class Work:
         self.failed_entries: list[tuple[Resource, Node, HistoryEntry, bool]] = []
         self.degraded_entries: list[tuple[Resource, Node, HistoryEntry]] = []
         self.has_quorum = snapshot.status.is_quorate
+        self.is_live = any(node.boot_id for node in snapshot.status.nodes)
+        """The status is that of a running cluster. A file has no boot ids."""
         self.has_fence_device = False
         self.has_unfencing = False
         self.dc: Node | None = None
@@ -633,6 +635,8 @@ class Work:
         self.promotion_log: list[tuple[str, str, int]] = []
         self.reasons: Reasons | None = None
         self.is_blocked = False
+        self.is_unsettled = False
+        """Carrying this placement out will lead to another one."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}

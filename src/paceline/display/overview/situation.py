@@ -67,7 +67,7 @@ def situation_of(snapshot: Snapshot) -> Situation:
     work, reader = read_state(snapshot, with_reasons=True)
     now = current_before_decision(snapshot, work)
     view = view_of_current(snapshot, now, updated_ms=snapshot.status.now_ms)
-    decide(work, reader)
+    work = decide(work, reader)
     reasons = {each.resource: each for each in explanations(work)}
     # Of several reasons of one node the first is the gravest.
     node_reasons: dict[str, NodeExplanation] = {

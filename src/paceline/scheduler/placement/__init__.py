@@ -6,4 +6,5 @@ Begin with `place`, which takes the resources in order, and `choose_node`, which
     clones, promotion, bundle_placement  place instances and replicas
     colocation, utilization, node_order  decide which node is better
     interrupted_moves                    connect to a remote node once more, to empty it
+    settling                             look ahead to a placement that the next plan keeps
 """

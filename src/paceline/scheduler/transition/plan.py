@@ -82,6 +82,8 @@ def make_plan(work: Work) -> Plan:
         or any(rsc.promotion_failed and _is_stopped(rsc) for rsc in work.primitives())
         or any(_is_provisional(each) for each in chosen if each.task == "start")
         or any(_frees_promotion_score(each) for each in chosen if each.task == "stop")
+        or (work.is_unsettled and any(_changes_layout(each) for each in chosen))
+        or any(_reveals_promotion_score(each) for each in chosen if each.task == "monitor")
         or any(_ends_unmanaged(each) for each in work.fences.values() if each.in_graph),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
@@ -150,6 +152,18 @@ def _frees_promotion_score(stop: Action) -> bool:
         and score_or(node.attributes.get(f"master-{rsc.agent_id}"), 0) > 0
         and any(each is not rsc and each.assigned is not None for each in clone.primitives())
     )
+
+
+def _changes_layout(action: Action) -> bool:
+    return not action.is_pseudo and action.task in _TASK_ORDER
+
+
+def _reveals_promotion_score(monitor: Action) -> bool:
+    """Say whether it probes a node whose promotion score counts only once it has been probed."""
+    rsc, node = monitor.resource, monitor.node
+    if monitor.interval_ms or rsc is None or node is None or not rsc.is_promotable:
+        return False
+    return score_or(node.attributes.get(f"master-{rsc.agent_id}"), 0) > 0
 
 
 def _lets_others_go(rsc: Resource) -> bool:
