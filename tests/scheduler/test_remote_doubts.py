@@ -199,3 +199,9 @@ def test_an_instance_that_may_run_in_a_lost_guest_counts_towards_clone_max(clone
     near = history(vm="runs", far="failed", app="stopped")
     plan = waits(guest(is_managed="false"), Reach.LOST, near=near, app=app, fencing="false")
     assert any(word.startswith("start app") for word in plan) == does_start
+
+
+def test_guest_is_not_probed_while_its_connection_will_not_be_opened() -> None:
+    near = history(vm="runs", far="stopped", app="runs")
+    assert "monitor app" in waits(guest(), Reach.LOST, near=near)
+    assert "monitor app" not in waits(guest(is_managed="false"), Reach.LOST, near=near)

@@ -19,6 +19,8 @@ DONE_TASK = {
 INVERSE = {"start": "stop", "stop": "start", "promote": "demote", "demote": "promote"}
 NO_PARTNER = "no partner on its node"
 """Why an interleaved instance cannot rise, and the impossible step that stands for the partner."""
+UNCONFIRMED = "unconfirmed-dependency"
+"""Likewise, for a resource that depends on an unmanaged one whose probe has failed."""
 
 _OTHER_END = itemgetter(0)
 

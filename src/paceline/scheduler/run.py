@@ -63,6 +63,7 @@ from paceline.scheduler.transition.remote_unknown_state import (
     find_doubts,
     order_after_doubts,
 )
+from paceline.scheduler.transition.unconfirmed import hold_dependents_of_unconfirmed
 from paceline.scheduler.transition.unfencing import make_unfence_actions
 from paceline.scheduler.work import Kind, Resource, Role, Work
 
@@ -134,6 +135,7 @@ def _make_actions(
     for rsc in work.primitives():
         check_history(work, rsc, reader.counts)
     apply_orders(work)
+    hold_dependents_of_unconfirmed(work)
     make_probes(work)
     order_after_activations(work, unheard)
     order_anti_colocations(work)

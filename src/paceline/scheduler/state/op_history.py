@@ -126,6 +126,8 @@ class HistoryReader:
             elif task in CHANGES or (rc == NOT_RUNNING and entry.position):
                 # A running cluster has ended its record: it is down, however long ago it said so.
                 self._expired_change(found, rsc, node, entry)
+            elif _was_only_monitored(entry, entries):
+                found.role, found.is_known = _active_role(rsc, found.role), True
             if entry.interval_ms and node.is_online and not node.is_unclean:
                 self.expired_monitors.add((rsc.id, node.name, entry.entry_id))
             return
@@ -204,7 +206,7 @@ class HistoryReader:
             self.clear_wanted.append((rsc, node, "it expired"))
         elif (
             rsc.is_remote_connection
-            and (not is_ok or self._counts.last_failure_s(rsc, node))
+            and ((not is_ok and _is_clearable(entry)) or self._counts.last_failure_s(rsc, node))
             and reconnect_interval_ms(rsc)
         ):
             self.clear_wanted.append((rsc, node, "reconnect interval is set"))
@@ -425,6 +427,17 @@ def _only_says_absent(rsc: Resource, entry: HistoryEntry) -> bool:
         and "_last_failure_" not in entry.entry_id
         and rsc.bundle is None
     )
+
+
+def _was_only_monitored(failure: HistoryEntry, entries: list[HistoryEntry]) -> bool:
+    """Say whether a monitor is the only sign that it was started, as after a refresh."""
+    is_of_active = failure.position > 0 and failure.target_rc != NOT_RUNNING
+    return is_of_active and all(each.interval_ms for each in entries)
+
+
+def _is_clearable(failure: HistoryEntry) -> bool:
+    """Say whether clearing the fail count removes this row. A running cluster keeps the others."""
+    return not failure.position or "_last_failure_" in failure.entry_id
 
 
 def _active_role(rsc: Resource, role: Role) -> Role:

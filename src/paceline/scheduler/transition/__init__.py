@@ -5,6 +5,7 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     primitives            start, stop, promote and demote
     ordering              groups, clones and order constraints
     recurring             monitors; restarts and reloads after a change
+    unconfirmed           nothing starts on top of an unmanaged resource whose probe failed
     probes                find out what is unknown
     activations           starts wait for whatever an activation record says may be active
     anti_colocation       a resource leaves before its opposite arrives

@@ -27,7 +27,7 @@ def order_probes_of_firsts(work: Work) -> None:
             continue
         if first_task in ("stop", "demote"):
             is_plain = first_task == "stop" and first.kind is Kind.PRIMITIVE
-            for probe in (each for each in _probes(first) if is_plain or _has_record(each)):
+            for probe in (each for each in _probes(first) if is_plain or _may_find(each)):
                 for action in then_actions(then, then_task):
                     tie(probe, action, Tie.ORDER | Tie.PROBE)
     for rsc in work.walk():
@@ -44,12 +44,16 @@ def order_probes_of_firsts(work: Work) -> None:
         _pass_on_probe(action)
 
 
-def _has_record(probe: Action) -> bool:
-    """Say whether an activation record shows that the probe is likely to find the resource."""
+def _may_find(probe: Action) -> bool:
+    """Say whether an activation record, or an expired failure, suggests that the resource runs."""
     rsc, status = probe.resource, probe.node.status if probe.node is not None else None
     if rsc is None or status is None:
         return False
-    return any(record.resource == rsc.agent_id for record in status.activations)
+    if any(record.resource == rsc.agent_id for record in status.activations):
+        return True
+    # A resource is probed in spite of a history only if all of that has expired.
+    same = (each for each in (rsc.clone or rsc).primitives() if each.agent_id == rsc.agent_id)
+    return any(row.position for each in same for row in each.history.get(status.name, ()))
 
 
 def _probes_before_stops_of_group(group: Resource) -> None:

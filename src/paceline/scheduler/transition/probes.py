@@ -8,7 +8,7 @@ from paceline.model.booleans import parse_flag
 from paceline.model.status import Reach
 from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.state.discovery import is_unknown
-from paceline.scheduler.state.remote import is_never_reached
+from paceline.scheduler.state.remote import is_guest_to_dial, is_never_reached
 from paceline.scheduler.transition.ordering import first_actions
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
@@ -204,6 +204,10 @@ def probe_action(work: Work, rsc: Resource, node: Node) -> Action:
     probe = get_action(work, rsc, "monitor", node)
     probe.target_rc = NOT_RUNNING
     probe.require("not known there")
+    connection = node.remote_resource
+    if connection is not None and connection.assigned is None and is_guest_to_dial(node):
+        # The guest runs, but its connection is not going to be opened.
+        probe.block("node-offline")
     return probe
 
 

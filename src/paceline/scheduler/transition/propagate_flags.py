@@ -8,7 +8,7 @@ and hand on to the parts what is asked of them.
 from collections import deque
 
 from paceline.model.scores import INFINITY
-from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER, is_in_flight
+from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER, UNCONFIRMED, is_in_flight
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 
 VISITS_PER_ACTION_MAX = 200
@@ -258,7 +258,8 @@ class Spreader:
             return
         if then.task in ("start", "promote") and rsc.is_active() and not is_required(then):
             return
-        self.block(then, NO_PARTNER if first.task == NO_PARTNER else f"after {describe(first)}")
+        is_reason = first.task in (NO_PARTNER, UNCONFIRMED)
+        self.block(then, first.task if is_reason else f"after {describe(first)}")
 
 
 def _are_at_rest(first: Action, then: Action) -> bool:
