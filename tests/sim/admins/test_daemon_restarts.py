@@ -198,6 +198,7 @@ def test_remote_node_is_left_alone_when_all_daemons_restart(is_enabled):
     with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
         create(cluster, "remote1", "base")
         create(cluster, "node1")
+        cluster.change("pcs constraint order base then R")
         if not is_enabled:
             cluster.change("pcs resource disable remote1")
         with nothing_happens(cluster):

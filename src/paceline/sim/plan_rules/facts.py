@@ -30,6 +30,12 @@ class Facts:
         for action in plan.actions:
             if action.kind is ActionKind.RESOURCE and not action.interval_ms:
                 self._operations[self.resources.get(action.resource).name].append(action)
+        self._reconnected = {
+            each.name
+            for each in snapshot.status.nodes
+            if each.name not in self.members.names and each.name not in self.resources.containers
+            if self.operations(self.resources.get(each.name), "start")
+        }
         self._copies: defaultdict[str, list[Copy]] = defaultdict(list)
         recorded = find_recorded(snapshot.status, self.members.down | self.members.silent)
         found = {(each.name, each.node): each for each in recorded}
@@ -88,13 +94,14 @@ class Facts:
     def reconnected(self, resource: Resource) -> list[Copy]:
         """Return the copies on remote nodes whose connection this plan opens again.
 
-        They have run on meanwhile, even those that are not waited for while the node is lost.
+        They have run on meanwhile, even if only a record shows them, or nobody waits for them.
         """
+        recorded = find_recorded(self.snapshot.status, self._reconnected)
         return [
             each
-            for each in self._copies[resource.name]
-            if each.node not in self.members.names and each.node not in self.resources.containers
-            if self.operations(self.resources.get(each.node), "start")
+            for each in (*self._copies[resource.name], *recorded)
+            if each.node in self._reconnected
+            and self.resources.get(each.name).name == resource.name
         ]
 
     def recorded(self, resource: Resource) -> list[Copy]:
