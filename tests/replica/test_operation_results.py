@@ -79,6 +79,7 @@ def test_failed_start_counts_one_when_it_is_not_fatal() -> None:
 def test_monitor_that_fails_at_once_has_a_row_that_shows_it_running() -> None:
     made = report(action(1, "monitor", "A", "n1", interval_ms=10_000), 7)
     assert ids(made) == ["A_last_failure_0", "A_monitor_10000"]
+    assert [row.rc for row in made.rows] == [7, 0]
 
 
 def test_monitor_that_fails_later_adds_a_failure_row_only() -> None:

@@ -174,14 +174,18 @@ def test_delay_of_an_attribute_is_ignored_beside_a_release_that_has_none(level):
     [
         ({}, "C_last_0", ""),
         ({"resources": ("A",)}, "B_last_0 B_last_failure_0 C_last_0", "B"),
-        ({"task": "monitor"}, "A_last_0 B_last_0 B_last_failure_0 C_last_0", "B"),
+        ({"task": "monitor"}, "A_last_0 A_monitor_1000 B_last_0 B_last_failure_0 C_last_0", "B"),
         ({"only_failed": False}, "", ""),
         (
             {"only_failed": False, "task": "monitor"},
             "A_last_0 B_last_0 B_last_failure_0 C_last_0",
             "B",
         ),
-        ({"nodes": ("n3",)}, "A_last_0 A_last_failure_0 B_last_0 B_last_failure_0 C_last_0", "AB"),
+        (
+            {"nodes": ("n3",)},
+            "A_last_0 A_last_failure_0 A_monitor_1000 B_last_0 B_last_failure_0 C_last_0",
+            "AB",
+        ),
     ],
 )
 def test_cleanup_and_refresh_forget_what_is_named(fields, rows, still_counted):
@@ -198,7 +202,8 @@ def test_cleanup_and_refresh_forget_what_is_named(fields, rows, still_counted):
 def test_expired_failure_is_cleared_for_its_resource_alone():
     ledger = failed()
     ledger.plan(cluster(1, "clear_failcount", "n2", resource="A"))
-    assert ledger.rows("n2") == ["A_last_0", "B_last_0", "B_last_failure_0", "C_last_0"]
+    rows = ["A_last_0", "A_monitor_1000", "B_last_0", "B_last_failure_0", "C_last_0"]
+    assert ledger.rows("n2") == rows
     assert list(ledger.attributes("n2")) == [
         "fail-count-B#start_0",
         "last-failure-B#start_0",

@@ -48,3 +48,21 @@ def test_failed_monitor_of_an_unmanaged_resource_is_resumed_after_maintenance() 
         assert not is_monitored(cluster)
         cluster.change("pcs property set maintenance-mode=false")
         assert is_monitored(cluster)
+
+
+@pytest.mark.parametrize("ending", ["cleanup", "expiry"])
+def test_failure_of_a_first_run_can_be_cleared(ending: str) -> None:
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.machine("node1").agents.troubles["web", "monitor"] = Trouble("fail", 1000)
+        cluster.push(f"{CREATE} on-fail=ignore", "pcs constraint location web prefers node1")
+        cluster.wait(20)
+        assert "Failed Resource Actions" in cluster.do("crm_mon -1")
+        if ending == "cleanup":
+            cluster.change("crm_resource --cleanup -r web --operation monitor --interval 10s")
+        else:
+            cluster.change("pcs resource meta web failure-timeout=30s")
+        cluster.machine("node1").agents.troubles.clear()
+        cluster.wait(120)
+        assert "Failed Resource Actions" not in cluster.do("crm_mon -1")
+        assert "fail-count" not in cluster.do("crm_mon -1 --failcounts")
+        assert is_monitored(cluster)

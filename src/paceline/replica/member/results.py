@@ -132,7 +132,24 @@ def _rows(
         entry_id=f"{action.resource}_last_failure_0",
         operation_key=operation_key(action.resource, action.task, action.interval_ms),
     )
-    return (failure,) if action.interval_ms > 0 and not is_first_run else (failure, row)
+    if not action.interval_ms:
+        return (failure, row)
+    return (failure, _as_begun(row)) if is_first_run else (failure,)
+
+
+def _as_begun(row: HistoryEntry) -> HistoryEntry:
+    """Return the row of a monitor from just before its failure, with the result that it expects.
+
+    Only the failure's row may hold a failure: a cleanup or `failure-timeout` removes no other.
+    """
+    return msgspec.structs.replace(
+        row,
+        outcome=OperationOutcome.DONE,
+        rc=row.target_rc,
+        exit_reason="",
+        evidence=(),
+        last_rc_change_ms=row.last_rc_change_ms - 1,
+    )
 
 
 def _count(action: PlannedAction, entry: HistoryEntry, is_fatal: bool) -> FailureCount | None:
