@@ -47,7 +47,7 @@ def settle(work: Work, place_from: Callable[[Layout], Work]) -> Settled:
         return Settled()
     now, first = _current(work), _placed(work)
     # Moving a fence device interrupts nothing.
-    services = {rsc.id: now[rsc.id] for rsc in _movable(work) if not rsc.is_fence_device}
+    services: Layout = {rsc.id: now[rsc.id] for rsc in _movable(work) if not rsc.is_fence_device}
     if now == first or not (_disturbed(services, first) or _is_sensitive(work)):
         return Settled()
     layouts = [now, first]
