@@ -13,7 +13,7 @@ from paceline.lab.cluster import set_password, set_up
 
 pytestmark = pytest.mark.lab
 
-DAEMON = "pgrep -o -f bin/paceline-daemon"
+DAEMON = "pgrep -o -f '[b]in/paceline-daemon'"
 FENCING = "pcs stonith create power fence_lab --wait"
 LOG = "/var/log/paceline/paceline.log"
 

@@ -10,6 +10,7 @@ A trial plans a configuration that is not yet accepted. It runs in a fork, so it
 plan, and whatever it does to its process costs nothing.
 """
 
+import contextlib
 import fcntl
 import gc
 import os
@@ -182,7 +183,8 @@ def main() -> int:
 
     def send(answer: PlanAnswer) -> None:
         fcntl.lockf(lock, fcntl.LOCK_EX)  # Trials write to the same pipe.
-        write_frame(1, encoder.encode(answer))
+        with contextlib.suppress(BrokenPipeError):  # The daemon is gone, so the input ends too.
+            write_frame(1, encoder.encode(answer))
         fcntl.lockf(lock, fcntl.LOCK_UN)
 
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # The kernel reaps the trials.
