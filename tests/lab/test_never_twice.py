@@ -127,6 +127,45 @@ def test_old_service_is_stopped_when_a_parameter_changes_while_the_daemon_is_dow
     assert cluster.services() == ["Service:new on worker1"]
 
 
+def test_stop_that_died_with_its_daemon_is_repeated(cluster: WatchedCluster) -> None:
+    cluster.create("R", "worker2")
+    cluster.misbehave("worker2", "R", "linger stop")
+    cluster.run("pcs node standby worker2")
+    cluster.wait(lambda: cluster.times("R", "linger-stop"), "the stop")
+    cluster.run(f"kill -9 $({DAEMON_PID})", "worker2")
+    cluster.wait(lambda: len(cluster.times("R", "linger-stop")) == 2, "the second stop")
+    assert cluster.nodes_of("R") == ["worker2"]
+    cluster.behave("worker2", "R")
+    cluster.settle()
+    assert (cluster.fenced(), cluster.nodes_of("R") in (["worker1"], ["worker3"])) == ([], True)
+
+
+# ---- the service gets another id, or another definition ----
+
+
+def test_recreated_service_waits_for_the_node_that_left_it_running(cluster: WatchedCluster) -> None:
+    cluster.create("Old", "worker2", "key=vip")
+    cluster.change("pcs node maintenance worker2; pcs cluster stop worker2")
+    assert "paceline release Old worker2" in cluster.run("pcs resource delete Old 2>&1")
+    cluster.change(f"pcs resource create New {SERVICE} key=vip")
+    assert "New cannot start" in " ".join(cluster.run("pcs status").split())
+    assert cluster.services() == ["Service:vip on worker2"]
+    cluster.run("pcs cluster start worker2 --wait=60; pcs node unmaintenance worker2")
+    cluster.wait_online()
+    assert (len(cluster.services()), cluster.fenced()) == (1, [])
+
+
+def test_application_that_was_moved_in_maintenance_is_adopted(cluster: WatchedCluster) -> None:
+    cluster.run("mkdir /srv/v1", "worker2")
+    cluster.create("R", "worker2", "home=/srv/v1")
+    cluster.change("pcs property set maintenance-mode=true")
+    cluster.run("mv /srv/v1 /srv/v2", "worker2")
+    cluster.run("pcs resource update R home=/srv/v2; pcs resource refresh")
+    cluster.change("pcs property set maintenance-mode=false")
+    assert "Started worker2" in cluster.run("pcs resource status R")
+    assert (cluster.fenced(), cluster.times("R", "stopping")) == ([], [])
+
+
 # ---- a node disappears from the configuration ----
 
 DELETE_WORKER3 = """

@@ -98,7 +98,7 @@ def test_record_leaves_out_the_parameters_of_one_operation():
         ("stop", 0, STOPPED),
         ("stop", 7, STOPPED),
         ("stop", 1, None),
-        ("stop", OperationOutcome.TIMED_OUT, None),
+        ("stop", OperationOutcome.TIMED_OUT, STARTED),
         ("demote", 0, STARTED),
         ("demote", 7, STOPPED),
         ("demote", 1, None),

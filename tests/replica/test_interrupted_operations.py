@@ -108,6 +108,15 @@ def test_interrupted_migration_is_stopped_before_the_next_start(make, task):
     assert (site.where(), site.most, site.fenced) == (["worker1"], 1, [])
 
 
+def test_failed_stop_at_the_target_of_an_interrupted_migration_keeps_its_record(make):
+    site = make(fencing=False)
+    site.configure(MIGRATING, ON_2)
+    site.slow, site.failing = {"migrate_to"}, {("stop", "worker3"): 1}
+    site.configure(MIGRATING, ON_3)
+    site.restart_daemon("worker2")
+    assert site.records() == [("R", "worker3", "Started")]
+
+
 def test_migration_that_arrived_unheard_is_not_restarted(make):
     site = make()
     site.configure(MIGRATING, ON_2)
@@ -116,6 +125,26 @@ def test_migration_that_arrived_unheard_is_not_restarted(make):
     site.services = {("worker3", "R"): "started"}
     site.restart_daemon("worker2")
     assert (site.where(), site.done[2:]) == (["worker3"], ["stop R worker2"])
+
+
+def test_interrupted_cleanup_after_a_migration_leaves_the_moved_service_alone(make):
+    site = make()
+    site.configure(MIGRATING, ON_2)
+    site.slow = {"stop"}
+    site.configure(MIGRATING, ON_3)
+    site.restart_daemon("worker2")
+    assert (site.where(), site.done[3:]) == (["worker3"], ["stop R worker2"] * 2)
+
+
+def test_interrupted_stop_counts_although_a_monitor_had_ended_the_record(make):
+    site = make()
+    site.configure(R, ON_2)
+    site.slow, site.services["worker2", "R"] = {"stop"}, "hidden"
+    (monitor,) = (op for op in site.bus["worker2"].running.values() if op.action.resource == "R")
+    site.bus.finish("worker2", monitor, 7)
+    site.configure(R, ON_3)
+    site.restart_daemon("worker2")
+    assert (site.where(), site.most, site.fenced) == (["worker3"], 1, [])
 
 
 def test_cleanup_after_a_timed_out_stop_repeats_the_stop(make):

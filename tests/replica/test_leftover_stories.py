@@ -101,6 +101,15 @@ def test_renamed_resource_runs_after_the_stop_of_its_old_name(make):
     assert site.done[1:] == ["stop vip worker2", "start vip worker2"]
 
 
+def test_successor_that_was_found_running_starts_again_after_the_stop_of_the_old_name(make):
+    site, on_2 = make(), prefers("New", "worker2")
+    site.configure(OLD, OLD_ON_2)
+    unwatched = NEW.replace('interval="10s"', 'interval="0"')
+    site.configure(unwatched, on_2, maintenance_mode="true")
+    site.configure(unwatched, on_2)
+    assert site.done[1:] == ["stop vip worker2", "start vip worker2"]
+
+
 def test_successor_waits_for_a_predecessor_whose_stop_failed(make):
     site = make(fencing=False)
     site.configure(OLD, OLD_ON_2)

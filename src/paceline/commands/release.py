@@ -42,9 +42,10 @@ COMMANDS = (
         help="Confirm that a resource is stopped on a node, so that it can start elsewhere.",
         details="The cluster considers a resource active until it has proof that the resource "
         "stopped. Use this command when it cannot get that proof: the node left while the "
-        "resource was running, or the agent can no longer stop it. `pcs status` lists such "
-        "resources. Check the node first: if the resource is still active there, it will run on "
-        "two nodes at once. For a group or clone, name each primitive. For a node that is "
-        "powered off, `pcs stonith confirm` releases all of its resources.",
+        "resource was running, another machine has taken the node's name, or the agent can no "
+        "longer stop it. `pcs status` lists such resources. Check the node first: if the "
+        "resource is still active there, it will run on two nodes at once. For a group or clone, "
+        "name each primitive. For a node that is powered off, `pcs stonith confirm` releases all "
+        "of its resources.",
     ),
 )

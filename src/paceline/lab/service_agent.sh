@@ -6,8 +6,8 @@
 #
 # Each action is logged outside the node, in /run/paceline-lab/witness.log. A line has: milliseconds,
 # boot id, resource, event, service. The file /run/paceline-lab/misbehave/RESOURCE changes one action:
-# `fail stop`, `hang stop`, `babble stop` (prints 100 MB), `missing monitor` (not installed), or
-# `hold stop` (until the file is gone).
+# `fail stop`, `hang stop`, `babble stop` (prints 100 MB), `missing monitor` (not installed),
+# `hold stop` (until the file is gone), or `linger stop` (the same, and monitors say "not running").
 
 lab=/run/paceline-lab
 agent=${0##*/}
@@ -31,6 +31,7 @@ misbehave() {
         missing) exit 5 ;;
         hang) exec sleep 3600 ;;
         babble) yes "$name babbles" | head -c 100000000 ;;
+        linger) touch "$state.closing" && while [ -e "$lab/misbehave/$name" ]; do sleep 0.1; done ;;
         hold) while [ -e "$lab/misbehave/$name" ]; do sleep 0.1; done ;;
     esac
 }
@@ -52,6 +53,11 @@ metadata() {
 <shortdesc lang="en">Name of the service</shortdesc>
 <content type="string" default=""/>
 </parameter>
+<parameter name="home" unique="0" required="0">
+<longdesc lang="en">A folder that must exist. Without it, each action says "not installed".</longdesc>
+<shortdesc lang="en">Folder of the application</shortdesc>
+<content type="string" default=""/>
+</parameter>
 </parameters>
 <actions>
 <action name="start" timeout="60s"/>
@@ -67,6 +73,11 @@ END
 }
 
 case $action in
+    meta-data | validate-all) ;;
+    *) [ -d "${OCF_RESKEY_home:-/}" ] || exit 5 ;;
+esac
+
+case $action in
     meta-data) metadata ;;
     validate-all) ;;
     start | migrate_from)
@@ -80,7 +91,7 @@ case $action in
     stop | migrate_to)
         log stopping
         misbehave
-        rm -f "$state"
+        rm -f "$state" "$state.closing"
         log stopped
         score -D
         exit 0
@@ -104,6 +115,7 @@ case $action in
         ;;
     monitor)
         misbehave
+        [ ! -e "$state.closing" ] || exit 7
         [ -e "$state" ] || { log absent; exit 7; }
         read -r role <"$state"
         [ "$role" != promoted ] || exit 8

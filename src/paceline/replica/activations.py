@@ -98,7 +98,10 @@ def begun_by(action: PlannedAction, known: Activation | None) -> Activation | No
 
     It names the operation as interrupted, which is true if the daemon dies before the result.
     """
-    if action.task not in CHANGES or (record := activated_by(action, known) or known) is None:
+    record = activated_by(action, known) or known
+    if record is None and action.task == "stop":
+        record = record_of(action)  # A monitor's "not running" has ended it, and this is recovery.
+    if record is None or action.task not in CHANGES:
         return None
     return replace(record, interrupted=_outlasting(action, known) or action.task)
 
@@ -161,6 +164,11 @@ def proven_by(
     is_unstarted = action.task in _STARTS and is_first and is_rejected(outcome, rc)
     if is_unstarted or action.task == RELEASE_TASK:
         return replace(seen, role=ActiveRole.STOPPED)
+    if action.task == "stop" and (is_first or known is None):
+        if is_cut_short(action, outcome):
+            return replace(seen, interrupted="stop")
+        if known is not None:
+            return replace(seen, role=ActiveRole.STOPPED)  # It was stored for this stop only.
     if action.ignores_record:
         return replace(seen, role=_ROLE_BY_EXIT_STATUS[rc]) if is_found(outcome, rc) else None
     proof = _answered(action, rc if outcome is OperationOutcome.DONE else None, seen, known)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation, ActiveRole, Machine
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import Agent, PlannedAction
-from paceline.model.service_identity import fingerprint_of
+from paceline.model.service_identity import fingerprint_of, may_be_same
 from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.activations import activated_by, is_recorded, record_of
 from paceline.replica.log.entries import Hello
@@ -95,6 +95,22 @@ def apply_proof(state: State, proof: Activation) -> None:
     doubt_arrival(state, proof)
     if known is not None and known.interrupted and not proof.interrupted:
         state.want_plan(f"the interrupted {known.interrupted} of {known.resource} is settled")
+
+
+def doubt_successors(state: State, proof: Activation, leftovers: Sequence[Activation]) -> None:
+    """Before a leftover ends, have what may be the same service on its node probed again.
+
+    A renamed resource may have been found running there, and is down after its old name's stop.
+    """
+    if not leftovers or proof.role is not ActiveRole.STOPPED or not has_strict_proofs(state):
+        return
+    here = {each.resource for each in leftovers if each.node == proof.node}
+    ended = find_activation(state, proof.node, proof.resource)
+    if ended is not None and ended.resource in here:
+        for each in activations_on(state, proof.node):
+            if each.resource not in here and may_be_same(ended.service, each.service):
+                state.forget_resource(each.node, each.resource)
+                state.want_plan(f"{each.resource} may have stopped with {ended.resource}")
 
 
 def load_activation(state: State, record: Activation) -> None:

@@ -483,6 +483,8 @@ class PlanApplier:
             if flight.has_recorded and not reported.was_begun:
                 activations.take_back(state, flight.action)
         for proof in reported.proofs:
+            if (planned := self._planned.value) is not None:
+                activations.doubt_successors(state, proof, planned.limits.leftovers)
             activations.apply_proof(state, proof)
             self._retry_refused()
         remotes.forget_broken(state, reported)

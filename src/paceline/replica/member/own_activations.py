@@ -73,6 +73,7 @@ class OwnActivations:
     ) -> tuple[Activation, ...]:
         """Apply a result, and return the records that the other members have to change."""
         is_own = action.node == self._node
+        is_first &= action.task != "stop"  # Only the executor writes a record before a stop.
         before = self._own.find(action) if is_own else None
         proof = proven_by(action, result.outcome, result.rc, self._find(action), is_first=is_first)
         if is_own:

@@ -96,8 +96,9 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
     if rsc is None or rsc.failed_nodes.get(node.name, OnFail.IGNORE) is not OnFail.IGNORE:
         return  # The history has the failure, and its recovery follows.
     is_managed = rsc.is_managed and not node.in_maintenance
-    if running is None and record.interrupted in MIGRATIONS and is_managed:
-        # The copy may be healthy at the other end, so this end is only cleaned up.
+    has_moved = record.interrupted in MIGRATIONS or _is_recorded_elsewhere(work, rsc, node)
+    if running is None and has_moved and is_managed:
+        # The copy may be healthy on another node, so this one is only cleaned up.
         if node not in rsc.dangling_on:
             rsc.dangling_on.append(node)
     elif running is None or record.interrupted == "stop":
@@ -108,6 +109,11 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
         rsc.start_pending |= record.interrupted == "start"
         if record.role is ActiveRole.PROMOTED:
             add_running(rsc, node, Role.PROMOTED)
+
+
+def _is_recorded_elsewhere(work: Work, rsc: Resource, node: Node) -> bool:
+    others = (each for each in work.nodes if each is not node and rsc.is_unique)
+    return any(record.resource == rsc.agent_id for each in others for record in _records(each))
 
 
 def _repeat_promotion(node: Node, record: Activation) -> None:
