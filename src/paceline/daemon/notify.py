@@ -22,9 +22,9 @@ class ServiceNotifier:
         """Send one state such as `READY=1`; say whether it went."""
         if not self._address:
             return False
-        with socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK) as link:
-            try:
+        try:
+            with socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK) as link:
                 link.sendto(state.encode(), self._address)
-            except OSError:
-                return False
+        except OSError:
+            return False
         return True

@@ -5,6 +5,7 @@ import errno
 import os
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from tests.full_disk import small_disk
@@ -144,3 +145,16 @@ def test_lasting_shortage_ends_as_a_failure(site, make_operation, monkeypatch):
 
     asyncio.run(play())
     assert outcomes(site) == [("error", 1)]
+
+
+def test_result_is_reported_although_no_thread_can_be_started(site, make_operation, monkeypatch):
+    site.agent("agent", "echo something for the log")
+
+    async def play():
+        executor = site.executor()
+        with monkeypatch.context() as patch:
+            patch.setattr("threading.Thread.start", Mock(side_effect=RuntimeError("no thread")))
+            await run(site, executor, make_operation("stop"))
+
+    asyncio.run(play())
+    assert outcomes(site) == [("done", 0)]

@@ -221,7 +221,10 @@ class AlertSender:
         environment = alert_environment(
             alert, recipient, number=number, wall_ms=wall_ms, version=self._version
         )
-        self._threads.submit(self._run, recipient, {**self._variables, **environment})
+        try:
+            self._threads.submit(self._run, recipient, {**self._variables, **environment})
+        except RuntimeError as problem:  # It stays queued for the next thread that can start.
+            self._on_problem(f"an alert for {recipient.path} is delayed: {problem}")
 
     def _run(self, recipient: Recipient, environment: dict[str, str]) -> None:
         problem = run_program(recipient, environment, self._user)

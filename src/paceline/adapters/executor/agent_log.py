@@ -10,11 +10,11 @@ import contextlib
 import os
 import re
 import threading
-from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from pathlib import Path
 
 from paceline.adapters.executor.results import Answer
+from paceline.adapters.thread_pool import start_threads
 from paceline.model.agent_output import AGENT_LOG_FILES, LEFT_OUT, shortened
 from paceline.model.plain_text import as_plain_text
 from paceline.model.symptoms import explaining_lines
@@ -49,7 +49,7 @@ class AgentLog:
     def __init__(self, folder: Path) -> None:
         """Write to `folder`, which is made when first needed."""
         self._previous, self._path = (folder / name for name in AGENT_LOG_FILES)
-        self._writer = ThreadPoolExecutor(max_workers=1, thread_name_prefix="agent-log")
+        self._writer = start_threads("agent-log")
         self._room = threading.Semaphore(WAITING_RUNS_MAX)
 
     def add(self, resource: str, task: str, answer: Answer, *, wall_ms: int) -> None:
