@@ -111,3 +111,18 @@ def test_recovery_from_a_dead_node_needs_a_report_that_it_is_off() -> None:
     world.services.lose_power(N1)
     world.start("R", N2)
     assert world.broken == ["S8: R is recovered, but n1 was not confirmed to be off"]
+
+
+@pytest.mark.parametrize(
+    ("identity", "is_alike", "count"),
+    [("Dummy key=vip", False, 1), ("Dummy key=vip", True, 0), ("Dummy", False, 0)],
+    ids=["recreated", "alike-on-purpose", "without-parameters"],
+)
+def test_copies_of_one_service_count_under_any_id(
+    identity: str, is_alike: bool, count: int
+) -> None:
+    world = Judged(cib(primitive("New")))
+    world.services.alike = {identity} if is_alike else set()
+    world.start("Old", N1, identity=identity)
+    world.start("New", N2, identity=identity)
+    assert world.broken == ["S1: New runs on n1 (as Old) and n2 (as New); 1 allowed"] * count

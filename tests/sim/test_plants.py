@@ -12,6 +12,7 @@ from paceline.sim.world import RunOptions, RunResult
 FOUND_BY = {
     "blank-disk": ("S4", 1),
     "blind-probes": ("S1", 1),
+    "cold-restart": ("N1", 1),
     "corosync-quorum": ("S2", 7),
     "deaf-quorum": ("S2", 3),
     "down-not-unclean": ("S8", 4),
@@ -34,6 +35,7 @@ FOUND_BY = {
     "quiet-stall": ("S2", 2),
     "same-life": ("S3", 14),
     "stale-plan": ("S13", 40),
+    "still-armed": ("N2", 1),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),
 }

@@ -20,6 +20,8 @@ Begin with `run` and `world`.
     invariants, trace  the judge; digest and story of a run
     copy_judge, order_judge, expectations
                        the judge's rules on copies, on orders, and on the final placement
+    harm_judge         its rules against needless stops and needless fencing
+    options, swarm     the options of a run; those that a seed draws for itself
     rulebook, terms    a configuration as the judge reads it; which one applies to an action
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
     forecasts          runs that compare `--dry-run`, `foresee` and the headline with what happens

@@ -9,6 +9,9 @@ of its run. A trouble (a fault) changes what the next runs do:
     lie     says that all is done, and does nothing; a monitor says the opposite of the truth
     slow    takes many times as long, though not longer than its time limit
     linger  takes nine tenths of its timeout, and has its effect only at the end
+    drain   a stop that lingers, and meanwhile the monitor says "not running"; if the stop is
+            killed, the service stays like that
+    missing says 5, and does nothing: the application is not where the parameter `home` says
 
 Agents of promotable resources set their node's promotion score, as real ones do; a migration moves
 the service in one moment of `migrate_to`.
@@ -29,7 +32,7 @@ from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS
 from paceline.sim.disk import After
-from paceline.sim.services import AGENT_LIED, Services, identity_of
+from paceline.sim.services import AGENT_LIED, Copy, Services, identity_of
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
 OCF_OK, OCF_ERROR, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED = 0, 1, 7, 8
@@ -43,6 +46,9 @@ REPORT_MS = 1_000
 LATE_REASON = "a late result"
 """What a result says that was told a second time, long after; it must never be believed."""
 STONITH_CLASS = "stonith"
+FAILURES = ("fail", "refuse", "hang", "lie")
+RECORDED_TASKS = ("start", "promote", "migrate_from")
+DRAIN_US_MAX = 15_000_000
 
 
 @dataclass(slots=True)
@@ -89,8 +95,13 @@ class AgentHost:
         self.after: After = lambda delay_us, act: None
         self.now_us: Callable[[], int] = lambda: 0
         self.wall_ms: Callable[[], int] = lambda: 0
-        self.reaches: Callable[[NodeName], bool] = lambda node: False
-        """Whether a migration gets to a node."""
+        self.locate: Callable[[NodeName], NodeName | None] = lambda node: None
+        """Returns the machine on which a migration to a node arrives, if it gets there."""
+        self.on_begin: Callable[[str], None] = lambda task: None
+        """Called when an agent begins anything but a monitor."""
+        self.probes_set_scores = True
+        self.has_room: Callable[[], bool] = lambda: True
+        """Whether an activation can be recorded. If not, only starts and promotions fail."""
         self.on_result: Callable[[Operation, OperationResult], None] = lambda what, result: None
         """Sees every one-time result before the daemon does."""
         self.set_score: Callable[[str], None] = lambda resource: None
@@ -160,12 +171,18 @@ class AgentHost:
         for run in [run for run in self._runs if run.on_end is None]:
             if run.effect is not None and self._chance.percent(40):
                 run.effect()
+            if run.operation.action.task != "monitor":
+                self._services.on_failure(run.operation.action, self._node)
             self._finish(run, None)
 
     def run(
         self, operation: Operation, life: str, on_end: Callable[[OperationOutcome, int], None]
     ) -> None:
         """Queue one process; it begins as soon as its resource has no other."""
+        if operation.action.task in RECORDED_TASKS and not self.has_room():
+            self._services.on_failure(operation.action, self._node)
+            self.after(MS, lambda: on_end(OperationOutcome.ERROR, OCF_ERROR))
+            return
         run = Run(operation, self.now_us(), life, None, on_end=on_end)
         self._runs.append(run)
         self._begin_next(str(operation.action.resource))
@@ -185,7 +202,9 @@ class AgentHost:
         task, limit_us = operation.action.task, operation.action.timeout_ms * MS
         run.has_begun, run.began_us = True, self.now_us()
         self._services.working[operation.action.resource, self._node] = task
-        trouble = self._take_trouble(base_name(operation.action.resource), task)
+        if task != "monitor":
+            self.on_begin(task)
+        trouble = self._take_trouble(base_name(action.resource), task) or self._find_trouble(action)
         low, high = DURATIONS_MS.get(task, (5, 200))
         took_us = self._chance.between(low * MS, high * MS)
         if trouble == "slow":
@@ -194,6 +213,12 @@ class AgentHost:
         if trouble == "linger":
             took_us = effect_us = limit_us * 9 // 10
         run.effect = lambda: self._take_effect(run, trouble)
+        if trouble == "drain":
+            took_us = effect_us = min(limit_us * 9 // 10, DRAIN_US_MAX)
+            run.effect = None
+            for copy in self._find_copies(operation):
+                copy.is_stopping = True
+            self.after(effect_us, lambda: None if run.is_over else self._take_effect(run, trouble))
         if trouble == "hang":
             took_us = limit_us + self._chance.between(0, KILL_GRACE_US)
             effect_us = self._chance.between(0, 2 * took_us)
@@ -204,6 +229,18 @@ class AgentHost:
             self.after(effect_us, lambda: self._effect_now(run))
         self.after(took_us, lambda: self._end(run, trouble, is_hung=trouble == "hang"))
 
+    def _find_trouble(self, action: PlannedAction) -> str:
+        """Return the trouble that the state of the application causes."""
+        home = self._services.homes.get(base_name(action.resource))
+        if home is not None and dict(action.parameters).get("home") != home:
+            return "missing"
+        return "drain" if action.task == "stop" and self._services.are_stops_slow else ""
+
+    def _find_copies(self, operation: Operation) -> list[Copy]:
+        resource, identity = self._service(operation), identity_of(operation.action)
+        self._services.claim(resource, self._node, identity)
+        return self._services.find(resource, self._node, identity)
+
     def _effect_now(self, run: Run) -> None:
         if not run.is_over and run.effect is not None:
             effect, run.effect = run.effect, None
@@ -212,7 +249,8 @@ class AgentHost:
     def _take_effect(self, run: Run, trouble: str) -> None:
         action, services, node = run.operation.action, self._services, self._node
         resource, identity = self._service(run.operation), identity_of(action)
-        is_done = trouble in ("", "slow", "linger", "hang")
+        is_done = trouble in ("", "slow", "linger", "drain", "hang")
+        services.claim(resource, node, identity)
         match action.task:
             case "start" if is_done or (trouble == "fail" and self._chance.percent(30)):
                 services.start(resource, node, run.life, identity)
@@ -225,8 +263,9 @@ class AgentHost:
                 services.demote(resource, node, identity)
             case "stop" | "demote" if trouble == "lie":
                 services.excuse(resource, node, AGENT_LIED, identity)
-            case "migrate_to" if trouble != "lie" and self.reaches(action.migrate_target):
-                services.move(resource, node, action.migrate_target, run.life, identity)
+            case "migrate_to" if trouble not in ("lie", "missing"):
+                if (target := self.locate(action.migrate_target)) is not None:
+                    services.move(resource, node, target, run.life, identity)
             case _:
                 pass
 
@@ -239,7 +278,12 @@ class AgentHost:
             return
         rc = self._exit_status(run, trouble)
         on_end, action = run.on_end, run.operation.action
-        if rc == OCF_ERROR:
+        if trouble in FAILURES:
+            self._services.on_failure(action, self._node)
+        elif trouble == "missing":
+            home = self._services.homes.get(base_name(action.resource), "")
+            self._services.on_missing_application(action, self._node, home)
+        if rc == OCF_ERROR or trouble == "missing":
             self._services.note_failure(action.resource, self._node, action.task)
         outcome = OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE
         if on_end is not None:
@@ -259,11 +303,13 @@ class AgentHost:
     def _exit_status(self, run: Run, trouble: str) -> int:
         if trouble in ("fail", "refuse", "hang"):
             return OCF_ERROR
+        if trouble == "missing":
+            return OCF_NOT_INSTALLED
         action = run.operation.action
         if action.agent == CONNECTION_AGENT:  # Only an older release takes it for a program.
             return OCF_OK if action.task == "stop" else OCF_NOT_INSTALLED
         resource, identity = self._service(run.operation), identity_of(action)
-        found = self._services.find(resource, self._node, identity)
+        found = [copy for copy in self._find_copies(run.operation) if not copy.is_stopping]
         is_running = bool(found)
         if trouble == "":
             if action.task in ("promote", "demote", "migrate_from") and not is_running:
@@ -281,7 +327,8 @@ class AgentHost:
             is_running = not is_running
         if not is_running:
             return OCF_NOT_RUNNING
-        self._score(action)
+        if action.interval_ms or self.probes_set_scores:
+            self._score(action)
         return OCF_RUNNING_PROMOTED if any(copy.is_promoted for copy in found) else OCF_OK
 
     def _service(self, operation: Operation) -> str:

@@ -22,8 +22,9 @@ SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 TICKET = "permit"
 CONFIGS = ("any", "builtin", "generated")
 DEVICE_NAMES = ("power", "power2")
-DEVICES = ("plain", "ipmi", "pair")
-"""One that reboots; one whose reboot is split into off and on; two in a level, asked at once."""
+DEVICES = ("plain", "ipmi", "pair", "sbd")
+"""One that reboots; one whose reboot is an off and an on; two in a level, asked at once; sbd."""
+DEVICE_AGENTS = {"ipmi": "fence_ipmilan", "sbd": "fence_sbd"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +42,8 @@ class CibOptions:
     """After which time watchdogs have fenced a lost node; 0: there is a fence device."""
     remotes: tuple[str, ...] = ()
     guests: tuple[str, ...] = ()
+    has_keys: bool = False
+    """Every resource has its id as the parameter `key`, which identifies its service."""
     generated: bytes = b""
     """A generated configuration that takes the place of the built-in resources."""
 
@@ -107,6 +110,8 @@ def first_cib(
         merge_into(configuration, options.generated)
     else:
         _add_builtin(resources, _child(configuration, "constraints"), options.shapes)
+    if options.has_keys:
+        _add_keys(resources)
     for number, name in enumerate(options.remotes):
         _add_connection(resources, name, is_dialled_again=bool(number % 2))
     for number, name in enumerate(options.guests):
@@ -132,6 +137,16 @@ def _add_builtin(
     etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
     for shape in shapes:
         _add_shape(resources, constraints, shape)
+
+
+def _add_keys(resources: etree._Element) -> None:
+    for primitive in resources.iter("primitive"):
+        name = primitive.get("id", "")
+        if primitive.get("class") == "ocf":
+            parameters = primitive.find("instance_attributes")
+            if parameters is None:
+                parameters = etree.SubElement(primitive, "instance_attributes", id=f"{name}-keys")
+            _pair(parameters, f"{name}-key", "key", name)
 
 
 def machine_of(guest: str) -> str:
@@ -316,7 +331,7 @@ def _pair(parent: etree._Element, pair_id: str, name: str, value: str) -> None:
 
 def _add_devices(configuration: etree._Element, kind: str, hosts: str) -> None:
     names = DEVICE_NAMES if kind == "pair" else DEVICE_NAMES[:1]
-    agent = {"class": "stonith", "type": "fence_ipmilan" if kind == "ipmi" else "fence_sim"}
+    agent = {"class": "stonith", "type": DEVICE_AGENTS.get(kind, "fence_sim")}
     for name in names:
         device = etree.SubElement(
             _child(configuration, "resources"), "primitive", {"id": name, **agent}

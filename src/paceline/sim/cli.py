@@ -8,15 +8,22 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
-from paceline.sim.faults import KINDS, QDEVICE_KINDS, REMOTE_KINDS, read_kinds
+from paceline.sim.faults import (
+    COMMAND_KINDS,
+    KINDS,
+    QDEVICE_KINDS,
+    REMOTE_KINDS,
+    SWARM_KINDS,
+    read_kinds,
+)
+from paceline.sim.forecasts.world import TRIAL_COUNT
+from paceline.sim.options import FAULTS
 from paceline.sim.quorum_device import CHOICES
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
 from paceline.sim.wiring import FORECAST_PLANTS, KEEPS_ALL, PLANTS
 from paceline.sim.world import RunOptions, RunResult
 
-TRIALS = 6
-"""With `--forecasts`: so many faults or sequences of commands. Later ones add little."""
 STORY_BEFORE_S = 60
 """How much of the story before the first broken promise is printed, in virtual seconds."""
 
@@ -99,7 +106,8 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--count",
         type=int,
-        help=f"faults per seed (default: {RunOptions().count}; {TRIALS} with --forecasts)",
+        help=f"faults per seed (default: chosen by the seed; {FAULTS} with --no-swarm;"
+        f" {TRIAL_COUNT} with --forecasts)",
     )
     add(
         "--forecasts",
@@ -110,7 +118,14 @@ def _parser() -> argparse.ArgumentParser:
         "--faults",
         default="",
         metavar="LIST",
-        help=f"inject only these kinds of fault: classic,{','.join(KINDS)}",
+        help="inject only these kinds of fault:"
+        f" classic,{','.join(KINDS | SWARM_KINDS | COMMAND_KINDS)}",
+    )
+    add(
+        "--no-swarm",
+        action="store_true",
+        help="mix the common faults and all commands in every run, instead of a few chosen by the"
+        " seed (implied by --basic, --faults, --plant and --forecasts)",
     )
     add(
         "--plant",
@@ -131,7 +146,7 @@ def _parser() -> argparse.ArgumentParser:
         metavar="LIST",
         help=f"resources to configure: none or {','.join(SHAPES)} (default: chosen by the seed)",
     )
-    add("--devices", choices=DEVICES, default="plain", help="which fence devices to configure")
+    add("--devices", choices=DEVICES, help="which fence devices to configure")
     add("--config", choices=CONFIGS, help="use built-in or generated resources and options")
     add(
         "--quorum-device",
@@ -180,7 +195,6 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
     if chosen.forecasts and (chosen.remotes or chosen.guests):
         raise ValueError("--forecasts does not simulate remote or guest nodes")
     wiring = FORECAST_PLANTS.get(chosen.plant, KEEPS_ALL)
-    count = TRIALS if chosen.forecasts else RunOptions().count
     if chosen.nodes and not 2 <= chosen.nodes <= 5:
         raise ValueError(f"{chosen.nodes} nodes: the simulator supports 2 to 5")
     plant = PLANTS.get(chosen.plant)
@@ -191,7 +205,12 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         raise ValueError("faults of remote nodes need --remotes or --guests")
     if remotes and chosen.watchdogs:
         raise ValueError("remote nodes need a fence device: omit --watchdogs")
+    if remotes and chosen.devices == "sbd":
+        raise ValueError("remote nodes need a power switch: omit --devices sbd")
     is_basic = chosen.basic or plant is not None
+    admins = chosen.admins or ("edits" if is_basic else "commands")
+    if admins != "commands" and any(kind in COMMAND_KINDS for kind in kinds):
+        raise ValueError(f"the fault {', '.join(COMMAND_KINDS)} needs --admins commands")
     config = chosen.config or ("builtin" if is_basic or shapes is not None else "any")
     quorum_device = chosen.quorum_device or ("none" if is_basic else "any")
     if shapes is not None and config != "builtin":
@@ -204,14 +223,15 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         remotes=remotes,
         guests=chosen.guests,
         nodes=chosen.nodes,
-        count=count if chosen.count is None else chosen.count,
+        count=chosen.count,
+        is_swarm=not (chosen.no_swarm or is_basic or kinds or chosen.forecasts),
         has_forecasts=chosen.forecasts,
         kinds=kinds or (plant.kinds if plant else ()),
         wiring=replace(plant.wiring if plant else wiring, has_interlock=not chosen.no_interlock),
         shapes=shapes,
         devices=chosen.devices,
         has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
-        admins=chosen.admins or ("edits" if is_basic else "commands"),
+        admins=admins,
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )
 
@@ -228,6 +248,13 @@ def _line(result: RunResult) -> str:
         f"{result.fencings} fencings, {result.acknowledged}/{result.changes} changes) "
         f"{result.digest}"
     )
+
+
+def _describe(options: RunOptions) -> str:
+    fencing = (
+        "watchdogs" if options.has_watchdogs else f"{options.devices or 'plain'} fence devices"
+    )
+    return f"{fencing}, {options.remotes} remote and {options.guests} guest nodes"
 
 
 def _add(totals: Counter[str], result: RunResult) -> None:
@@ -249,6 +276,7 @@ def _tell_failure(
     print(f"seed {result.seed} violates:")
     for violation in result.violations:
         print(f"  {violation}")
+    print(f"in a cluster with {_describe(result.options)}")
     print("with these faults:" if result.faults else "without any fault")
     for fault in result.faults:
         print(f"  {fault.at_ms / 1000:.3f} {fault}")

@@ -1,7 +1,9 @@
 """Rules S1 and S8: count the copies that really run, and check recoveries from lost nodes.
 
-Every copy of a resource counts, whatever agent and parameters it was started with. A copy is left
-out only where no cluster manager could have avoided starting another one:
+Every copy of a resource counts, whatever agent and parameters it was started with. So does every
+copy of its service that was started under another id.
+
+A copy is left out only where no cluster manager could have avoided starting another one:
 
 - An agent or a fence device lied about it, or an administrator declared it gone (`Copy.excuse`).
   These reports are all that a cluster manager can know.
@@ -151,9 +153,10 @@ class CopyJudge:
 
     def _check_count(self, copy: Copy, is_promotion: bool) -> None:
         """S1: no more copies than allowed, in the cluster, on one node, and of one instance."""
+        renamed = self._services.other_names_of(copy.resource, copy.identity)
         copies = [
             each
-            for each in self._services.copies_of(base_name(copy.resource))
+            for each in (*self._services.copies_of(base_name(copy.resource)), *renamed)
             if (each.is_promoted or not is_promotion)
             and not each.excuse
             and not self._nodes.is_wrongly_off(each.node)
@@ -174,7 +177,7 @@ class CopyJudge:
         ]
         if copy not in counted:
             return
-        limit = _limit(copy.resource, terms.rulebooks, is_promotion)
+        limit = _limit(last.resource, terms.rulebooks, is_promotion)
         checks = [
             (counted, limit.total),
             ([c for c in counted if c.node == copy.node], limit.per_node),
@@ -222,6 +225,8 @@ def _limit(resource: str, rulebooks: Iterable[Rulebook], is_promotion: bool) -> 
 
 def _places(copies: list[Copy]) -> str:
     """Name the nodes of some copies, with agent and parameters where those differ."""
+    if len({base_name(copy.resource) for copy in copies}) > 1:
+        return " and ".join(sorted(f"{copy.node} (as {copy.resource})" for copy in copies))
     are_alike = len({copy.identity for copy in copies}) == 1
     return " and ".join(
         sorted(copy.node if are_alike else f"{copy.node} ({copy.identity})" for copy in copies)

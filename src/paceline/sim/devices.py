@@ -8,6 +8,9 @@ A request once sent is carried out whatever becomes of him who asked. A trouble 
     late       acts at once, and answers long after its target is back
     half       acts, and says that it failed
     wrong      is wired to another machine: that one loses its power, and all is said to be well
+
+sbd is no power switch. It leaves a message on a shared disk and reports success, whether or not
+the target's sbd still runs to read it. That is how it is meant to work, so it excuses nothing.
 """
 
 from collections.abc import Callable
@@ -68,6 +71,8 @@ class FenceDevices:
         self.lied_about: set[NodeName] = set()
         """Nodes that were said to be off, and were not; until they lose power, or are seen."""
         self.on_lie: Callable[[NodeName], None] = lambda node: None
+        self.runs_sbd: Callable[[NodeName], bool] | None = None
+        """Set where the device is sbd: whether a node would read a message."""
 
     def execute(
         self,
@@ -142,6 +147,9 @@ class FenceDevices:
     def _act(self, entry: LedgerEntry) -> None:
         machine = self._machines.get(entry.target)
         if machine is None:
+            return
+        if self.runs_sbd is not None and not self.runs_sbd(entry.target):
+            entry.acted_us = self._clock.now_us
             return
         if entry.task in ("off", "reboot"):
             entry.acted_us = self._clock.now_us

@@ -64,12 +64,7 @@ class Expectations:
         """Work out the demands; `nodes` are all nodes that are up, remote ones included."""
         self._rulebook = rulebook
         self._tickets = {t.ticket for t in status.tickets if t.is_granted and not t.is_standby}
-        self.names = [
-            name
-            for name, each in rulebook.primitives.items()
-            if each.agent.agent_class != "stonith" and each.agent.agent_type != "remote"
-        ]
-        """The primitives that run as services: not fence devices or remote connections."""
+        self.names = rulebook.service_names
         self._family = {name: {name} for name in rulebook.primitives}
         self._needs: dict[str, set[str]] = {name: set() for name in rulebook.primitives}
         self._banned: dict[str, set[str]] = {name: set() for name in rulebook.primitives}

@@ -4,7 +4,7 @@ Each fault has a moment, a kind, the nodes it falls on and how long it lasts. Th
 them out (`world`); what a kind means is said there and in docs/internals/simulator.md.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paceline.sim.chance import Chance
 
@@ -50,6 +50,17 @@ KINDS: dict[str, int] = CLASSIC | {
     "remove-node": 2,
 }
 """Every kind with how often it is drawn."""
+SWARM_KINDS: dict[str, int] = {
+    "slow-stop": 25,
+    "interrupt": 25,
+    "cold-start": 12,
+    "cut-and-stop": 6,
+    "wrong-clock": 8,
+    "run-full": 6,
+}
+"""These are drawn only where they are named: by a swarm run, or with `--faults`."""
+COMMAND_KINDS: dict[str, int] = {"rebuild": 8}
+"""So are these, which also need administrators who use real commands."""
 REMOTE_KINDS: dict[str, int] = {
     "remote-crash": 15,
     "remote-cut": 15,
@@ -64,6 +75,10 @@ REMOTE_KINDS: dict[str, int] = {
 QDEVICE_KINDS: dict[str, int] = {"qdevice-down": 8, "qdevice-cut": 6, "qdevice-slow": 6}
 """The faults of a quorum device, drawn only where there is one."""
 
+CLOSE_MS = 3_000
+STRETCHED_MS_MAX = 50_000
+ABSENCE_MS = 60_000
+HOUR_MS = 3_600_000
 DEVICE_TROUBLES = ("fail", "dead", "slow", "late", "half")
 AMBUSHES = ("crash", "cut", "kill-daemon", "freeze-daemon", "freeze", "kill-corosync")
 """What falls on a node within a few milliseconds after the next ring is formed."""
@@ -99,7 +114,7 @@ def read_kinds(text: str) -> tuple[str, ...]:
     Raises ValueError where a kind is not known.
     """
     named = [kind for kind in text.split(",") if kind]
-    known = KINDS | REMOTE_KINDS | QDEVICE_KINDS
+    known = KINDS | REMOTE_KINDS | QDEVICE_KINDS | SWARM_KINDS | COMMAND_KINDS
     unknown = [kind for kind in named if kind not in known and kind != "classic"]
     if unknown:
         raise ValueError(f"no such fault: {', '.join(unknown)} (valid faults: {', '.join(known)})")
@@ -118,19 +133,48 @@ def draw_faults(
     kinds: tuple[str, ...] = (),
     remotes: int = 0,
     has_quorum_device: bool = False,
+    is_swarm: bool = False,
 ) -> tuple[Fault, ...]:
-    """Return `count` faults in their order, one each `spacing_ms` or so, often close together."""
+    """Return `count` faults in their order, one each `spacing_ms` or so, often close together.
+
+    A swarm run may have more time between its faults, so that the cluster comes to rest. Its faults
+    may last longer, and one often falls on the node of the one just before.
+    """
     known = KINDS | (REMOTE_KINDS if remotes else {}) | (QDEVICE_KINDS if has_quorum_device else {})
+    if kinds:
+        known |= SWARM_KINDS | COMMAND_KINDS
     weights = [(kind, weight) for kind, weight in known.items() if not kinds or kind in kinds]
+    stretch = 1
+    if is_swarm:
+        weights = [(kind, chance.between(1, 3)) for kind, _ in weights]
+        spacing_ms, stretch = spacing_ms * chance.between(1, 3), chance.between(1, 3)
     faults: list[Fault] = []
     at_ms = from_ms
     for _ in range(count):
         at_ms += (
-            chance.between(0, 3_000) if chance.percent(45) else chance.between(0, 2 * spacing_ms)
+            chance.between(0, CLOSE_MS) if chance.percent(45) else chance.between(0, 2 * spacing_ms)
         )
         kind = chance.weighted(weights)
-        faults.append(_draw(chance, kind, at_ms, remotes if kind in REMOTE_KINDS else nodes))
+        fault = _draw(chance, kind, at_ms, remotes if kind in REMOTE_KINDS else nodes)
+        if is_swarm and faults and _may_follow(faults[-1], fault) and chance.percent(50):
+            fault = replace(fault, nodes=faults[-1].nodes)
+        lasts_ms = max(fault.lasts_ms, min(fault.lasts_ms * stretch, STRETCHED_MS_MAX))
+        faults.append(replace(fault, lasts_ms=lasts_ms))
     return tuple(faults)
+
+
+def with_long_absence(faults: tuple[Fault, ...], node: int) -> tuple[Fault, ...]:
+    """Return the faults with all clean stops on one node, which stays down as if to be patched."""
+    return tuple(
+        replace(fault, nodes=(node,), lasts_ms=ABSENCE_MS) if fault.kind == "shutdown" else fault
+        for fault in faults
+    )
+
+
+def _may_follow(first: Fault, then: Fault) -> bool:
+    are_alike = (first.kind in REMOTE_KINDS) == (then.kind in REMOTE_KINDS)
+    is_close = then.at_ms - first.at_ms <= CLOSE_MS
+    return are_alike and is_close and len(first.nodes) == 1 and bool(then.nodes)
 
 
 def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
@@ -175,6 +219,19 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, (), 2 * fault_ms, str(chance.between(500, 35_000)))
         case "clock":
             return Fault(at_ms, kind, one, fault_ms, str(chance.between(-3_600_000, 3_600_000)))
+        case "wrong-clock":
+            offset_ms = chance.between(2, 48) * chance.pick([HOUR_MS, HOUR_MS, -HOUR_MS])
+            return Fault(at_ms, kind, one, fault_ms, str(offset_ms))
+        case "run-full":
+            return Fault(at_ms, kind, one, fault_ms, chance.pick(["", "disk-full"]))
+        case "interrupt":
+            return Fault(at_ms, kind, (), 0, chance.pick(["stop", "stop", "start", "any"]))
+        case "slow-stop":
+            return Fault(at_ms, kind, (), 0)
+        case "cold-start":
+            return Fault(at_ms, kind, (), 45_000 + fault_ms // 4)
+        case "cut-and-stop":
+            return Fault(at_ms, kind, one, 30_000 + fault_ms)
         case _:
             return Fault(at_ms, kind, one, fault_ms)
 

@@ -18,11 +18,15 @@ L2  what can run runs, once; what must not run does not, and what does not run h
 L3  nobody plans on and on
 L4  queues and tables stay bounded
 L5  every request is answered by a daemon that lives on
+L6  a service that keeps failing leaves its node, also after a clock was wrong (`admins.drills`)
+L7  of two nodes with a quorum device, one serves alone after a power cut (`admins.drills`)
+N1  no healthy service is stopped or demoted without a reason (`harm_judge`)
+N2  no node is fenced or reset without a reason (`harm_judge`)
 raised  the product's program broke
 """
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 import msgspec
@@ -33,7 +37,16 @@ from paceline.model.operation import FenceOperation
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import WATCHDOG, ClusterStatus
-from paceline.replica.effects import ComputePlan, Effect, Execute, ExecuteFence, Note, Say, Send
+from paceline.replica.effects import (
+    ComputePlan,
+    Effect,
+    Execute,
+    ExecuteFence,
+    KeepCib,
+    Note,
+    Say,
+    Send,
+)
 from paceline.replica.events import Event, FenceFinished, GroupChanged, PlanComputed
 from paceline.replica.log.entries import Entry, EntryError, FenceReported, decode_entry
 from paceline.replica.remote.messages import Run
@@ -50,6 +63,7 @@ from paceline.sim.machine import Machine
 from paceline.sim.order_judge import OrderJudge
 from paceline.sim.plan_rules import check_plan
 from paceline.sim.planner import Planner
+from paceline.sim.remotes import node_of
 from paceline.sim.services import Copy, Services
 from paceline.sim.terms import Terms, TermsLedger
 from paceline.sim.trace import Trace
@@ -88,7 +102,7 @@ class Judge:
         self._clock = clock
         self._trace = trace
         self._services = services
-        self._ledger = TermsLedger(clock, planner)
+        self.ledger = TermsLedger(clock, planner)
         nodes = NodeFacts(
             together_us=lambda one, other: self.together_us(one, other),
             boots_of=lambda node: self.boots_of(node),
@@ -98,12 +112,12 @@ class Judge:
             ),
             was_reported_off=self._was_reported_off,
         )
-        self._copies = CopyJudge(clock, services, self._ledger, nodes, self.accuse)
+        self._copies = CopyJudge(clock, services, self.ledger, nodes, self.accuse)
         services.on_start, services.on_promote = self._saw_start, self._saw_promote
         services.on_end = self._copies.saw_end
         self._sequence = OrderJudge(services, self._are_in_one_group, self.accuse)
         services.on_agent_end = self._sequence.saw_end
-        planner.on_plan, planner.on_computed = self._ledger.saw_plan, self._check_plan
+        planner.on_plan, planner.on_computed = self.ledger.saw_plan, self._check_plan
         self._contents: dict[str, bytes] = {}
         self._versions: dict[NodeName, str] = {}
         self.devices: FenceDevices | None = None
@@ -125,6 +139,9 @@ class Judge:
         self._vouched_us: dict[NodeName, int] = {}
         self._given_up_us: dict[NodeName, int] = {}
         """Until when a node's changes were given up: it was vouched off, and told so on return."""
+        self._wiped: frozenset[NodeName] = frozenset()
+        self._set_aside: set[str] = set()
+        """The changes of the copies that were reported as superseded since disks were wiped."""
         self.violations: list[Violation] = []
         self.deepest = 0
 
@@ -195,6 +212,12 @@ class Judge:
         """A node's disk goes bad."""
         self.spoiled = node
 
+    def saw_wiped(self, nodes: Iterable[NodeName]) -> None:
+        """An administrator empties the state folders of most nodes."""
+        self._wiped = frozenset(nodes)
+        for holders in self._shown.values():
+            holders -= self._wiped
+
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
         """S2 to S5, S7 and S10 at every event that was handled."""
         daemon = machine.daemon
@@ -203,8 +226,9 @@ class Judge:
         if isinstance(event, GroupChanged):
             self._saw_group(machine, event)
         if daemon.handled == 1 or self._versions.get(machine.name) != daemon.replica.version:
-            self._ledger.saw_configuration(machine.name, daemon.replica.configuration)
-        self._copies.saw_turn(machine.name, self._ledger.of_node(machine.name))
+            self.ledger.saw_configuration(machine.name, daemon.replica.configuration)
+            self._services.alike.update(self.ledger.newest.alike)
+        self._copies.saw_turn(machine.name, self.ledger.of_node(machine.name))
         for effect in effects:
             if isinstance(effect, Execute):
                 self._saw_execute(machine, effect)
@@ -217,6 +241,8 @@ class Judge:
                 self.accuse("S13", machine.name, effect.message)
             elif isinstance(effect, Note) and effect.code == "copy-superseded":
                 self._given_up_us[machine.name] = self._vouched_us.get(machine.name, -1)
+            elif isinstance(effect, KeepCib) and self._wiped and _reports_a_loss(effects):
+                self._set_aside.update(markers(effect.configuration))
             elif isinstance(effect, ComputePlan):
                 self._check_late(machine, effect.status)
             elif isinstance(effect, Send) and self.has_watchdogs:
@@ -262,7 +288,7 @@ class Judge:
         agent = action.agent
         if action.task in ("monitor", "notify") or (agent and agent.agent_class == "stonith"):
             return
-        terms = self._ledger.of_action(machine.name, action)
+        terms = self.ledger.of_action(machine.name, action)
         self._sequence.saw_begin(action, terms)
         if action.task in STARTING_TASKS:
             self._copies.saw_activation(action, terms)
@@ -313,7 +339,7 @@ class Judge:
         daemon = machine.daemon
         if daemon is None or operation.task not in OFF_TASKS:
             return
-        is_ignored = self._ledger.of_node(machine.name).no_quorum_policy == "ignore"
+        is_ignored = self.ledger.of_node(machine.name).no_quorum_policy == "ignore"
         if not is_ignored and not _has_quorum(daemon):
             what = f"{len(daemon.members)} daemons fence {operation.target}"
             self.accuse("S2", machine.name, what)
@@ -376,6 +402,7 @@ class Judge:
 
     def _was_reported_off(self, node: NodeName, since_us: int) -> bool:
         """Say whether a device, a watchdog or a person reported a node off, then or later."""
+        node = node_of(node)
         if self._reset_us.get(node, -1) >= since_us:
             return True
         return self.devices is not None and self.devices.has_said_off(node, since_us)
@@ -411,11 +438,14 @@ class Judge:
         """Say whether no rule can keep a change.
 
         A bad disk had one of so few copies of it, or it was acknowledged while a node went on that
-        a device had called off: then both halves may have gone on.
+        a device had called off: then both halves may have gone on. Of the two histories of a
+        rebuilt cluster, one has to lose: what is left of that on a disk must be reported.
         """
-        if marker in self._beside_lies:
+        if marker in self._beside_lies or marker in self._set_aside:
             return True
         shown = self._shown.get(marker, set())
+        if self._wiped and not shown:
+            return True
         left = shown - {self.spoiled}
         return self.spoiled in shown and len(left) * 2 <= self.node_count
 
@@ -473,7 +503,7 @@ class Judge:
         """L2 at the end: for what does not run there is a reason."""
         replica = next(machine.daemon.replica for machine in machines if machine.daemon is not None)
         configuration, status = replica.configuration, replica.status()
-        rulebook = self._ledger.read(configuration)
+        rulebook = self.ledger.read(configuration)
         for name in Expectations(rulebook, status, ()).names:
             is_running = self._services.copies_of(name)
             if not is_running and not planner.has_reason(configuration, status, name):
@@ -497,7 +527,7 @@ class Judge:
 
         A refresh makes everything be looked at anew, and would hide a result that nobody acted on.
         """
-        if any(_why_busy(machine, len(machines)) for machine in machines):
+        if not are_idle(machines):
             return
         daemons = [machine.daemon for machine in machines if machine.daemon is not None]
         first = daemons[0].replica
@@ -508,6 +538,15 @@ class Judge:
             self.accuse(
                 "L2", "", f"all nodes are idle, but these actions never ran: {', '.join(words[:6])}"
             )
+
+    def find_missing_on(self, machine: Machine) -> list[str]:
+        """Describe what does not run as it should, if one node is all that is left."""
+        if machine.daemon is None:
+            return [f"{machine.name} has no daemon"]
+        replica = machine.daemon.replica
+        rulebook = self.ledger.read(replica.configuration)
+        expected = Expectations(rulebook, replica.status(), [machine.name])
+        return list(expected.find_misplaced(self._services))
 
     def unsettled(self, machines: list[Machine], planner: Planner) -> tuple[str, list[str]]:
         """Return the rule that does not hold yet, and why; an empty rule when all is well."""
@@ -527,7 +566,7 @@ class Judge:
             return "L1", [f"the next plan is not empty: {', '.join(words[:6])}"]
         nodes = [machine.name for machine in machines]
         nodes += [name for name, remote in machines[0].remotes.items() if remote.is_on]
-        expected = Expectations(self._ledger.read(first.configuration), status, nodes)
+        expected = Expectations(self.ledger.read(first.configuration), status, nodes)
         wrong = [*expected.find_misplaced(self._services)]
         if not words:  # Only an empty plan's placements are those of the present.
             wrong += find_unknown(self._services, plan)
@@ -551,6 +590,11 @@ def _left_to_do(plan: Plan) -> list[str]:
     ]
 
 
+def are_idle(machines: list[Machine]) -> bool:
+    """Say whether all daemons are idle, in one quorate group."""
+    return not any(_why_busy(machine, len(machines)) for machine in machines)
+
+
 def _why_busy(machine: Machine, count: int) -> str:
     """Return why a machine is not at rest, or nothing."""
     daemon = machine.daemon
@@ -570,6 +614,10 @@ def _why_busy(machine: Machine, count: int) -> str:
 
 def _tells(effects: tuple[Effect, ...]) -> bool:
     return any(isinstance(each, Note) and each.level in TOLD_LEVELS for each in effects)
+
+
+def _reports_a_loss(effects: tuple[Effect, ...]) -> bool:
+    return any(isinstance(each, Note) and each.code == "copy-superseded" for each in effects)
 
 
 def _digest(configuration: bytes) -> bytes:

@@ -45,6 +45,9 @@ FAST_BOOT_US = 400_000
 SCORE_STEP = 1_000
 """Promotion scores lie so far apart that no preference of another resource outweighs them."""
 
+SCORE_REQUEST = "score-"
+"""How the ids of the requests begin with which agents set their promotion scores."""
+
 Look = Callable[["Machine", Event, tuple[Effect, ...]], None]
 
 
@@ -79,6 +82,9 @@ class Machine:
         self.agents.after = self.after
         self.agents.now_us = lambda: clock.now_us
         self.agents.wall_ms = self.wall_ms
+        self.agents.has_room = lambda: not (self.is_run_full and self.disk.is_failing)
+        self.is_run_full = False
+        """The executor then keeps its records on the disk, unless that is full too."""
         self.devices: FenceDevices | None = None
         self.remotes: dict[NodeName, RemoteMachine] = {}
         self.is_on = False
@@ -92,6 +98,10 @@ class Machine:
         """How many administrators keep it without power."""
         self.keeps_corosync = False
         """Only the daemon was told to stop."""
+        self.runs_sbd = False
+        """Where sbd is used: it starts with the cluster, and only a clean stop ends it."""
+        self.on_reset: Callable[[str], None] = lambda why: None
+        """Called, with the reason, before the machine resets itself."""
         self.written_cibs: list[bytes] = []
         """What its daemons wrote to cib.xml, oldest first: the checkpoints."""
         self.boots = 0
@@ -158,7 +168,7 @@ class Machine:
         if not self.is_on:
             return
         self.tell(f"POWER OFF: {why}")
-        self.is_on, self.is_frozen = False, False
+        self.is_on, self.is_frozen, self.runs_sbd = False, False, False
         self._watchdog.disarm()
         self._thaw_queue.clear()
         self.services.lose_power(self.name)
@@ -218,6 +228,7 @@ class Machine:
             self.after(0, self.start_stack)
             return
         self._engine.start(self.node_id)
+        self.runs_sbd = True
         if self.daemon is None:
             self.after(self._chance.between(100, 1_500) * MS, self.start_daemon)
 
@@ -293,6 +304,8 @@ class Machine:
         self._watchdog.let_go()
         self.agents.drop_daemon()
         self.disk.lose_daemon()
+        if not self._wiring.keeps_volatile_state:
+            self.disk.volatile = b""
         self._engine.disconnect(self.node_id, departure)
 
     # What the daemon reaches (`daemon.Surroundings`).
@@ -357,7 +370,13 @@ class Machine:
         """Have the watchdog fed until a moment; return its times if that opened it."""
         return self._watchdog.times if self._watchdog.feed(until_ms) else None
 
+    @property
+    def watchdog_ms(self) -> int:
+        """How long its watchdog waits, if it has one."""
+        return self._watchdog.times.reset_ms
+
     def _be_reset(self) -> None:
+        self.on_reset("reset by its watchdog")
         self.power_off("reset by its watchdog")
         self.power_on()
 
@@ -397,7 +416,7 @@ class Machine:
         here = next((n for n in daemon.replica.status().nodes if n.name == self.name), None)
         if here is None or dict(here.attributes).get(name) != score:
             self._scores += 1
-            request_id = RequestId(f"score-{self.name}-{self.boots}-{self._scores}")
+            request_id = RequestId(f"{SCORE_REQUEST}{self.name}-{self.boots}-{self._scores}")
             request = SetAttributes(node=self.name, values=((name, score),))
             daemon.submit(request_id, request, lambda answer: None)
 
@@ -411,6 +430,7 @@ class Machine:
         if daemon is None:
             return
         if effect.self_fencing:
+            self.on_reset(effect.why)
             self.power_off(effect.why)
             if effect.self_fencing == "reboot":
                 self.power_on()
@@ -418,8 +438,9 @@ class Machine:
         self.tell(f"daemon leaves: {effect.exit_status} {effect.why}")
         self._end_daemon(daemon, Departure.LEFT)
         self.leave = effect
-        if effect.is_clean:
+        if effect.is_clean and self._wiring.disarms_watchdogs:
             self._watchdog.disarm()
+            self.runs_sbd = False
         if effect.exit_status in (0, EXIT_STAYS_DOWN):
             self.is_stack_wanted = False
             self.after(200 * MS, self._stop_corosync)

@@ -78,6 +78,10 @@ class Planner:
             self._plans.popitem(last=False)
         return plan
 
+    def preview(self, configuration: bytes, status: ClusterStatus) -> Plan:
+        """Return a plan that nobody carries out. It is neither kept, nor counted, nor checked."""
+        return self._schedule(Snapshot(configuration=self.read(configuration), status=status))
+
     def has_reason(self, configuration: bytes, status: ClusterStatus, resource: str) -> bool:
         """Say whether there is a reason why a resource does not run."""
         if self._explain is None:

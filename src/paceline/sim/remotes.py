@@ -25,6 +25,17 @@ from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 
 LEAVING_LOOK_US = 100 * MS
+SUCCESSOR = "-new"
+
+
+def successor_of(node: str) -> NodeName:
+    """Return the name, and the address, of the machine that can replace a remote node's."""
+    return NodeName(f"{node}{SUCCESSOR}")
+
+
+def node_of(machine: NodeName) -> NodeName:
+    """Return the node that a machine is, or may become."""
+    return NodeName(machine.removesuffix(SUCCESSOR))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,6 +61,10 @@ class RemoteMachine:
         self.is_on = False
         self.boots = 0
         self.hold: Hold | None = None
+        self.successor: RemoteMachine | None = None
+        """Another machine with the same key, which `server=` can name."""
+        self.in_use = self
+        """This machine or its successor: the one that was dialled last."""
         self.agents = AgentHost(name, services, chance)
         self.agents.after = self._after
         self.agents.now_us = lambda: clock.now_us
@@ -63,6 +78,17 @@ class RemoteMachine:
         self._lines: dict[int, Line] = {}
         self._numbers = 0
         self._cut_from: set[NodeName] = set()
+
+    @property
+    def is_serving(self) -> bool:
+        """Whether the node's machine is up, and its service runs."""
+        return self.in_use._outpost is not None
+
+    def dial(self, address: str) -> "RemoteMachine":
+        """Return the machine that has an address of this node."""
+        successor = self.successor
+        self.in_use = successor if successor is not None and address == successor.name else self
+        return self.in_use
 
     # Power and faults.
 
@@ -118,11 +144,15 @@ class RemoteMachine:
         else:
             self._end_service(down_ms)
 
+    @property
+    def _boot_id(self) -> str:
+        return f"boot-{self.boots}{self.name.removeprefix(node_of(self.name))}"
+
     def _start_service(self) -> None:
         if self._outpost is None:
             self.agents.kill_orphans()
             self._outpost = Outpost(
-                self, f"boot-{self.boots}", self.hold, self._deeds.values(), machine_id=self.name
+                self, self._boot_id, self.hold, self._deeds.values(), machine_id=self.name
             )
 
     def _end_service(self, down_ms: int) -> None:
@@ -182,12 +212,13 @@ class RemoteMachine:
             if not self.agents.wiring.keeps_remote_deeds:
                 stops = tuple(map(_as_stop, message.deeds))
                 message = replace(message, boot_id=f"{message.boot_id}-{line}", deeds=stops)
-        found.post(found.delay_us, LineHeard(line=found.number, node=self.name, message=message))
+        heard = LineHeard(line=found.number, node=node_of(self.name), message=message)
+        found.post(found.delay_us, heard)
 
     def execute(self, run: Run) -> None:
         """Begin an operation."""
         if self._outpost is not None:
-            self.agents.execute(run.operation, f"boot-{self.boots}/1", self._outpost.finished)
+            self.agents.execute(run.operation, f"{self._boot_id}/1", self._outpost.finished)
 
     def cancel(self, cancel: Cancel) -> None:
         """End a recurring operation."""
@@ -237,6 +268,30 @@ class GuestMachine(RemoteMachine):
             self._services.stop(self.resource, host, what=why)
 
 
+class RemotePower:
+    """A remote node's plug at the fence device. Its successor hangs on the same one."""
+
+    def __init__(self, remote: RemoteMachine) -> None:
+        """Switch this node."""
+        self._remote = remote
+        self._machines = [each for each in (remote, remote.successor) if each is not None]
+
+    @property
+    def is_on(self) -> bool:
+        """Say whether the machine in use has power."""
+        return self._remote.in_use.is_on
+
+    def power_off(self, why: str) -> None:
+        """Cut the power."""
+        for machine in self._machines:
+            machine.power_off(why)
+
+    def power_on(self) -> None:
+        """Give power."""
+        for machine in self._machines:
+            machine.power_on()
+
+
 def _as_stop(deed: Deed) -> Deed:
     """Return a stop that never was (a plant)."""
     entry = replace(deed.result.entry, call_id=deed.result.entry.call_id + 100, rc=0)
@@ -264,7 +319,7 @@ class Lines:
     def carry_out(self, effect: Dial | Say | HangUp) -> None:
         """Do what the replica asks."""
         if isinstance(effect, Dial):
-            remote = self._remotes[effect.node]
+            remote = self._remotes[effect.node].dial(effect.address)
             self._ends[effect.line] = (
                 remote,
                 remote.accept(self._member, effect.line, self._bring),

@@ -4,8 +4,10 @@ The judge must not repeat the scheduler's mistakes, so this module works out inh
 defaults on its own. It shares only the XML reader with the product.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 
 from paceline.cib.parse.attributes import number_or
 from paceline.model.booleans import parse_flag
@@ -15,7 +17,9 @@ from paceline.model.configuration import (
     Clone,
     Configuration,
     Group,
+    Operation,
     Primitive,
+    TicketConstraint,
 )
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
@@ -23,6 +27,7 @@ from paceline.model.status import ClusterStatus
 from paceline.sim.plan_rules.order_pairs import Pair, find_pairs
 from paceline.sim.plan_rules.resources import Resources
 from paceline.sim.plan_rules.settings import Options, read_values
+from paceline.sim.services import name_service
 
 UNLIMITED = 1_000_000
 """The limit of a clone without `clone-max`: only `clone-node-max` bounds it."""
@@ -96,6 +101,44 @@ class Rulebook:
         """Return the rules for a primitive, or for an instance of one."""
         return self._rules.get(base_name(resource), NOT_CONFIGURED)
 
+    def parameters_of(self, resource: str) -> dict[str, str]:
+        """Return a primitive's own parameters; none if it is not configured."""
+        primitive = self.primitives.get(base_name(resource))
+        return {} if primitive is None else self.values(primitive.parameters, primitive)
+
+    @property
+    def service_names(self) -> list[str]:
+        """The primitives that run as services: not fence devices or remote connections."""
+        return [
+            name
+            for name, each in self.primitives.items()
+            if each.agent.agent_class != "stonith" and each.agent.agent_type != "remote"
+        ]
+
+    @cached_property
+    def alike(self) -> list[str]:
+        """The identities that several primitives have."""
+        counts = Counter(
+            name_service(each.agent, self.parameters_of(name).items())
+            for name, each in self.primitives.items()
+        )
+        return [identity for identity, count in counts.items() if count > 1]
+
+    def asks_for_fencing(self) -> bool:
+        """Say whether a failure, a lost ticket or lost quorum is to be answered with fencing."""
+        return (
+            self.no_quorum_policy in ("suicide", "fence")
+            or any(
+                isinstance(each, TicketConstraint) and each.loss_policy == "fence"
+                for each in self.configuration.constraints
+            )
+            or any(
+                self._read_on_fail(primitive, operation) == "fence"
+                for primitive in self.primitives.values()
+                for operation in (None, *primitive.operations)
+            )
+        )
+
     def values(
         self, sets: tuple[AttributeSet, ...], primitive: Primitive | None = None
     ) -> dict[str, str]:
@@ -145,11 +188,13 @@ class Rulebook:
         )
 
     def _on_fail(self, primitive: Primitive, task: str) -> str:
+        operation = next((each for each in primitive.operations if each.name == task), None)
+        return self._read_on_fail(primitive, operation)
+
+    def _read_on_fail(self, primitive: Primitive, operation: Operation | None) -> str:
         values = self.values(self.configuration.operation_defaults, primitive)
-        for operation in primitive.operations:
-            if operation.name == task:
-                values |= self.values(operation.meta, primitive) | dict(operation.attributes)
-                break
+        if operation is not None:
+            values |= self.values(operation.meta, primitive) | dict(operation.attributes)
         return values.get("on-fail", "").lower()
 
 

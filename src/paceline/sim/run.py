@@ -13,6 +13,7 @@ from paceline.sim.faults import Fault
 from paceline.sim.forecasts.world import ForecastWorld
 from paceline.sim.planner import Planner
 from paceline.sim.shrink import shrink
+from paceline.sim.swarm import draw_swarm
 from paceline.sim.world import RunOptions, RunResult, World
 
 
@@ -27,6 +28,8 @@ def run_seed(
 
     The garbage collector rests meanwhile: it took an eighth of the time, to find some 20 MB.
     """
+    if options.is_swarm:
+        options = draw_swarm(seed, options)
     planner = Planner(schedule, explain)
     was_enabled = gc.isenabled()
     world = CommandWorld if options.admins == "commands" and options.has_clients else World

@@ -2,13 +2,15 @@
 
 A service is identified by its resource's name, its agent and its identifying parameters, as an
 address identifies an IPaddr2. An operation with another agent or other values does not find it.
+Where it has such parameters, the name does not matter: a resource that was created again under
+another id finds it. Resources that are alike on purpose are services of their own (`is_shared`).
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import PlannedAction
+from paceline.model.plan import Agent, PlannedAction
 from paceline.sim.clock import Clock
 
 IDENTIFYING = frozenset({"key", "ip", "state", "device", "directory"})
@@ -19,9 +21,13 @@ DEVICE_LIED = "its node was reported to be off"
 
 def identity_of(action: PlannedAction) -> str:
     """Return the agent and the identifying parameters with which an action looks for a service."""
-    agent = action.agent
+    return name_service(action.agent, action.parameters)
+
+
+def name_service(agent: Agent | None, parameters: Iterable[tuple[str, str]]) -> str:
+    """Return an agent with those of its parameters that identify a service."""
     name = (agent.agent_class, agent.provider, agent.agent_type) if agent is not None else ()
-    values = [f"{key}={value}" for key, value in action.parameters if key in IDENTIFYING]
+    values = [f"{key}={value}" for key, value in sorted(parameters) if key in IDENTIFYING]
     return " ".join([":".join(filter(None, name)), *values])
 
 
@@ -45,6 +51,8 @@ class Copy:
     identity: str
     life: str
     is_promoted: bool = False
+    is_stopping: bool = False
+    """A slow stop has begun: its monitor says "not running", although it is still active."""
     excuse: str = ""
     """Why no cluster manager can be expected to know that it runs; empty for most copies."""
     failed_tasks: set[str] = field(default_factory=set)
@@ -74,6 +82,21 @@ class Services:
         """Called after every change to what runs."""
         self.on_agent_end: Callable[[PlannedAction, int | None], None] = lambda action, rc: None
         """Called with each agent's exit status; with None if nobody will ever learn it."""
+        self.on_halt: Callable[[Copy, str], None] = lambda copy, what: None
+        """Called when an agent ends a copy ("stop") or its promoted role ("demotion")."""
+        self.on_death: Callable[[], None] = lambda: None
+        """Called when a copy ends without an agent."""
+        self.on_failure: Callable[[PlannedAction, NodeName], None] = lambda action, node: None
+        """Called when an agent ends that was made to fail or lie, or was killed."""
+        self.on_missing_application: Callable[[PlannedAction, NodeName, str], None] = (
+            lambda action, node, home: None
+        )
+        """Called, with the real one, when an agent was given a `home` that does not exist."""
+        self.homes: dict[str, str] = {}
+        """By primitive: where its application is since an upgrade removed the old version."""
+        self.alike: set[str] = set()
+        """The identities that two resources of one configuration had."""
+        self.are_stops_slow = False
         self.working: dict[tuple[str, NodeName], str] = {}
         """By resource and node: the operation whose agent is running now."""
         self.watchers: dict[str, Callable[[str], None]] = {}
@@ -86,6 +109,32 @@ class Services:
             self._running.setdefault(resource, []).append(copy)
             self._witness(copy, "start")
             self.on_start(copy)
+        for copy in self.find(resource, node, identity):
+            copy.is_stopping = False
+
+    def is_shared(self, resource: str, identity: str) -> bool:
+        """Say whether a resource with another id, but this identity, means the same service."""
+        return "=" in identity and ":" not in resource and identity not in self.alike
+
+    def other_names_of(self, resource: str, identity: str) -> list[Copy]:
+        """Return the copies of a resource's service that run under another id."""
+        if not self.is_shared(resource, identity):
+            return []
+        return [
+            copy
+            for name, copies in self._running.items()
+            if name != resource and ":" not in name
+            for copy in copies
+            if copy.identity == identity
+        ]
+
+    def claim(self, resource: str, node: NodeName, identity: str) -> None:
+        """Give a copy the id of the resource whose agent finds it now."""
+        for copy in self.other_names_of(resource, identity):
+            if copy.node == node:
+                self._running[copy.resource].remove(copy)
+                copy.resource = resource
+                self._running.setdefault(resource, []).append(copy)
 
     def stop(
         self, resource: str, node: NodeName, identity: str | None = None, *, what: str = "stop"
@@ -94,6 +143,10 @@ class Services:
         for copy in self.find(resource, node, identity):
             self._running[resource].remove(copy)
             self._witness(copy, what)
+            if what == "stop":
+                self.on_halt(copy, what)
+            elif what == "died":
+                self.on_death()
             if not copy.excuse:
                 self.on_end(copy, what)
 
@@ -111,6 +164,7 @@ class Services:
             if copy.is_promoted:
                 copy.is_promoted = False
                 self._witness(copy, "demote")
+                self.on_halt(copy, "demotion")
 
     def move(
         self, resource: str, source: NodeName, target: NodeName, life: str, identity: str

@@ -58,6 +58,11 @@ class TermsLedger:
         """Note the configuration that a node has from now on."""
         self.newest = self._of_node[node] = self.read(configuration)
 
+    @property
+    def asks_for_fencing(self) -> bool:
+        """Whether any configuration so far has asked for fencing where a stop would do."""
+        return any(rulebook.asks_for_fencing() for rulebook in self._rulebooks.values())
+
     def of_node(self, node: NodeName) -> Rulebook:
         """Return the configuration that a node has now."""
         return self._of_node.get(node, self.newest)

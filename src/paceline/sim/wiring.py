@@ -60,6 +60,10 @@ class Wiring:
     """Of a damaged journal it is told that it is one."""
     probes_truly: bool = True
     """A probe tells what it found."""
+    disarms_watchdogs: bool = True
+    """A clean stop disarms the watchdog."""
+    keeps_volatile_state: bool = True
+    """A daemon gets what the last one of this boot kept in /run."""
     kills_at_limit: bool = True
     """At its time limit an agent is ended before the time-out is told."""
     drops_late_results: bool = True
@@ -226,6 +230,17 @@ PLANTS: dict[str, Plant] = {
         " resources",
         ("remote-move", "crash", "kill-daemon"),
         remotes=2,
+    ),
+    "cold-restart": Plant(
+        Wiring(keeps_volatile_state=False),
+        "a restarted daemon knows nothing of what the last one knew",
+        ("kill-daemons", "shutdown"),
+    ),
+    "still-armed": Plant(
+        Wiring(disarms_watchdogs=False),
+        "a clean stop leaves the watchdog armed",
+        ("shutdown",),
+        has_watchdogs=True,
     ),
     "quiet-stall": Plant(
         Wiring(tells_stalls=False),

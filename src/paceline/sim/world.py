@@ -3,13 +3,15 @@
 boot --first quorum--> configured --faults and clients--> healed --settled, or time over--> judged
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin
-from paceline.replica.events import NodesConfigured
+from paceline.replica.effects import Effect
+from paceline.replica.events import Event, NodesConfigured
 from paceline.replica.requests import (
     ClearHistory,
     Configure,
@@ -18,7 +20,7 @@ from paceline.replica.requests import (
     SetAttributes,
     Shutdown,
 )
-from paceline.sim.agents import Trouble
+from paceline.sim.agents import AgentHost, Trouble
 from paceline.sim.chance import Chance
 from paceline.sim.cibs import (
     TICKET,
@@ -33,18 +35,21 @@ from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, Power
 from paceline.sim.engine import SimulatedEngine
-from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults
+from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults, with_long_absence
 from paceline.sim.generated import aim_faults, generate
-from paceline.sim.invariants import OFF_TASKS, Judge, Violation
-from paceline.sim.machine import SCORE_STEP, WALL_BASE_MS, Machine
+from paceline.sim.harm_judge import HarmJudge
+from paceline.sim.invariants import OFF_TASKS, Judge, Violation, are_idle
+from paceline.sim.machine import SCORE_REQUEST, SCORE_STEP, WALL_BASE_MS, Machine
+from paceline.sim.options import FAULTS, RunOptions
 from paceline.sim.planner import Planner
 from paceline.sim.quorum_device import make_device
-from paceline.sim.remotes import GuestMachine, RemoteMachine
+from paceline.sim.remotes import GuestMachine, RemoteMachine, RemotePower, successor_of
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.upgrader import Upgrader
 from paceline.sim.watchdog import watchdog_times
-from paceline.sim.wiring import KEEPS_ALL, Wiring
+
+__all__ = ["RunOptions", "RunResult", "World"]
 
 CONFIGURED_BY_MS = 180_000
 """A cluster without faults must have taken its first configuration by now."""
@@ -70,43 +75,10 @@ DRILL_MS = 120_000
 """How long a fencing by hand may take, with the node's return and all that follows: up to a minute
 is waited first where earlier ones failed."""
 GENERATED_PERCENT = 60
+SWARM_DRILL_PERCENT = 15
+STOP_GAP_MS = 4_000
 WATCHDOG_NODES_MIN = 3
 """Without a quorum device, two nodes cannot rely on watchdogs."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class RunOptions:
-    """What a run is, apart from its seed."""
-
-    nodes: int = 0
-    """How many nodes; 0 lets the seed decide (2 to 5)."""
-    remotes: int = 0
-    """How many remote nodes there are besides."""
-    guests: int = 0
-    """How many guest nodes; every second one migrates alive."""
-    count: int = 20
-    """How many faults."""
-    shapes: tuple[str, ...] | None = None
-    """What the configuration has beside primitives and a group; None lets the seed decide."""
-    config: str = "builtin"
-    """One of `cibs.CONFIGS`; "any" lets the seed decide."""
-    kinds: tuple[str, ...] = ()
-    """Which kinds of faults; none means all."""
-    wiring: Wiring = KEEPS_ALL
-    fencing: bool | None = None
-    """Fencing on or off; None lets the seed decide."""
-    has_watchdogs: bool = False
-    """The nodes are fenced by their watchdogs; there is no fence device."""
-    devices: str = "plain"
-    """Which of `cibs.DEVICES` fence."""
-    quorum_device: str = "none"
-    """One of `quorum_device.CHOICES`; "any" lets the seed decide."""
-    has_clients: bool = True
-    """Administrators change things meanwhile."""
-    admins: str = "edits"
-    """How they do it: with six kinds of `edits`, or with the real `commands`."""
-    has_forecasts: bool = False
-    """Commands and faults come one at a time, and are compared with their forecasts."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -128,6 +100,8 @@ class RunResult:
     fencings: int
     one_sided: int
     plans: int
+    options: RunOptions = field(default_factory=RunOptions)
+    """With all that a swarm run has drawn."""
     counts: Mapping[str, int] = field(default_factory=dict)
     """How many forecasts were asked for and compared."""
 
@@ -146,6 +120,7 @@ class World:
     ) -> None:
         """Make everything that the seed says; `faults` replaces those that it would draw."""
         self.seed = seed
+        self.options = options
         self.clock = Clock()
         self.trace = Trace(self.clock)
         chance = Chance(seed, "world")
@@ -167,7 +142,8 @@ class World:
                 nodes=count,
                 fencing=options.has_watchdogs or options.fencing,
             ),
-            devices=options.devices,
+            devices=options.devices or "plain",
+            has_keys=options.has_keys,
             shapes=shapes,
             generated=generated,
             remotes=tuple(f"remote{n}" for n in range(1, options.remotes + 1)),
@@ -178,16 +154,20 @@ class World:
             draw_faults(
                 Chance(seed, "faults"),
                 nodes=count,
-                count=options.count,
+                count=FAULTS if options.count is None else options.count,
                 from_ms=FAULTS_FROM_MS,
                 spacing_ms=SPACING_MS,
                 kinds=options.kinds,
                 remotes=options.remotes + options.guests,
                 has_quorum_device=device is not None,
+                is_swarm=options.is_swarm,
             )
             if faults is None
             else faults
         )
+        absence = Chance(seed, "absence")
+        if options.is_swarm and faults is None and absence.percent(50):
+            self.faults = with_long_absence(self.faults, absence.between(1, count))
         if generated and faults is None:
             self.faults = aim_faults(self.faults, generated, Chance(seed, "aim"))
         ids = tuple(NodeId(n) for n in range(1, count + 1))
@@ -204,7 +184,8 @@ class World:
         self.judge = Judge(self.clock, self.trace, self.services, planner)
         self.planner = planner
         self._make, self._wiring = make, options.wiring
-        self._races = 0
+        self._races = self._cold_until_ms = 0
+        self._interrupts: list[str] = []
         self._is_changing_nodes = False
         has_spare = any(fault.kind == "add-node" for fault in self.faults)
         self._spare_id = NodeId(count + 1) if has_spare else None
@@ -212,28 +193,47 @@ class World:
             NodeName(n): self._make_remote(NodeName(n))
             for n in (*self._cib_options.remotes, *self._cib_options.guests)
         }
-        self.names = (*self.names, *self.remotes)
+        self._outposts = dict(self.remotes)
+        """The remote nodes' machines, including those that can replace them."""
+        for name in map(NodeName, self._cib_options.remotes):
+            successor = self.remotes[name].successor = self._make_remote(successor_of(name))
+            self._outposts[successor.name] = successor
+        self.names = (*self.names, *(self._outposts if options.is_swarm else self.remotes))
         node_list = self._node_list(ids)
         self.machines = [self._make_machine(node_id, node_list) for node_id in ids]
+        self.harm = HarmJudge(
+            self.clock,
+            self.engine,
+            self.services,
+            planner,
+            self.judge.ledger,
+            self.machines,
+            self.remotes,
+            self.judge.accuse,
+        )
         self._by_name = {machine.name: machine for machine in self.machines}
         if self._spare_id is not None:
             self.names = (*self.names, NodeName(f"node{self._spare_id}"))
         self._powers: dict[NodeName, Power] = {m.name: m for m in self.machines}
-        self._powers.update(self.remotes)
+        self._powers.update({name: RemotePower(each) for name, each in self.remotes.items()})
         self.devices = FenceDevices(self.clock, Chance(seed, "devices"), self._powers)
+        if options.devices == "sbd":
+            self.devices.runs_sbd = lambda name: (
+                name in self._by_name and self._by_name[name].runs_sbd
+            )
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs
         self.devices.on_lie = self.services.lie_about
         self.judge.devices = self.devices
         self.judge.together_us = lambda one, other: (
             0
-            if one in self.remotes or other in self.remotes
+            if one in self._outposts or other in self._outposts
             else self.engine.together_us(NodeId(int(one[4:])), NodeId(int(other[4:])))
         )
-        self.judge.boots_of = lambda name: (self.remotes.get(name) or self._by_name[name]).boots
+        self.judge.boots_of = lambda name: (self._outposts.get(name) or self._by_name[name]).boots
         self.judge.sees = lambda one, other: (
-            one not in self.remotes
-            and other not in self.remotes
+            one not in self._outposts
+            and other not in self._outposts
             and (daemon := self._by_name[one].daemon) is not None
             and NodeId(int(other[4:])) in [member.node_id for member in daemon.members]
         )
@@ -267,22 +267,32 @@ class World:
             planner=self.planner,
             make=self._make,
             trace=self.trace,
-            look=self.judge.saw_event,
+            look=self._look,
             on_bug=self.judge.accuse,
             wiring=self._wiring,
             has_watchdog=self._has_watchdogs,
         )
-        machine.agents.reaches = self._is_on
+        self._equip(machine.agents)
+        machine.agents.on_begin = partial(self._interrupt, machine)
+        machine.on_reset = lambda why: self.harm.saw_reset(machine, why)
         machine.on_result = self._race
         machine.remotes = self.remotes
         return machine
+
+    def _look(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
+        self.judge.saw_event(machine, event, effects)
+        self.harm.saw_event(machine, event, effects)
+
+    def _equip(self, agents: AgentHost) -> None:
+        agents.locate = self._locate
+        agents.probes_set_scores = self.options.probes_set_scores
 
     def _make_remote(self, name: NodeName) -> RemoteMachine:
         chance = Chance(self.seed, name)
         kind = GuestMachine if name in self._cib_options.guests else RemoteMachine
         remote = kind(name, self.clock, chance, self.services, self.trace)
         remote.agents.wiring = self._wiring
-        remote.agents.reaches = self._is_on
+        self._equip(remote.agents)
         remote.agents.wall_ms = lambda: WALL_BASE_MS + self.clock.now_ms
         remote.agents.set_score = partial(self._set_remote_score, remote)
         remote.on_taken = partial(self.judge.saw_remote_taken, name)
@@ -294,13 +304,16 @@ class World:
         if remote.name in ("remote1", "guest1") and daemon is not None:
             values = ((f"master-{resource}", str(10 * SCORE_STEP)),)
             request = SetAttributes(node=remote.name, values=values)
-            daemon.submit(RequestId(f"score-{self.clock.now_us}"), request, lambda answer: None)
+            request_id = RequestId(f"{SCORE_REQUEST}{self.clock.now_us}")
+            daemon.submit(request_id, request, lambda answer: None)
 
-    def _is_on(self, name: NodeName) -> bool:
+    def _locate(self, name: NodeName) -> NodeName | None:
+        """Return the machine that a migration to a node arrives on; None if that is down."""
         if name in self.remotes:
-            return self.remotes[name].is_on
+            remote = self.remotes[name].in_use
+            return remote.name if remote.is_on else None
         machine = self._by_name.get(name)
-        return machine is not None and machine.is_on and not machine.is_frozen
+        return name if machine is not None and machine.is_on and not machine.is_frozen else None
 
     # The run.
 
@@ -309,6 +322,7 @@ class World:
         if self.begin():
             if TICKETED in self._cib_options.shapes or self._cib_options.generated:
                 self.clients.set_ticket("grant")
+            self.harm.begin()
             self._suffer()
             self._heal()
             self._settle()
@@ -321,7 +335,7 @@ class World:
         """Switch all on; say whether the first configuration was taken."""
         for machine in self.machines:
             self.clock.after_ms(self._chance.between(0, 2_000), machine.power_on)
-        for remote in self.remotes.values():
+        for remote in self._outposts.values():
             remote.power_on()
         return self._configure()
 
@@ -365,6 +379,9 @@ class World:
         self.engine.heal()
         self._races = 0
         self.devices.trouble = ""
+        self.services.homes.clear()
+        self.services.are_stops_slow = False
+        self._interrupts.clear()
         for machine in self.machines:
             machine.thaw()
             machine.agents.troubles.clear()
@@ -387,7 +404,8 @@ class World:
         while self.clock.now_ms < end_ms:
             self._start_all()
             self._run_ms(LOOK_EVERY_MS)
-            if not is_clean and self.clock.now_ms >= cleanup_ms:
+            is_early = self.options.is_swarm and are_idle(self.machines)
+            if not is_clean and (is_early or self.clock.now_ms >= cleanup_ms):
                 self.judge.check_nothing_missed(self.machines, self.planner)
                 is_clean = self._clean_up()
                 continue
@@ -404,12 +422,14 @@ class World:
             machine.power_on()
             if not machine.is_stack_wanted:
                 machine.start_stack()
-        for remote in self.remotes.values():
+        for remote in self._outposts.values():
             remote.mend()
 
     def _drill(self) -> None:
         """Fence a calm cluster's node by hand: a device shoots once, however soon it is back."""
         if not self.clients.may_fence or self.clients.are_away or self._has_watchdogs:
+            return
+        if self.options.is_swarm and not self._chance.percent(SWARM_DRILL_PERCENT):
             return
         asking, target = self._chance.shuffled([m for m in self.machines if not m.is_gone])[:2]
         if asking.daemon is None:
@@ -470,6 +490,7 @@ class World:
             fencings=len(self.devices.ledger),
             one_sided=self.engine.one_sided,
             plans=self.planner.computed,
+            options=self.options,
         )
 
     # The faults.
@@ -493,6 +514,7 @@ class World:
 
     def _begin(self, fault: Fault) -> None:
         """Carry a fault out; clients are often busy in that very moment."""
+        self.harm.saw_fault(fault)
         if fault.kind not in BUSY_KINDS or not self._chance.percent(60):
             self._do(fault)
             return
@@ -554,6 +576,13 @@ class World:
                 self._freeze_daemons(fault, machines)
             case "shutdown":
                 self._shut_down(fault, machines)
+            case "cold-start":
+                self._start_cold(fault)
+            case "cut-and-stop":
+                self.engine.cut([frozenset(NodeId(n) for n in fault.nodes)])
+                self._later(fault, self.engine.heal, "network healed")
+                stop = partial(self._shut_down, fault, machines)
+                self.clock.after_ms(self._chance.between(0, STOP_GAP_MS), stop)
             case "reform":
                 self.engine.reform(machines[0].node_id)
             case "veto":
@@ -636,6 +665,18 @@ class World:
                 self.engine.device.suffer(fault, frozenset(m.node_id for m in machines))
             case "clock":
                 machines[0].wall_offset_ms = int(fault.detail)
+            case "wrong-clock":
+                machines[0].wall_offset_ms = int(fault.detail)
+                self._later(fault, partial(self._correct_clock, machines[0]), "clock corrected")
+            case "slow-stop":
+                self.services.are_stops_slow = True
+            case "interrupt":
+                self._interrupts.append(fault.detail)
+            case "run-full":
+                machines[0].is_run_full = True
+                if fault.detail:
+                    self._do_to_parts(replace(fault, kind=fault.detail), machines)
+                self._later(fault, partial(self._empty_run, machines[0]), "/run has space again")
             case _:
                 raise ValueError(f"no such fault: {fault.kind}")
 
@@ -662,9 +703,36 @@ class World:
     def _shut_down(self, fault: Fault, machines: list[Machine]) -> None:
         for machine in machines:
             if machine.daemon is not None:
-                request_id = RequestId(f"sim-shutdown-{self.clock.now_us}")
-                machine.daemon.submit(request_id, Shutdown(), lambda answer: None)
+                self._stop_stack(machine)
                 self._later(fault, machine.start_stack)
+
+    def _start_cold(self, fault: Fault) -> None:
+        """Stop all nodes, often the busiest last. Start them again, one of them much later."""
+        if self.clock.now_ms < self._cold_until_ms:
+            return
+        self._cold_until_ms = self.clock.now_ms + fault.lasts_ms
+        at_ms, order = 0, self._chance.shuffled(self.machines)
+        if self._chance.percent(50):
+            running = Counter(copy.node for copy in self.services.running())
+            order.sort(key=lambda machine: running[machine.name])
+        late = order[-1] if self._chance.percent(50) else self._chance.pick(order)
+        for machine in order:
+            self.clock.after_ms(at_ms, partial(self._stop_stack, machine))
+            at_ms += self._chance.between(0, STOP_GAP_MS)
+        for machine in order:
+            wait_ms = fault.lasts_ms if machine is late else at_ms + STOP_GAP_MS
+            self.clock.after_ms(wait_ms, machine.start_stack)
+
+    def _interrupt(self, machine: Machine, task: str) -> None:
+        """Kill the daemon of a machine whose agent has just begun, if such a fault is waiting."""
+        if waiting := next((each for each in self._interrupts if each in (task, "any")), ""):
+            self._interrupts.remove(waiting)
+            machine.after(self._chance.between(0, 1_000) * MS, machine.kill_daemon)
+
+    def _stop_stack(self, machine: Machine) -> None:
+        if machine.daemon is not None:
+            request_id = RequestId(f"sim-shutdown-{self.clock.now_us}")
+            machine.daemon.submit(request_id, Shutdown(), lambda answer: None)
 
     def _veto(self, fault: Fault, machine: Machine) -> None:
         self.engine.veto(machine.node_id, is_vetoed=True)
@@ -807,6 +875,12 @@ class World:
             return
         self._is_changing_nodes = False
         machine.start_stack()
+
+    def _correct_clock(self, machine: Machine) -> None:
+        machine.wall_offset_ms = 0
+
+    def _empty_run(self, machine: Machine) -> None:
+        machine.is_run_full = False
 
     def _mend_devices(self) -> None:
         self.devices.trouble = ""

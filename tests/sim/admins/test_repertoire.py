@@ -9,6 +9,12 @@ from paceline.commands.dispatch.table import all_commands
 from paceline.commands.tools.table import TOOLS
 from paceline.model.rights import Right
 from paceline.sim.admins.drawing import forms_of
+from paceline.sim.admins.procedures import (
+    HANDS_OFF,
+    PROCEDURES,
+    REPLACE_REMOTE,
+    UPGRADE_APPLICATION,
+)
 from paceline.sim.admins.repertoire import EXCEPTIONS, REPERTOIRE
 
 EXCEPTED = [words for commands in EXCEPTIONS.values() for words in commands]
@@ -32,8 +38,10 @@ def command_of(form: str) -> str:
 
 @pytest.fixture(scope="module")
 def played() -> set[str]:
-    lines = [line for entry in REPERTOIRE for line in (entry.line, *entry.undo)]
-    return {command_of(form) for line in lines for form in forms_of(line)}
+    entries = (*REPERTOIRE, *PROCEDURES, *HANDS_OFF, REPLACE_REMOTE)
+    lines = [line for entry in entries for line in (entry.line, *entry.then, *entry.undo)]
+    typed = [line for line in lines if not line.startswith(UPGRADE_APPLICATION)]
+    return {command_of(form) for line in typed for form in forms_of(line)}
 
 
 def covers(exception: str, command: str) -> bool:

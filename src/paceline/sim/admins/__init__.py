@@ -3,6 +3,9 @@
 Begin with `repertoire`.
 
     repertoire   the command lines they know, and the commands that they never run
+    procedures   several lines that belong together, for swarm runs
+    rebuild      a cluster that is set up again from blank disks
+    drills       a failover after a wrong clock; a lone start after a power cut
     drawing      a sequence of command lines for a given cluster; also used on real nodes
     world        a run with commands; `operators` type them, and undo them at the end
     shell        one command line through the real dispatch, with the ports that follow

@@ -8,7 +8,7 @@ import re
 import shlex
 from collections.abc import Iterator, Sequence
 from copy import deepcopy
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import product
 from string import Template
 
@@ -50,6 +50,8 @@ class Site:
     """Ids of resources and fence devices that no line names, with their parents."""
     spares: tuple[str, ...] = ()
     """Machines that can be added to the cluster."""
+    successors: tuple[tuple[str, str], ...] = ()
+    """Remote nodes, each with the address of a machine that can replace its own."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -76,6 +78,8 @@ class Line:
     """A node that the line declares to be off. The runner skips the line unless that is true."""
     files: tuple[tuple[str, bytes], ...] = ()
     """Paths and contents to write first."""
+    needs_success: bool = False
+    """It is typed only if the line before it has succeeded."""
 
     def __str__(self) -> str:
         """Return it as it is typed in a shell."""
@@ -93,7 +97,7 @@ def draw(sight: Sight, chance: Chance, entries: Sequence[Entry] = REPERTOIRE) ->
     for _ in range(DRAWS_MAX):
         first = chance.weighted([(entry, entry.weight) for entry in usable])
         form = chance.pick(forms_of(first.line))
-        names = next((each for each in subjects if fits(form, each)), None)
+        names = next((each for each in subjects if _all_fit(first, form, each)), None)
         if names is not None:
             break
     else:
@@ -104,6 +108,9 @@ def draw(sight: Sight, chance: Chance, entries: Sequence[Entry] = REPERTOIRE) ->
     for entry, form in steps:
         own = names | {"id": _fresh_id(chance)}
         done.append(fill(form, entry.marks, own))
+        for line in entry.then:
+            step = fill(chance.pick(forms_of(line)), entry.marks, own)
+            done.append(replace(step, needs_success=True))
         undo = [each for line in entry.undo for each in forms_of(line) if fits(each, own)]
         if undo and chance.percent(UNDO_PERCENT):
             undone.append(fill(chance.pick(undo), entry.marks, own))
@@ -157,14 +164,21 @@ def _follow_ups(
     for _ in range(count):
         entry = chance.weighted(weights)
         form = chance.pick(forms_of(entry.line))
-        if fits(form, names):
+        if _all_fit(entry, form, names) and not entry.then:
             yield entry, form
+
+
+def _all_fit(entry: Entry, form: str, names: dict[str, str]) -> bool:
+    return all(fits(each, names) for each in (form, *entry.then))
 
 
 def _as_batch(lines: list[Line], names: dict[str, str]) -> list[Line]:
     """Return the same edits made to a file, which is then pushed."""
     begin = fill(BATCH_BEGIN, frozenset(), names)
-    edits = [Line(argv=("pcs", "-f", begin.argv[-1], *line.argv[1:])) for line in lines]
+    edits = [
+        Line(argv=("pcs", "-f", begin.argv[-1], *line.argv[1:]), needs_success=line.needs_success)
+        for line in lines
+    ]
     marks = frozenset(mark for line in lines for mark in line.marks)
     return [begin, *edits, fill(BATCH_END, marks, names)]
 
@@ -230,6 +244,9 @@ def _cluster_names(sight: Sight, root: Element, chance: Chance) -> dict[str, str
         ticket=[each.get("ticket", "") for each in root.iter("rsc_ticket")] or [TICKET],
         checkpoint=[str(number) for number in sight.checkpoints],
     )
+    for remote, successor in site.successors:
+        is_replaced = root.find(f".//primitive[@id='{remote}']//nvpair[@value='{successor}']")
+        names |= {"remote": remote, "successor": successor if is_replaced is None else remote}
     lost = [
         node
         for node in members

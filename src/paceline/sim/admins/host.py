@@ -39,7 +39,7 @@ KEYS = (
     FileName.CLUSTER_CA,
     FileName.CLUSTER_CA_KEY,
 )
-PARAMETERS = ("key", "ip", "state", "device", "directory", "action", "plug")
+PARAMETERS = ("key", "ip", "state", "device", "directory", "action", "plug", "home", "server")
 
 
 class Host:

@@ -14,6 +14,7 @@ from paceline.sim.admins.daemon_socket import DaemonSocket
 from paceline.sim.admins.drawing import Line, Sight, Site, draw, restore
 from paceline.sim.admins.host import conf_of
 from paceline.sim.admins.network import Network
+from paceline.sim.admins.procedures import UPGRADE_APPLICATION
 from paceline.sim.admins.process import Process
 from paceline.sim.admins.receipts import NOT_SAFE_WARNING, Receipts
 from paceline.sim.admins.repertoire import REPERTOIRE, Entry, Mark
@@ -25,12 +26,13 @@ from paceline.sim.clock import MS, Clock, Moment
 from paceline.sim.faults import Fault
 from paceline.sim.invariants import Judge
 from paceline.sim.machine import Machine
+from paceline.sim.options import RunOptions
+from paceline.sim.remotes import successor_of
 from paceline.sim.trace import Trace
 
 KIND = "commands"
 AGENTS = ("ocf:heartbeat:Dummy", "ocf:heartbeat:Stateful")
 FOLDER = "/root"
-SEQUENCES = 12
 SPACING_MS = 16_000
 SEQUENCE_MS = 15_000
 """About how long a sequence takes: the faults are not over before."""
@@ -54,11 +56,15 @@ class Job:
     end: Exit | None = None
 
 
-def with_sequences(faults: tuple[Fault, ...], chance: Chance, from_ms: int) -> tuple[Fault, ...]:
+def with_sequences(
+    faults: tuple[Fault, ...], chance: Chance, from_ms: int, options: RunOptions
+) -> tuple[Fault, ...]:
     """Return the faults with sequences of commands between them."""
-    sequences, at_ms = [], from_ms
-    for number in range(1, SEQUENCES + 1):
-        at_ms += chance.between(0, SPACING_MS)
+    sequences, at_ms, spacing_ms = [], from_ms, SPACING_MS
+    if options.is_swarm and faults:
+        spacing_ms = max(SPACING_MS, faults[-1].at_ms // options.sequences)
+    for number in range(1, options.sequences + 1 if options.entries else 1):
+        at_ms += chance.between(0, spacing_ms)
         sequences.append(Fault(at_ms, KIND, (), SEQUENCE_MS, str(number)))
     return tuple(sorted((*faults, *sequences), key=lambda fault: fault.at_ms))
 
@@ -85,7 +91,7 @@ class Operators:
         self._chance = Chance(seed, "operators")
         self._first = b""
         self._pausing: list[Moment] = []
-        self._is_over = False
+        self.is_over = False
         self._repair: list[Job] = []
 
     def begin(self) -> None:
@@ -98,7 +104,7 @@ class Operators:
         """Look at the cluster on some node, and begin to type what comes to mind."""
         chance = Chance(self._seed, f"{KIND}-{name}")
         able = self._able()
-        if able and not self._is_over:
+        if able and not self.is_over:
             machine = chance.pick(able)
             self._continue(list(draw(self.sight(machine), chance, entries)), machine, chance)
 
@@ -123,7 +129,16 @@ class Operators:
             raise ValueError(f"no daemon runs on {machine.name}")
         replica, older = machine.daemon.replica, machine.written_cibs[:-1]
         return Sight(
-            site=Site(agents=AGENTS, folder=FOLDER, spares=tuple(self.network.unused)),
+            site=Site(
+                agents=AGENTS,
+                folder=FOLDER,
+                spares=tuple(self.network.unused),
+                successors=tuple(
+                    (name, successor_of(name))
+                    for name, remote in machine.remotes.items()
+                    if remote.successor is not None
+                ),
+            ),
             cib=replica.configuration,
             status=replica.status(),
             checkpoints=tuple(number for number, cib in enumerate(older) if has_markers(cib)),
@@ -154,18 +169,18 @@ class Operators:
             self._unplug(NodeName(line.vouches_off), job)
         return job
 
-    def _able(self) -> list[Machine]:
+    def _able(self, *, may_be_blank: bool = False) -> list[Machine]:
         return [
             machine
             for machine in self.network.members
             if machine.daemon is not None
             and not machine.daemon.is_frozen
-            and has_markers(machine.daemon.replica.configuration)
+            and (may_be_blank or has_markers(machine.daemon.replica.configuration))
         ]
 
     def _continue(self, lines: list[Line], home: Machine, chance: Chance) -> None:
         """Type the next line; go on when it has ended, after a pause."""
-        if not lines or self._is_over:
+        if not lines or self.is_over:
             return
         line, able = lines.pop(0), self._able()
         needs_files = any(word.startswith(FOLDER) for word in line.argv)
@@ -173,16 +188,26 @@ class Operators:
         if line.on in self.network.hosts:
             machine = self.network.hosts[line.on].machine
 
-        def pause() -> None:
+        def pause(*, has_succeeded: bool) -> None:
+            while lines and lines[0].needs_success and not has_succeeded:
+                del lines[0]
             pause_ms = chance.between(*chance.weighted(PAUSES_MS))
             moment = self._clock.after_ms(pause_ms, lambda: self._continue(lines, home, chance))
             self._pausing.append(moment)
 
         if not machine.is_on or machine.is_frozen or not self._is_sensible(line):
-            pause()
+            pause(has_succeeded=False)
+            return
+        if line.argv[0] == UPGRADE_APPLICATION:
+            machine.tell(f"by hand: {line}")
+            machine.services.homes[line.argv[1]] = line.argv[2]
+            pause(has_succeeded=True)
             return
         job, until_ms = self.type(line, machine), self._clock.now_ms + PATIENCE_MS
-        self._when(lambda: not job.process.is_alive or self._clock.now_ms >= until_ms, pause)
+        self._when(
+            lambda: not job.process.is_alive or self._clock.now_ms >= until_ms,
+            lambda: pause(has_succeeded=_is_safely_done(job)),
+        )
 
     def _is_sensible(self, line: Line) -> bool:
         """Change the nodes one at a time, and only so that a node's id stays that of its name."""
@@ -225,7 +250,7 @@ class Operators:
 
     def stop_work(self) -> None:
         """Interrupt all commands; what they asked of daemons and services goes on."""
-        self._is_over = True
+        self.is_over = True
         for job in self.jobs:
             job.process.kill()
 
@@ -238,7 +263,8 @@ class Operators:
                 host.machine.is_gone = True
         if any(job.process.is_alive for job in self._repair):
             return f"{self._repair[-1].line} does not end"
-        able = [m for m in self._able() if m.daemon and m.daemon.replica.status().is_quorate]
+        able = self._able() or self._able(may_be_blank=True)
+        able = [m for m in able if m.daemon and m.daemon.replica.status().is_quorate]
         if not able and not all(machine.has_cluster for machine in members):
             able = self._able()  # With wait_for_all, only finishing the removal restores quorum.
         if not able:

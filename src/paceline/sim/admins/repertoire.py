@@ -14,6 +14,7 @@ lines of one sequence are about the same primitive and the same node:
     $agent       its agent                   $ticket    a ticket
     $parameters  its parameters              $new, $id  unused ids for a resource, for the rest
     $recorded    a resource that $lost may still run
+    $remote      a remote node               $successor the machine that it does not use now
 """
 
 from collections.abc import Mapping
@@ -46,6 +47,8 @@ class Entry:
     line: str
     undo: tuple[str, ...]
     marks: frozenset[Mark]
+    then: tuple[str, ...] = ()
+    """The further lines of a procedure (`procedures`)."""
 
 
 def _do(weight: int, line: str, *undo: str, marks: tuple[Mark, ...] = ()) -> Entry:
@@ -79,8 +82,8 @@ def _defaults(command: str, values: str) -> tuple[Entry, ...]:
 
 _DISTURBS = (Mark.DISTURBS,)
 _WAIVES = (Mark.WAIVES_FENCING,)
-_OPERATIONS = "op monitor interval=10s timeout=5s start timeout=6s stop timeout=6s"
-_CREATE_AGAIN = f"pcs resource create $primitive {{$agent|$other_agent}} $parameters {_OPERATIONS}"
+OPERATIONS = "op monitor interval=10s timeout=5s start timeout=6s stop timeout=6s"
+_CREATE_AGAIN = f"pcs resource create $primitive {{$agent|$other_agent}} $parameters {OPERATIONS}"
 _DELETE_ID = "pcs constraint delete $id"
 _CLEAR = ("pcs resource clear $top", "crm_resource --clear -r $top")
 _NEW_AGENT = """cibadmin --modify --xml-text '<primitive id="$primitive" type="{}"/>'"""
@@ -184,7 +187,7 @@ _STATES = (
 )  # fmt: skip
 
 _DEFINITIONS = (
-    _edit(5, f"pcs resource create $new {{$agent|$other_agent}} {_OPERATIONS} "
+    _edit(5, f"pcs resource create $new {{$agent|$other_agent}} {OPERATIONS} "
           "{||--disabled|clone|promotable|--group $group}", "pcs resource delete $new"),
     _edit(4, "pcs resource delete $primitive {|--force}", _CREATE_AGAIN, marks=_DISTURBS),
     _do(1, "crm_resource --delete -t primitive -r $primitive", _CREATE_AGAIN, marks=_DISTURBS),

@@ -4,8 +4,10 @@ configured --faults and commands--> healed --commands undone--> settled, or time
 """
 
 from paceline.model.identifiers import NodeId, NodeName
+from paceline.sim.admins.drills import Drills
 from paceline.sim.admins.network import Network
 from paceline.sim.admins.operators import KIND, Operators, with_sequences
+from paceline.sim.admins.rebuild import Rebuild
 from paceline.sim.chance import Chance
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
@@ -38,7 +40,9 @@ class CommandWorld(World):
         """Make everything that the seed says; `faults` replaces faults and commands."""
         super().__init__(seed, options, make=make, planner=planner, faults=faults)
         if faults is None:
-            self.faults = with_sequences(self.faults, Chance(seed, "sequences"), FAULTS_FROM_MS)
+            chance = Chance(seed, "sequences")
+            self.faults = with_sequences(self.faults, chance, FAULTS_FROM_MS, options)
+        self._is_rebuilt = False
         network = Network(self.machines, [self._make_spare()], self.engine, self._configure_nodes)
         network.on_destroyed = self.judge.saw_destroyed
         self.operators = Operators(
@@ -80,11 +84,35 @@ class CommandWorld(World):
 
     def _do(self, fault: Fault) -> None:
         if fault.kind == KIND:
-            self.operators.begin_sequence(fault.detail)
+            self.operators.begin_sequence(fault.detail, self.options.entries)
+        elif fault.kind == "rebuild":
+            self._rebuild(fault)
         elif fault.kind in ("add-node", "remove-node"):
             self.operators.change_nodes(fault)
         else:
             super()._do(fault)
+
+    def _rebuild(self, fault: Fault) -> None:
+        """Rebuild the cluster, once: a second time would destroy the evidence of the first."""
+        for old in self.machines:
+            if old.node_id in fault.nodes and not self._is_rebuilt:
+                self._is_rebuilt = True
+                Rebuild(self.operators, self.judge, self.clock, old).begin()
+
+    def _drill(self) -> None:
+        drills = Drills(self.operators, self.judge, self.services, self.clock)
+        if any(fault.kind == "wrong-clock" for fault in self.faults):
+            drills.fail_over()
+        elif self.options.is_swarm and self._may_start_alone():
+            drills.start_alone(*self._chance.shuffled(self.machines))
+        else:
+            super()._drill()
+
+    def _may_start_alone(self) -> bool:
+        """Say whether one of two nodes gets quorum alone, and may fence one that it never saw."""
+        has_quorum = self.engine.device is not None and not self.engine.waits_for_all
+        may_fence = self.clients.may_fence and not self.options.has_watchdogs
+        return len(self.machines) == 2 and has_quorum and may_fence and not self.remotes
 
     def _settle(self) -> None:
         """Undo what the commands did: it may legitimately keep resources from running."""

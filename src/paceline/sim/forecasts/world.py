@@ -38,6 +38,8 @@ from paceline.sim.rulebook import Rulebook
 from paceline.sim.world import RunOptions, RunResult
 
 KIND = "trial"
+TRIAL_COUNT = 6
+"""So many faults or sequences of commands are tried. Later ones add little."""
 TRIALS = (
     ("commands", 44), ("apply", 4), ("crash", 12), ("cut", 10), ("service", 18), ("device", 7),
     ("qdevice", 5),
@@ -74,7 +76,8 @@ class ForecastWorld(CommandWorld):
     ) -> None:
         """Make everything that the seed says; `faults` replaces the trials."""
         super().__init__(seed, options, make=make, planner=planner, faults=())
-        drawn = (Fault(n, KIND, (), 0, str(n)) for n in range(1, options.count + 1))
+        count = TRIAL_COUNT if options.count is None else options.count
+        drawn = (Fault(n, KIND, (), 0, str(n)) for n in range(1, count + 1))
         self.faults = tuple(drawn) if faults is None else faults
         self.counts: Counter[str] = Counter()
         self._downtime = Downtime(self.clock, self.services)

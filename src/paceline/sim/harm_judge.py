@@ -1,0 +1,382 @@
+"""Rules N1 and N2: nothing healthy is stopped or demoted, and no node is fenced, without a reason.
+
+Reasons come from the world: the injected faults, the administrators' requests, what the agents
+really did, and the state of the machines. What a daemon says about its motives is never read.
+Trouble of the cluster manager itself is no reason (`HARMLESS`).
+
+A reason may take effect late, for example when a fence device works again. So it lasts until the
+cluster has come to rest (`Rest`). From then on, the next stop or fencing needs a new reason.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from functools import cached_property
+
+from msgspec.structs import replace
+
+from paceline.model.identifiers import NodeName, base_name
+from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.replica.effects import Effect, ExecuteFence
+from paceline.replica.events import EngineLost, Event, Submitted
+from paceline.replica.requests import FenceNode, SetAttributes
+from paceline.sim.clock import MS, Clock
+from paceline.sim.copy_judge import FENCE_DEVICE
+from paceline.sim.daemon import Daemon
+from paceline.sim.engine import SimulatedEngine
+from paceline.sim.faults import REMOTE_KINDS, Fault
+from paceline.sim.machine import SCORE_REQUEST, WALL_BASE_MS, Machine
+from paceline.sim.planner import Planner
+from paceline.sim.remotes import RemoteMachine
+from paceline.sim.services import Copy, Services
+from paceline.sim.terms import TermsLedger
+
+HARMLESS = frozenset({
+    "kill-daemon", "kill-daemons", "stagger", "release", "run-full", "disk-slow", "disk-full",
+    "slow-plan", "late-result", "race", "reform", "device", "slow-stop", "interrupt",
+})  # fmt: skip
+"""These faults are no reason. A daemon that stays away beyond its grace time is one."""
+SEEN_BY_EFFECT = frozenset({
+    "agent", "role-agent", "remote-agent", "crash", "power-all", "shutdown", "cold-start", "clock",
+    "wrong-clock", "ticket", "commands", "add-node", "remove-node", "service-dies",
+})  # fmt: skip
+"""These count by what comes of them: a failed operation, a machine that is down, a request."""
+OF_ONE_NODE = frozenset({
+    "kill-corosync", "stop-corosync", "freeze", "freeze-daemon", "try-again", "try-again-long",
+    "disk-altered", "disk-old", "disk-gone",
+})  # fmt: skip
+"""These are a reason to fence their own node. Any other fault, such as a partition, is for all."""
+
+LOOK_MS = 500
+QUIET_MS = 2_000
+"""No rest begins sooner after a reason: a node announces its watchdog a second after it joins."""
+NOTICED_MS = 4_000
+"""After a fault has ended, Corosync may take this long to report it."""
+GRACE_MS = 25_000
+"""A daemon has 30 s to return, less what it takes to agree on a view with it."""
+JOINING_MS = 1_500
+"""A daemon that has just started counts as away for this long."""
+WATCHDOG_MARGIN_MS = 1_500
+"""A watchdog's grace time is its timeout, less what the new daemon needs to feed it."""
+
+
+class State(Enum):
+    """What a cluster node is, seen from outside."""
+
+    UP = auto()
+    """Corosync runs, and so does the daemon unless it is being restarted."""
+    LEFT = auto()
+    """It was stopped cleanly."""
+    LOST = auto()
+    """It has no power or no Corosync, without a clean stop, or it is frozen."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Rest:
+    """A moment at which no fault was in force, and all daemons were idle in one quorate group."""
+
+    at_us: int
+    nodes: frozenset[NodeName]
+    """The nodes that were up."""
+    attributes: frozenset[tuple[NodeName, str, str]]
+    running: frozenset[tuple[str, NodeName, bool]]
+    compute_plan: Callable[[], Plan]
+
+    @cached_property
+    def _plan(self) -> Plan:
+        return self.compute_plan()
+
+    def holds_until(self, wall_ms: int) -> bool:
+        """Say whether nothing was left to do, to notice or to expire."""
+        plan = self._plan
+        placed = {
+            (base_name(each.resource), each.node, each.role == "Promoted")
+            for each in plan.placements
+        }
+        return (
+            all(action.kind is ActionKind.PSEUDO for action in plan.actions)
+            and not 0 < plan.recheck_at_ms <= wall_ms + LOOK_MS
+            and placed == self.running
+        )
+
+
+@dataclass(slots=True)
+class _Node:
+    state: State = State.UP
+    daemon: Daemon | None = None
+    started_ms: int = 0
+    away_since_ms: int | None = None
+    """Since when Corosync has run without a daemon that has joined."""
+    witnesses: set[NodeName] = field(default_factory=set)
+    """After a clean stop: the nodes that know of it, and have been up ever since."""
+
+
+class HarmJudge:
+    """Keeps the reasons, and checks every stop, demotion and fencing against them."""
+
+    def __init__(
+        self,
+        clock: Clock,
+        engine: SimulatedEngine,
+        services: Services,
+        planner: Planner,
+        ledger: TermsLedger,
+        machines: list[Machine],
+        remotes: Mapping[NodeName, RemoteMachine],
+        accuse: Callable[[str, str, str], None],
+    ) -> None:
+        """Accuse nobody before `begin`; `machines` are the cluster's nodes at any time."""
+        self._clock, self._engine, self._services = clock, engine, services
+        self._planner, self._ledger = planner, ledger
+        self._machines, self._remotes, self._accuse = machines, remotes, accuse
+        self._nodes: dict[NodeName, _Node] = {}
+        self._rests: list[Rest] = []
+        self._plans_at_rest = 0
+        self._stop_reason_us = 0
+        self._fence_reason_us: dict[NodeName, int] = {}
+        """Until when there was a reason to fence each node; it may lie in the future."""
+        self._failed_stops: dict[NodeName, int] = {}
+        """The boot in which a stop failed. That is a reason until the node boots again."""
+        self._incomplete_since_ms: int | None = None
+        """Since when some daemon has been away all the time."""
+        self._starved_us = -1
+        """When a watchdog last had a reason to run out, apart from the reasons to fence."""
+
+    def begin(self) -> None:
+        """Begin to watch the world."""
+        self._services.on_halt = self._saw_halt
+        self._services.on_failure = self._saw_failure
+        self._services.on_missing_application = self._saw_missing_application
+        self._services.on_death = self._note
+        self._watch()
+
+    def _watch(self) -> None:
+        self._look()
+        self._look_for_rest()
+        self._clock.after_ms(LOOK_MS, self._watch)
+
+    # Reasons.
+
+    def saw_fault(self, fault: Fault) -> None:
+        """Note a fault that begins now."""
+        if fault.kind in HARMLESS or fault.kind in SEEN_BY_EFFECT:
+            return
+        lasts_ms = fault.lasts_ms + NOTICED_MS
+        if fault.kind in REMOTE_KINDS:
+            self._note(lasts_ms=lasts_ms)
+        elif fault.kind in OF_ONE_NODE:
+            self._note([NodeName(f"node{number}") for number in fault.nodes], lasts_ms)
+        else:
+            self._note(self._nodes, lasts_ms)
+
+    def _saw_failure(self, action: PlannedAction, node: NodeName) -> None:
+        """Note that an agent failed, lied or was killed, through no fault of the cluster."""
+        self._note()
+        if action.task == "stop":
+            self._failed_stops[node] = next((m.boots for m in self._machines if m.name == node), 0)
+
+    def _saw_missing_application(self, action: PlannedAction, node: NodeName, home: str) -> None:
+        """An agent was run with another `home` than the real one: did the configuration say so?"""
+        for rulebook in self._ledger.of_action(node, action).rulebooks:
+            if rulebook.parameters_of(action.resource).get("home") != home:
+                self._saw_failure(action, node)
+
+    def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
+        """Note an administrator's request, and check each request to a fence device."""
+        if isinstance(event, Submitted) and not self._repeats_a_score(event):
+            request = event.request
+            self._note([request.target] if isinstance(request, FenceNode) else ())
+        elif isinstance(event, EngineLost):
+            self._note([machine.name])
+        for effect in effects:
+            if isinstance(effect, ExecuteFence) and effect.operation.task in ("off", "reboot"):
+                self._check_fencing(effect.operation.target, f"fenced by {machine.name}")
+
+    def _repeats_a_score(self, event: Submitted) -> bool:
+        """Say whether an agent only sets a promotion score again that the cluster already had."""
+        request = event.request
+        if not isinstance(request, SetAttributes) or not event.request_id.startswith(SCORE_REQUEST):
+            return False
+        known = self._rests[-1].attributes if self._rests else frozenset()
+        return all((request.node, name, value) in known for name, value in request.values)
+
+    def _note(self, to_fence: Iterable[NodeName] = (), lasts_ms: int = 0) -> None:
+        """Note a reason to stop anything, and to fence some nodes."""
+        until_us = self._clock.now_us + lasts_ms * MS
+        self._stop_reason_us = max(self._stop_reason_us, until_us)
+        for name in to_fence:
+            self._fence_reason_us[name] = max(self._fence_reason_us.get(name, 0), until_us)
+
+    def _look(self) -> None:
+        """Note the reasons that the machines' present state gives."""
+        names = [machine.name for machine in self._machines]
+        if self._nodes.keys() != set(names):
+            self._note({*self._nodes, *names}, NOTICED_MS)
+            self._nodes = {name: self._nodes.get(name, _Node()) for name in names}
+        for machine in self._machines:
+            self._follow(machine, self._nodes[machine.name])
+        for machine in self._machines:
+            if self._may_be_fenced(machine, self._nodes[machine.name]):
+                self._fence_reason_us[machine.name] = max(
+                    self._fence_reason_us.get(machine.name, 0), self._clock.now_us
+                )
+            if machine.wall_offset_ms:
+                self._note(lasts_ms=NOTICED_MS)
+        self._look_at_daemons()
+
+    def _follow(self, machine: Machine, node: _Node) -> None:
+        now_ms, state = self._clock.now_ms, self._state_of(machine)
+        if machine.daemon is not node.daemon:
+            node.daemon, node.started_ms = machine.daemon, now_ms
+        has_joined = node.daemon is not None and now_ms >= node.started_ms + JOINING_MS
+        if state is not State.UP or has_joined:
+            node.away_since_ms = None
+        elif node.away_since_ms is None:
+            node.away_since_ms = now_ms
+        if state is node.state:
+            return
+        self._note([machine.name] if State.LOST in (state, node.state) else ())
+        node.state = state
+        for other in self._nodes.values():
+            other.witnesses.discard(machine.name)
+        if state is State.LEFT:
+            node.witnesses = {m.name for m in self._machines if self._is_steady(m)}
+
+    def _state_of(self, machine: Machine) -> State:
+        if not machine.is_on or machine.is_frozen:
+            return State.LOST
+        if machine.daemon is None and machine.leave is not None and machine.leave.is_clean:
+            return State.LEFT
+        return State.UP if self._engine.is_up(machine.node_id) else State.LOST
+
+    def _is_steady(self, machine: Machine) -> bool:
+        node = self._nodes[machine.name]
+        is_same = machine.daemon is not None and machine.daemon is node.daemon
+        return node.state is State.UP and node.away_since_ms is None and is_same
+
+    def _may_be_fenced(self, machine: Machine, node: _Node) -> bool:
+        if node.state is State.LOST or self._failed_stops.get(machine.name) == machine.boots:
+            return True
+        if node.state is State.LEFT:
+            return not node.witnesses or any(
+                copy.node == machine.name and not copy.resource.startswith(FENCE_DEVICE)
+                for copy in self._services.running()
+            )
+        away_ms = 0 if node.away_since_ms is None else self._clock.now_ms - node.away_since_ms
+        return away_ms >= GRACE_MS
+
+    def _look_at_daemons(self) -> None:
+        """Daemons that are away one after the other can keep the rest from having quorum."""
+        now_ms = self._clock.now_ms
+        if all(node.away_since_ms is None for node in self._nodes.values()):
+            self._incomplete_since_ms = None
+        elif self._incomplete_since_ms is None:
+            self._incomplete_since_ms = now_ms
+        away_ms = 0 if self._incomplete_since_ms is None else now_ms - self._incomplete_since_ms
+        if away_ms >= GRACE_MS:
+            self._note()
+        for machine in self._machines:
+            quorum = machine.daemon.last_quorum if machine.daemon is not None else None
+            is_late = away_ms >= machine.watchdog_ms - WATCHDOG_MARGIN_MS
+            if is_late or (quorum is not None and not quorum.is_quorate):
+                self._starved_us = self._clock.now_us
+
+    def _look_for_rest(self) -> None:
+        now_us = self._clock.now_us
+        up = [m for m in self._machines if m.daemon is not None or self._engine.is_up(m.node_id)]
+        daemons = [m.daemon for m in up if m.daemon is not None and self._is_steady(m)]
+        if now_us <= self._stop_reason_us + QUIET_MS * MS or not up or len(daemons) < len(up):
+            return
+        plans = sum(daemon.plans_wanted for daemon in daemons)
+        if self._rests_after(self._stop_reason_us) and plans == self._plans_at_rest:
+            return
+        if not all(self._engine.together_us(up[0].node_id, each.node_id) for each in up):
+            return
+        if not all(_is_idle(daemon, len(up)) for daemon in daemons):
+            return
+        self._plans_at_rest = plans
+        self._rests.append(self._make_rest(daemons[0], frozenset(each.name for each in up)))
+        for node in self._nodes.values():
+            if node.witnesses:
+                node.witnesses.update(each.name for each in up)
+
+    def _make_rest(self, daemon: Daemon, nodes: frozenset[NodeName]) -> Rest:
+        configuration, status = daemon.replica.configuration, daemon.replica.status()
+        services = set(self._ledger.read(configuration).service_names)
+
+        def compute_plan() -> Plan:
+            plan = self._planner.preview(configuration, status)
+            kept = tuple(
+                each
+                for each in plan.placements
+                if each.node and base_name(each.resource) in services
+            )
+            return replace(plan, placements=kept)
+
+        return Rest(
+            at_us=self._clock.now_us,
+            nodes=nodes,
+            attributes=frozenset(
+                (node.name, *pair) for node in status.nodes for pair in node.attributes
+            ),
+            running=frozenset(
+                (base_name(copy.resource), copy.node, copy.is_promoted)
+                for copy in self._services.running()
+                if not copy.resource.startswith(FENCE_DEVICE)
+            ),
+            compute_plan=compute_plan,
+        )
+
+    def _rests_after(self, reason_us: int) -> list[Rest]:
+        return [rest for rest in self._rests if rest.at_us > reason_us]
+
+    def _find_rest(self, reason_us: int, node: NodeName | None = None) -> Rest | None:
+        """Return the rest that has ended a reason. One to fence a node ends only if that is up."""
+        wall_ms = WALL_BASE_MS + self._clock.now_ms
+        rests = (rest for rest in self._rests_after(reason_us) if node in (None, *rest.nodes))
+        return next((rest for rest in rests if rest.holds_until(wall_ms)), None)
+
+    # Checks.
+
+    def _saw_halt(self, copy: Copy, what: str) -> None:
+        """N1: an agent has stopped or demoted a copy."""
+        if not self._rests or copy.resource.startswith(FENCE_DEVICE):
+            return
+        self._look()
+        if (rest := self._find_rest(self._stop_reason_us)) is not None:
+            since = f"the cluster was at rest at {rest.at_us / 1_000_000:.1f} s"
+            self._accuse("N1", copy.node, f"needless {what} of {copy.resource}: {since}")
+
+    def saw_reset(self, machine: Machine, why: str) -> None:
+        """N2: a machine resets itself. It cannot know who is cut off, so any loss is a reason."""
+        if not self._rests:
+            return
+        self._look()
+        if self._find_rest(self._starved_us) and not any(map(self._has_reason, self._nodes)):
+            self._check_fencing(machine.name, why)
+
+    def _check_fencing(self, target: NodeName, how: str) -> None:
+        if not self._rests:
+            return
+        self._look()
+        if target in self._remotes:
+            # Its connection can break with any node or command, and its own faults are noted so.
+            is_needed = target in self._failed_stops or not self._remotes[target].is_serving
+            is_needed = is_needed or self._find_rest(self._stop_reason_us) is None
+        else:
+            is_needed = target not in self._nodes or self._has_reason(target)
+        if not is_needed:
+            self._accuse("N2", target, f"needless fencing: {how}")
+
+    def _has_reason(self, node: NodeName) -> bool:
+        """Say whether there is a reason to fence a cluster node."""
+        if self._ledger.asks_for_fencing and self._find_rest(self._stop_reason_us) is None:
+            return True
+        return self._find_rest(self._fence_reason_us.get(node, 0), node) is None
+
+
+def _is_idle(daemon: Daemon, members: int) -> bool:
+    quorum = daemon.last_quorum
+    if quorum is None or not quorum.is_quorate or len(daemon.members) != members:
+        return False
+    return not daemon.is_frozen and not daemon.depth() and daemon.replica.is_idle()

@@ -1,0 +1,86 @@
+"""N1 and N2 accuse what has no reason in the world, and L6 and L7 can fail.
+
+The tests act in place of the cluster manager: they stop services and reset machines themselves.
+"""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from calm_cluster import CalmCluster, calm_cluster
+
+from paceline.sim.admins.drills import Drills
+from paceline.sim.faults import HOUR_MS
+
+
+@pytest.fixture
+def cluster() -> Iterator[CalmCluster]:
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.world.harm.begin()
+        cluster.change(
+            "pcs resource create R ocf:heartbeat:Dummy", "pcs constraint location R prefers node1"
+        )
+        cluster.wait(5)
+        yield cluster
+
+
+def rules(cluster: CalmCluster) -> list[str]:
+    return [violation.rule for violation in cluster.world.judge.violations]
+
+
+def do_harm(cluster: CalmCluster) -> list[str]:
+    cluster.world.services.stop("R", cluster.machine("node1").name)
+    cluster.machine("node3").on_reset("reset")
+    return rules(cluster)
+
+
+@pytest.mark.parametrize(
+    ("happen", "broken"),
+    [
+        (lambda cluster: cluster.machine("node3").kill_daemon(), ["N1", "N2"]),
+        (lambda cluster: cluster.do("pcs property set batch-limit=2"), ["N2"]),
+        (lambda cluster: cluster.machine("node3").freeze(), []),
+    ],
+    ids=["daemon-kill", "command", "freeze"],
+)
+def test_harm_needs_a_reason(
+    cluster: CalmCluster, happen: Callable[[CalmCluster], object], broken: list[str]
+) -> None:
+    happen(cluster)
+    assert do_harm(cluster) == broken
+
+
+def test_reasons_end_when_the_cluster_has_come_to_rest(cluster: CalmCluster) -> None:
+    cluster.machine("node3").power_off("crash")
+    cluster.wait(70)
+    assert cluster.fenced() == ["node3"]
+    assert not rules(cluster)
+    cluster.do("pcs cluster stop node3")
+    cluster.wait(5)
+    assert do_harm(cluster) == ["N1", "N2"]
+
+
+def test_daemon_that_stays_away_is_a_reason_to_fence(cluster: CalmCluster) -> None:
+    cluster.machine("node1").is_stack_wanted = False
+    cluster.machine("node1").kill_daemon()
+    cluster.wait(45)
+    assert cluster.fenced() == ["node1"]
+    assert not rules(cluster)
+
+
+def drills(cluster: CalmCluster) -> Drills:
+    world = cluster.world
+    return Drills(world.operators, world.judge, world.services, world.clock)
+
+
+def test_failover_drill_fails_if_failures_expire_at_once(cluster: CalmCluster) -> None:
+    for machine in cluster.world.machines:
+        machine.agents.wall_ms = lambda machine=machine: machine.wall_ms() - 3 * HOUR_MS
+    drills(cluster).fail_over()
+    assert rules(cluster) == ["L6"]
+
+
+def test_lone_start_drill_fails_if_the_survivor_cannot_fence() -> None:
+    with calm_cluster(nodes=2, quorum_device="ffsplit") as cluster:
+        cluster.world.devices.trouble = "dead"
+        drills(cluster).start_alone(*cluster.world.machines)
+        assert rules(cluster) == ["L7"]
