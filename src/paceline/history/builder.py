@@ -192,8 +192,8 @@ class HistoryBuilder:
 
     def _tell_status(self, status: ClusterStatus) -> None:
         before, self._agreed = self._agreed, status
-        known = self.memory.last_fenced  # All of it stays: the wrong clock may be the present one.
-        self.memory.last_fenced = known | last_real_fencings(status.fencing, known, self._now_ms)
+        kept = self.memory.last_fenced  # All of it stays: the wrong clock may be the present one.
+        self.memory.last_fenced = kept | last_real_fencings(status.fencing, kept, self._now_ms)
         if before is None:
             node = status.local_node
             text = f"{node} joined the cluster"
