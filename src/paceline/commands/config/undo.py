@@ -41,11 +41,14 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
     if errors := new_errors(live, root):
         why = "; ".join(each.message for each in errors)
         raise refusal("undo-invalid", f"cannot undo: a later change depends on this one ({why})")
-    names = ", ".join(map(str, sorted(whole)))
+    no_effect = (
+        f"Nothing to undo: the changes with the epochs {', '.join(map(str, sorted(whole)))} cancel "
+        f"each other out. To undo the change before them:  pcs config undo {min(whole) - 1}"
+    )
     return Proposal(
         document=serialize(root),
         deleted=deleted_resources(live, root),
-        if_unchanged=f"Nothing to undo: changes {names} cancel each other out." * (len(whole) > 1),
+        if_unchanged=no_effect if len(whole) > 1 else "",
     )
 
 
