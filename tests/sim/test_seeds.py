@@ -10,7 +10,7 @@ from paceline.sim.run import run_seed
 from paceline.sim.world import RunOptions
 
 SEEDS = 150
-CHUNK = 10
+CHUNK = 5
 FOUND = Path(__file__).with_name("seeds.txt")
 
 
@@ -21,13 +21,14 @@ def check_held(seed: int, options: RunOptions) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("first", sampled(range(1, SEEDS, CHUNK), one_in=15, mark=pytest.mark.long))
+@pytest.mark.parametrize("first", sampled(range(1, SEEDS, CHUNK), one_in=30, mark=pytest.mark.long))
 def test_every_promise_holds_when_seeds_are_run(first: int) -> None:
     for seed in range(first, first + CHUNK):
         check_held(seed, RunOptions())
 
 
-@pytest.mark.parametrize("seed", sampled(range(601, 613), one_in=12))
+@pytest.mark.seeds
+@pytest.mark.parametrize("seed", sampled(range(601, 613), one_in=2, mark=pytest.mark.long))
 def test_every_invariant_holds_with_generated_configurations_and_quorum_devices(seed: int) -> None:
     check_held(seed, RunOptions(config="generated", quorum_device="any", count=12))
 

@@ -1,7 +1,6 @@
 """A swarm run draws few kinds of faults, and leaves alone what its options have decided."""
 
 import pytest
-from sampled import sampled
 
 from paceline.sim.cli import read_seed
 from paceline.sim.faults import COMMAND_KINDS, KINDS, SWARM_KINDS
@@ -38,7 +37,8 @@ def test_some_options_switch_the_swarm_off(words: str) -> None:
     assert not read_seed(f"1 {words}")[1].is_swarm
 
 
-@pytest.mark.parametrize("seed", sampled(range(1, 41), one_in=20, mark=pytest.mark.long))
+@pytest.mark.long
+@pytest.mark.parametrize("seed", range(1, 41))
 def test_every_invariant_holds_in_a_swarm_run(seed: int) -> None:
     result = run_seed(*read_seed(str(seed)))
     assert not result.violations, [str(violation) for violation in result.violations]

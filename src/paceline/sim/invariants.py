@@ -527,7 +527,7 @@ class Judge:
 
         A refresh makes everything be looked at anew, and would hide a result that nobody acted on.
         """
-        if not are_idle(machines):
+        if any(_why_busy(machine, len(machines)) for machine in machines):
             return
         daemons = [machine.daemon for machine in machines if machine.daemon is not None]
         first = daemons[0].replica
@@ -588,11 +588,6 @@ def _left_to_do(plan: Plan) -> list[str]:
         for action in plan.actions
         if action.kind is not ActionKind.PSEUDO
     ]
-
-
-def are_idle(machines: list[Machine]) -> bool:
-    """Say whether all daemons are idle, in one quorate group."""
-    return not any(_why_busy(machine, len(machines)) for machine in machines)
 
 
 def _why_busy(machine: Machine, count: int) -> str:

@@ -70,7 +70,8 @@ def _draw_cluster(chance: Chance, given: RunOptions) -> RunOptions:
     if given.has_watchdogs or given.devices is not None or given.remotes or given.guests:
         return options
     if has_remote:
-        return replace(options, remotes=1)
+        # Without fencing, two partitions could give the node two machines at once.
+        return replace(options, remotes=1, fencing=given.fencing is not False)
     if fencing != "watchdogs":
         return replace(options, devices=fencing)
     return replace(options, has_watchdogs=given.fencing is not False and given.nodes != 2)
@@ -82,7 +83,7 @@ def _draw_entries(chance: Chance, options: RunOptions) -> tuple[Entry, ...]:
         entries.append(chance.weighted([(each, each.weight) for each in HANDS_OFF]))
     if chance.percent(35):
         entries.append(chance.weighted([(each, each.weight) for each in PROCEDURES]))
-    if options.remotes and chance.percent(50):
+    if options.remotes and options.fencing and chance.percent(50):
         entries.append(REPLACE_REMOTE)
     return tuple(entries)
 

@@ -38,7 +38,7 @@ from paceline.sim.engine import SimulatedEngine
 from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults, with_long_absence
 from paceline.sim.generated import aim_faults, generate
 from paceline.sim.harm_judge import HarmJudge
-from paceline.sim.invariants import OFF_TASKS, Judge, Violation, are_idle
+from paceline.sim.invariants import OFF_TASKS, Judge, Violation
 from paceline.sim.machine import SCORE_REQUEST, SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.options import FAULTS, RunOptions
 from paceline.sim.planner import Planner
@@ -404,8 +404,7 @@ class World:
         while self.clock.now_ms < end_ms:
             self._start_all()
             self._run_ms(LOOK_EVERY_MS)
-            is_early = self.options.is_swarm and are_idle(self.machines)
-            if not is_clean and (is_early or self.clock.now_ms >= cleanup_ms):
+            if not is_clean and (self.clock.now_ms >= cleanup_ms or self._may_clean_up_early()):
                 self.judge.check_nothing_missed(self.machines, self.planner)
                 is_clean = self._clean_up()
                 continue
@@ -416,6 +415,10 @@ class World:
                 self._drill()
                 return
         self.judge.accuse(rule or "L3", "", "; ".join(reasons) or "it never stops planning")
+
+    def _may_clean_up_early(self) -> bool:
+        """A swarm run saves the wait if nothing is left to do."""
+        return self.options.is_swarm and not self.judge.unsettled(self.machines, self.planner)[0]
 
     def _start_all(self) -> None:
         for machine in self.machines:
