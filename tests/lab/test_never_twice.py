@@ -155,6 +155,20 @@ def test_recreated_service_waits_for_the_node_that_left_it_running(cluster: Watc
     assert (len(cluster.services()), cluster.fenced()) == (1, [])
 
 
+def test_restored_backup_stops_what_it_removes_first(cluster: WatchedCluster) -> None:
+    cluster.create("Old", "worker2", "key=vip")
+    cluster.change("pcs config backup /root/old.tar.bz2 --force; pcs resource delete Old")
+    cluster.create("New", "worker1", "key=vip")
+    cluster.misbehave("worker1", "New", "linger stop")
+    cluster.run("pcs config restore /root/old.tar.bz2")
+    cluster.wait(lambda: cluster.times("New", "linger-stop"), "the stop")
+    wait_for_new_plan(cluster)
+    assert cluster.services() == ["Service:vip on worker1"]
+    cluster.behave("worker1", "New")
+    cluster.settle()
+    assert cluster.services() == ["Service:vip on worker2"]
+
+
 def test_application_that_was_moved_in_maintenance_is_adopted(cluster: WatchedCluster) -> None:
     cluster.run("mkdir /srv/v1", "worker2")
     cluster.create("R", "worker2", "home=/srv/v1")
