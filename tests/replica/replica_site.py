@@ -80,6 +80,8 @@ class Site(Cluster):
         """The tasks that do not end by themselves, the next time that they change something."""
         self.unfinished = {}
         self.folders = {"v1"}
+        self.without_folder = 5
+        """What the agent answers if its folder is missing."""
         self.agents = {"Svc", "Svc2", "Dummy"}
         self.done = []
         """Each operation but monitors, as "stop vip worker2"."""
@@ -137,7 +139,7 @@ class Site(Cluster):
             return 0
         is_homeless = "home" in values and values["home"] not in self.folders
         if is_homeless or action.agent.agent_type not in self.agents:
-            return 5
+            return self.without_folder if is_homeless else 5
         if task == "monitor":
             return 0 if state == "writing" else RUNS.get(state, 7)
         self.done.append(f"{task} {key} {machine}")

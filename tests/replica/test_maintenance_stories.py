@@ -53,6 +53,35 @@ def test_moved_application_is_adopted(make, way, node, change, refresh):
     assert (site.where(), site.fenced) == (["worker3"], [])
 
 
+@pytest.mark.parametrize("is_refreshed", [True, False])
+def test_moved_application_is_adopted_if_its_agent_only_reports_an_error(make, is_refreshed):
+    site = running(make, "cluster", home="v1")
+    site.folders, site.without_folder = {"v2"}, 1
+    configure(site, "cluster", home="v2")
+    if is_refreshed:
+        site.ask(REFRESH)
+    configure(site, home="v2")
+    assert (site.done, site.fenced, site.records()) == ([], [], [("R", "worker2", "Started")])
+
+
+def test_stopped_application_whose_agent_only_reports_an_error_waits_for_a_release(make):
+    site = running(make, "cluster", home="v1")
+    site.folders, site.without_folder, site.services = {"v2"}, 1, {}
+    configure(site, "cluster", home="v2")
+    site.ask(REFRESH)
+    configure(site, home="v2")
+    (blocking,) = blocking_records(site.status())
+    assert (site.fenced, blocking.command) == ([], "paceline release R worker2")
+
+
+def test_old_address_that_does_not_stop_is_not_hidden_by_the_new_one(make):
+    site = running(make, "cluster", key="old")
+    site.services["worker2", "new"] = "started"
+    site.failing["stop", "worker2"] = 1
+    configure(site, key="new")
+    assert site.fenced[0] == "worker2"
+
+
 @pytest.mark.parametrize("way", WAYS)
 def test_copied_application_is_adopted_although_the_old_definition_finds_it_too(make, way):
     site = running(make, way, key="db", home="v1")

@@ -56,7 +56,7 @@ def _problem(
     is_blocked = any(each.is_blocked and not each.is_frozen for each in instances)
     is_running = any(places(each) and not each.is_failed for each in instances)
     if is_blocked:
-        cause += " The cluster is not allowed to recover it (on-fail=block)."
+        cause += " The cluster is not allowed to recover it."
     elif is_running:
         cause += " It is running now."
     what = f"failed to {main.task}" if main.task in _VERBS else "has failed"

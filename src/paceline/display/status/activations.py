@@ -106,7 +106,8 @@ def deletion_warnings(status: ClusterStatus, before: bytes, after: bytes) -> lis
     deleted = _primitive_ids(before) - _primitive_ids(after) if stuck else set()
     return [
         f"{each.resource} was deleted, but may still be active on {each.node}, where the cluster"
-        " cannot stop it now. A resource that may be the same service will not start until it has"
+        " cannot stop it now. If that node is offline and a fence device can switch it off, it is"
+        " fenced. A resource that may be the same service will not start until this one has"
         f" stopped. If you have stopped it yourself, run:  {_release(each.resource, each.node)}"
         for each in dict.fromkeys(stuck)
         if base_name(each.resource) in deleted

@@ -92,8 +92,8 @@ class OwnActivations:
     ) -> PlannedAction | None:
         """Return a probe with the new definition, if the resource may have been restarted with it.
 
-        That is so if the agent rejects the recorded definition, as after the application was moved
-        by hand. Or if it finds an unmanaged resource whose identifying parameters are unchanged.
+        That is so if the agent fails with the recorded definition, as after the application was
+        moved by hand. Or if it finds an unmanaged resource with the same identifying parameters.
         """
         if ran == planned:
             return None
@@ -102,8 +102,11 @@ class OwnActivations:
             return None
         if wanted.agent == known.agent and not wanted.parameters:
             return None  # So looks a deleted resource, which has no new definition.
-        if is_rejected(result.outcome, result.rc):
-            is_wanted = is_probe(ran) or ran.task in ("stop", "demote")
+        if _is_refused(result):
+            # A plain error of a stop may be just that, so another service must not hide it.
+            is_same = _service_of(known).identifying == _service_of(wanted).identifying
+            may_end = is_same or is_rejected(result.outcome, result.rc)
+            is_wanted = is_probe(ran) or (ran.task in ("stop", "demote") and may_end)
         else:
             is_running = UNMANAGED in planned.facts and is_found(result.outcome, result.rc)
             is_wanted = is_running and not is_redefined(_service_of(known), _service_of(wanted))
@@ -138,10 +141,9 @@ class OwnActivations:
             return replace(report, rows=rows, forgets=forgets, failure=None, is_expected=False)
         if known is not None and known.interrupted and is_probe(ran):
             return replace(report, is_expected=False)
-        if known is not None and ran.task == "stop" and is_rejected(result.outcome, result.rc):
+        if known is not None and ran.task == "stop":
             last = history.get((ran.resource, f"{ran.resource}_last_0"))
-            is_probed = last is not None and last.task == "monitor"
-            if ran != planned or (last and is_probed and is_rejected(last.outcome, last.rc)):
+            if _is_unverified(result, last, has_changed=ran != planned):
                 # Nothing but our record says that it runs, or how it was started.
                 rows = tuple(replace(row, is_unverified=True) for row in report.rows)
                 return replace(report, rows=rows, failure=None)
@@ -171,6 +173,20 @@ class OwnActivations:
     def _find(self, action: PlannedAction) -> Activation | None:
         own = self._own.find(action) if action.node == self._node else None
         return own or find_activation(self._state, action.node, action.resource)
+
+
+def _is_refused(result: HistoryEntry) -> bool:
+    """Say whether the agent may have failed for its parameters. Many say 1 for a missing folder."""
+    is_error = result.outcome is OperationOutcome.DONE and result.rc == RC_ERROR
+    return is_error or is_rejected(result.outcome, result.rc)
+
+
+def _is_unverified(stop: HistoryEntry, last: HistoryEntry | None, *, has_changed: bool) -> bool:
+    """Say whether a stop failed for its definition, and not because the service would not stop."""
+    probe = last if last is not None and last.task == "monitor" else None
+    if is_rejected(stop.outcome, stop.rc):
+        return has_changed or (probe is not None and is_rejected(probe.outcome, probe.rc))
+    return has_changed and _is_refused(stop) and probe is not None and _is_refused(probe)
 
 
 def _as_own(shared: Activation) -> Activation:
