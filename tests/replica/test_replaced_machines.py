@@ -55,6 +55,36 @@ def test_service_that_was_unmanaged_at_the_change_waits_for_its_release(make, ha
     assert (site.where(), site.most, commands(site)) == (["two"], 1, [])
 
 
+def stop_and_start_all(site):
+    for node in ("worker1", "worker2", "worker3"):
+        site.stop(node)
+    for machine in site.remotes.values():
+        machine.break_lines()
+    site.bus.groups = []
+    site.bus.start("worker1", "worker2", "worker3")
+    site.wait(60)
+
+
+@pytest.mark.parametrize("has_id", [True, False])
+@pytest.mark.parametrize("server", ["one", "two"])
+def test_service_left_on_a_remote_node_is_remembered_through_a_cold_start(make, has_id, server):
+    site = with_remotes(make, has_id=has_id)
+    site.configure(far("one") + R, ON_FAR, maintenance_mode="true")
+    stop_and_start_all(site)
+    site.configure(far(server) + R, ON_FAR)
+    site.wait(30)
+    assert (site.done, site.fenced) == (["start R one"], [])
+    assert commands(site) == (["paceline release R far"] if server == "two" else [])
+
+
+def test_stranded_record_of_a_remote_node_outlives_a_cold_start(make):
+    site = with_remotes(make)
+    site.configure(far("two") + service("R", meta=meta("is-managed", "false")), ON_FAR)
+    site.configure(far("two") + R, ON_FAR)
+    stop_and_start_all(site)
+    assert (site.where(), commands(site)) == (["one"], ["paceline release R far"])
+
+
 def test_name_that_leads_to_another_machine_is_no_proof_and_the_way_back_is_open(make):
     site = with_remotes(make)
     for machine, node in (("two", "worker3"), ("one", "worker2")):

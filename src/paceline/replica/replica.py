@@ -411,7 +411,12 @@ class Replica:
         tell(happened.FencingEnded, notes.fencing_ended, disk.keep_left_running)
         # Nodes and requests
         tell(happened.NodeChanged, notes.node_changed, leaving.node_changed)
-        tell(happened.RemoteChanged, notes.remote_changed, execution.remote_changed)
+        tell(
+            happened.RemoteChanged,
+            notes.remote_changed,
+            execution.remote_changed,
+            disk.keep_left_running,
+        )
         tell(happened.ShutdownReached, leaving.shutdown_reached)
         tell(happened.NodeLeft, disk.keep_left_running, leaving.node_left)
         tell(happened.AttributeChanged, notes.attribute_changed, progress.attribute_changed)

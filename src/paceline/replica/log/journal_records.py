@@ -15,14 +15,14 @@ from msgspec.structs import replace
 
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, RequestId
-from paceline.model.status import ChangeOrigin, TicketStatus
+from paceline.model.status import ChangeOrigin, Reach, TicketStatus
 from paceline.replica.log.apply_activations import (
     WITH_ACTIVATIONS,
     load_activation,
     records_of,
 )
 from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage
-from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, State
+from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
 DURABLE_ANSWERS_MAX = 50
 """How many requests of changes are remembered over a power loss."""
@@ -51,6 +51,8 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     answered: tuple[tuple[RequestId, Answered], ...] = ()
     """The newest changes' requests: asked again after a power loss, they get the same answer."""
     left_running: tuple[LeftRunning, ...] = ()
+    left_on_remotes: tuple[Activation, ...] = ()
+    """Like `left_running`, of remote nodes: after a restart their names may lead elsewhere."""
     ancestry: tuple[str, ...] = ()
     has_left: bool = False
     """This node began to leave the cluster, and has been in no opened view since."""
@@ -139,6 +141,18 @@ def find_left_running(
     )
 
 
+def find_left_on_remotes(state: State, *, also_of: Container[NodeName]) -> tuple[Activation, ...]:
+    """Return the records of remote nodes that a new connection may not find again."""
+    unseen = {name for name, row in state.remotes.items() if row.reach is Reach.UNSEEN}
+    return tuple(
+        replace(each, parameters=None)
+        for records in (state.activations.values() if len(state.remotes) else ())
+        for each in records
+        if each.node in state.remotes
+        and (each.is_stranded or each.node in unseen or each.node in also_of)
+    )
+
+
 def _durable_answers(state: State) -> tuple[tuple[RequestId, Answered], ...]:
     newest = state.answer_order.value[-ANSWERS_MAX:]
     pairs = [(request_id, state.answers.get(request_id)) for request_id in newest]
@@ -174,3 +188,7 @@ def restore(state: State, durable: DurableState) -> None:
         state.nodes.put(left.node, NodeRow(name=left.node, node_id=left.node_id, boot_id=boot_id))
         for record in left.records:
             load_activation(state, record)
+    for record in durable.left_on_remotes:
+        state.update_core(level=WITH_ACTIVATIONS)
+        state.remotes.put(record.node, RemoteRow())
+        load_activation(state, record)

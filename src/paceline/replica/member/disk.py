@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib
 from paceline.replica.events import JournalFailed, JournalWritten
@@ -12,6 +13,7 @@ from paceline.replica.log.journal_records import (
     DurableState,
     LeftRunning,
     durable_state,
+    find_left_on_remotes,
     find_left_running,
 )
 from paceline.replica.log.log import Log
@@ -44,8 +46,9 @@ class Disk:
         self._recovered = recovered
         self._removed: set[NodeName] = set()
         self._witness_of: tuple[NodeName, ...] = ()
-        self._has_left = recovered.state is not None and recovered.state.has_left
-        self._left_running = recovered.state.left_running if recovered.state is not None else ()
+        found = recovered.state
+        self._has_left = found is not None and found.has_left
+        self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
         if recovered.is_journal_stale:
@@ -163,7 +166,7 @@ class Disk:
             self._left_running = left_running
             self._outlet.emit(self.journal.write_state(self._durable()))
 
-    def _find_left_running(self) -> tuple[LeftRunning, ...]:
+    def _find_left_running(self) -> tuple[tuple[LeftRunning, ...], tuple[Activation, ...]]:
         state, view, settings = self._log.state, self._log.view, self._settings.read()
         if view is not None and (listed := dict(configured_nodes(view.proposal.hellos))):
             self._removed = {
@@ -172,11 +175,17 @@ class Disk:
                 if row.node_id not in listed and row.name not in view.nodes
             }
         removed = self._removed if settings.is_fencing_on else ()
-        return find_left_running(state, also_of={*self._witness_of, *removed})
+        also_of = {*self._witness_of, *removed}
+        return find_left_running(state, also_of=also_of), find_left_on_remotes(
+            state, also_of=also_of
+        )
 
     def _durable(self) -> DurableState:
         durable = durable_state(self._log.state)
-        return replace(durable, left_running=self._left_running, has_left=self._has_left)
+        on_members, on_remotes = self._left_running
+        return replace(
+            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self._has_left
+        )
 
     def _follow_format(self) -> None:
         """Begin the journal anew with another format: no record of the one before stays in it."""

@@ -35,6 +35,7 @@ from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import Outcome, RequestAnswer
+from paceline.scheduler.state.nodes import remote_names
 
 NO_VIEW_MS = 30_000
 """How long a node that wants to leave waits for a view in which it could."""
@@ -145,18 +146,21 @@ class Leaving:
         )
 
     def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
-        """Return the members that may leave resources running after this one has gone.
+        """Return the members and remote nodes that may keep resources after this one has gone.
 
         If this one leaves any itself, the whole cluster may be stopping that way.
         """
         state, me = self._log.state, self._identity.node
         is_for_all = self._settings.read().is_in_maintenance or activations_on(state, me)
+        active = {record.node for records in state.activations.values() for record in records}
+        # A guest is no such node: its container is a member's resource.
+        configuration = self._settings.whole() if len(state.remotes) else None
+        kinds = remote_names(configuration) if configuration is not None else ()
+        remotes = (NodeName(name) for name, kind in kinds if kind == "remote")
         return tuple(
             node
-            for node in view.nodes
-            if node != me
-            and (is_for_all or node in self._unmanaged_on)
-            and activations_on(state, node)
+            for node in (*view.nodes, *remotes)
+            if node != me and node in active and (is_for_all or node in self._unmanaged_on)
         )
 
     def _ask(self, view: View) -> None:
