@@ -178,7 +178,10 @@ def _absent(known: Known, state: NodeState) -> Problem:
         start = _pcs(
             f"When {name} is up, reconnect", "resource", "cleanup", state.container or name
         )
-    if any(each.name == name and each.is_fenced for each in known.snapshot.status.nodes):
+    # A running cluster also marks a remote node as fenced whose connection was closed in order.
+    was_closed = state.kind == "remote" and known.is_live and _last_fencing(known, name) is None
+    nodes = known.snapshot.status.nodes
+    if not was_closed and any(each.name == name and each.is_fenced for each in nodes):
         found = _fenced(known, state, start)
     elif name in view.lost and not view.is_fencing_enabled:
         cause = (

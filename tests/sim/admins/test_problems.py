@@ -280,3 +280,10 @@ def test_lost_majority_is_one_incident_whose_last_resort_is_the_real_cure(cluste
     (incident,) = look(cluster)["concerns"]
     assert "DOWN or out of reach" in screen and incident["id"] == "no-quorum"
     assert screen.index("split brain") < screen.index("pcs quorum expected-votes 1")
+
+
+def test_remote_node_that_was_disconnected_is_not_called_fenced():
+    with calm_cluster(is_empty=True, remotes=1) as cluster:
+        cluster.change("pcs resource disable remote1")
+        assert cluster.fenced() == []
+        assert "was fenced" not in cluster.run("paceline overview").out
