@@ -85,6 +85,21 @@ def test_stranded_record_of_a_remote_node_outlives_a_cold_start(make):
     assert (site.where(), commands(site)) == (["one"], ["paceline release R far"])
 
 
+def test_new_server_that_was_not_connected_yet_is_remembered_through_a_power_cut(make):
+    site = with_remotes(make)
+    site.configure(far("two") + R, ON_FAR, maintenance_mode="true")
+    for node in ("worker1", "worker2", "worker3"):
+        site.bus[node].boot += 1
+        site.bus[node].replica = None
+    site.bus.groups = []
+    site.remotes["one"].break_lines()
+    site.bus.start("worker1", "worker2", "worker3")
+    site.wait(60)
+    site.configure(far("two") + R, ON_FAR)
+    site.wait(30)
+    assert (site.where(), commands(site)) == (["one"], ["paceline release R far"])
+
+
 def test_name_that_leads_to_another_machine_is_no_proof_and_the_way_back_is_open(make):
     site = with_remotes(make)
     for machine, node in (("two", "worker3"), ("one", "worker2")):

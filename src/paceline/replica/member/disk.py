@@ -21,6 +21,7 @@ from paceline.replica.log.views import configured_nodes
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.left_running import uses_sbd
 from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.readdressed import Readdressed
 from paceline.replica.member.recovery import Recovered
 from paceline.replica.member.settings import SettingsReader
 
@@ -45,6 +46,7 @@ class Disk:
         self._format = settings.read().format
         self._recovered = recovered
         self._removed: set[NodeName] = set()
+        self._readdressed = Readdressed(log.state)
         self._witness_of: tuple[NodeName, ...] = ()
         found = recovered.state
         self._has_left = found is not None and found.has_left
@@ -144,6 +146,7 @@ class Disk:
     def state_taken(self, _: StateTaken) -> None:
         """The durable part of the state changed."""
         self._follow_format()
+        self._left_running = self._find_left_running()
         self._outlet.emit(self.journal.write_state(self._durable()))
         self._write_cib()
 
@@ -175,7 +178,7 @@ class Disk:
                 if row.node_id not in listed and row.name not in view.nodes
             }
         removed = self._removed if settings.is_fencing_on else ()
-        also_of = {*self._witness_of, *removed}
+        also_of = {*self._witness_of, *removed, *self._readdressed.find()}
         return find_left_running(state, also_of=also_of), find_left_on_remotes(
             state, also_of=also_of
         )
