@@ -200,9 +200,12 @@ def _superseded(report: NodeReport) -> Iterator[Problem]:
             f"configuration changes of {name} were set aside",
             f"The cluster's configuration does not descend from the one that {name} had, for"
             " example after a split brain or a rebuild. That one is saved, but not used.",
-            Remedy(
-                text=f"On {name}, see what it has, and repeat the changes that you still need",
-                command=join(("pcs", "-f", paths[-1], "config")),
+            *(
+                Remedy(
+                    text=f"On {name}, see what it has, and repeat the changes that you still need",
+                    command=join(("pcs", "-f", path, "config")),
+                )
+                for path in paths
             ),
             Remedy(text="Then clear this warning there", command=join(("rm", *paths))),
         )

@@ -58,11 +58,11 @@ def test_node_counts_as_off_only_when_a_person_says_yes(
     asked = ask("stonith confirm", "worker2", answers=[answer])
     if answer.strip().lower() in ("y", "yes"):
         assert confirm(asked.request, ports).text == "Node: worker2 confirmed fenced"
-        assert [one["do"] for one in daemon.asked] == ["confirm-off"]
+        assert [one["do"] for one in daemon.asked] == ["state", "confirm-off"]
     else:
         with pytest.raises(InvalidRequestError, match="canceled"):
             confirm(asked.request, ports)
-        assert daemon.asked == []
+        assert [one["do"] for one in daemon.asked] == ["state"]
     assert "data corruption" in "".join(asked.shown)
 
 
@@ -73,7 +73,9 @@ def test_script_that_has_made_sure_is_warned_and_not_asked(
     asked = ask("stonith confirm", "worker2", **{option: ""})
     confirm(asked.request, ports)
     assert [one.code for one in asked.request.findings.reports] == ["confirm-is-final"]
-    assert daemon.asked == [{"do": "confirm-off", "node": "worker2", "user": asked.request.user}]
+    assert daemon.asked[1:] == [
+        {"do": "confirm-off", "node": "worker2", "user": asked.request.user}
+    ]
 
 
 def test_one_node_is_fenced_at_a_time(ports: Ports, daemon: Daemon) -> None:

@@ -98,20 +98,23 @@ def test_node_is_not_removed_from_a_stopped_cluster_while_it_runs_resources(opti
         cluster.do("pcs cluster stop --all", "pcs cluster node remove node3")
 
 
-def test_unseen_node_that_is_removed_is_fenced_before_its_resources_are_recovered():
+@pytest.mark.parametrize("is_cold", [True, False], ids=["unseen", "lost"])
+def test_unseen_node_that_is_removed_is_fenced_before_its_resources_are_recovered(is_cold):
     with calm_cluster() as cluster:
         cluster.do("pcs constraint location d prefers node3")
         cluster.wait(10)
         cluster.world.devices.trouble = "fail"
         cluster.machine("node3").power_off("crash")
         cluster.wait(10)
-        cluster.machine("node1").kill_daemon()
-        cluster.machine("node2").kill_daemon()
+        for machine in (cluster.machine("node1"), cluster.machine("node2")):
+            machine.kill_daemon()
+            if is_cold:
+                machine.disk.volatile = b""
         cluster.wait(10)
         end = cluster.run("pcs cluster node remove node3 --skip-offline")
         assert "pcs stonith confirm node3" in end.err
         cluster.wait(30)
-        assert "Started" not in cluster.do("pcs status resources d")
+        assert cluster.nodes_of("d") == []
 
         cluster.do("pcs stonith confirm node3 --yes", "pcs cluster node clear node3")
         cluster.wait(20)

@@ -345,7 +345,7 @@ def _forget(
                 f"this node, run:  pcs cluster node clear {name}",
             )
             continue
-        if problem:
+        if problem := problem.replace(" NODE)", f" {name})"):
             request.findings.warn(
                 "node-not-forgotten", f"unable to remove {name} from the cluster status: {problem}"
             )

@@ -3,6 +3,8 @@
 Each failure has one wording everywhere: the file, the reason, the next command.
 """
 
+from collections.abc import Sequence
+
 from paceline.commands.request.contract import Ports
 from paceline.model.corosync_conf import Section, parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, refusal
@@ -65,3 +67,9 @@ def _broken(path: str, problem: ValueError) -> InvalidRequestError:
         f"Unable to parse Corosync configuration '{path}': {problem}",
         advice="  fix the file, or run on a node that has the correct file:  pcs cluster sync",
     )
+
+
+def awaited_nodes(ports: Ports) -> list[str]:
+    """Return the absent nodes that may have a newer configuration than the daemons here."""
+    awaited = ports.daemon.state("status").status.get("awaited", ())
+    return [str(node) for node in awaited] if isinstance(awaited, Sequence) else []

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
+from paceline.commands.peers.members import awaited_nodes
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.model.errors import UnreachableError, refusal
@@ -41,7 +42,7 @@ def unblock(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     tools = ports.open_engine_tools()
     is_waiting = tools.is_waiting_for_all()
-    if not is_waiting and not _awaited_nodes(ports):
+    if not is_waiting and not awaited_nodes(ports):
         why = "cluster is not waiting for nodes to establish quorum"
         if ports.daemon.state("status").status.get("is_quorate") is not True:
             why += f"\n{OFF_FOR_GOOD}"
@@ -52,17 +53,11 @@ def unblock(request: Request, ports: Ports) -> Outcome:
     if is_waiting:
         tools.cancel_waiting_for_all()
         ports.daemon.wait("quorate", timeout_ms=QUORUM_MS_MAX, slack_ms=TIMEOUT_MS)
-    for node in _awaited_nodes(ports):
+    for node in awaited_nodes(ports):
         answer = ports.daemon.confirm_off(node)
         if not answer.is_ok:
             raise UnreachableError(f"the cluster is still waiting for '{node}': {answer.message}")
     return Outcome(text="Waiting for nodes canceled")
-
-
-def _awaited_nodes(ports: Ports) -> list[str]:
-    """Return the nodes without whose copies the daemons here do not go on."""
-    awaited = ports.daemon.state("status").status.get("awaited", ())
-    return [str(node) for node in awaited] if isinstance(awaited, Sequence) else []
 
 
 def _missing_nodes(ports: Ports) -> list[str]:
@@ -73,7 +68,7 @@ def _missing_nodes(ports: Ports) -> list[str]:
         for node in (nodes if isinstance(nodes, Sequence) else ())
         if isinstance(node, Mapping)
     }
-    seen |= dict.fromkeys(_awaited_nodes(ports), False)
+    seen |= dict.fromkeys(awaited_nodes(ports), False)
     return sorted(name for name, is_online in seen.items() if not is_online)
 
 

@@ -1,6 +1,7 @@
 """`stonith fence`, `stonith confirm`, `stonith history`: fencing by hand, and what was fenced."""
 
 from paceline.commands.peers.dry_run import show_deeds
+from paceline.commands.peers.members import awaited_nodes
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import (
     Alias,
@@ -23,6 +24,10 @@ from paceline.ports.daemon import ChangeAnswer
 
 FENCE_MS_MAX = 300_000
 """A fencing with retries over several levels may take minutes; after this the answer is unknown."""
+GIVES_UP_CHANGES = (
+    "{node} may also have a newer configuration. Once you change anything here, the changes that"
+    " only {node} has are set aside."
+)
 DANGER = (
     "If node '{node}' is not powered off or it does have access to shared resources, data "
     "corruption and/or cluster failure may occur"
@@ -46,6 +51,8 @@ def confirm(request: Request, ports: Ports) -> Outcome:
     """Tell the cluster that a person has made sure that a node is off."""
     node = _only_node(request)
     danger = DANGER.format(node=node)
+    if node in awaited_nodes(ports):
+        danger += f" {GIVES_UP_CHANGES.format(node=node)}"
     if request.is_forced or request.has("yes"):
         request.findings.warn("confirm-is-final", danger)
     else:

@@ -166,6 +166,8 @@ class Answering:
         request = self._pending.find(request_id)
         if self._pending.answered(request_id):
             detail = happening.detail or REFUSALS.get(happening.code, "")
+            if happening.code == "copy-awaited":
+                detail = f"waiting for {', '.join(self._log.awaited)}: {detail}"
             answer = refused(happening.code, detail, self._log.state.core.value.version)
             is_open = self._log.is_open
             self.reply(request_id, refusal_of(request, answer, is_open=is_open))
