@@ -34,7 +34,7 @@ FOUND_BY = {
     "own-order": ("S5", 1),
     "quiet-stall": ("S2", 2),
     "same-life": ("S3", 14),
-    "stale-plan": ("S13", 40),
+    "stale-plan": ("S13", 37),
     "still-armed": ("N2", 1),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),

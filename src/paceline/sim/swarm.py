@@ -53,7 +53,7 @@ def draw_swarm(seed: int, given: RunOptions) -> RunOptions:
     return replace(
         options,
         kinds=tuple(kinds),
-        entries=_draw_entries(chance, options),
+        entries=_draw_entries(chance, options, kinds),
         count=FAULTS if given.count is None else given.count,
         sequences=SEQUENCES,
     )
@@ -77,13 +77,14 @@ def _draw_cluster(chance: Chance, given: RunOptions) -> RunOptions:
     return replace(options, has_watchdogs=given.fencing is not False and given.nodes != 2)
 
 
-def _draw_entries(chance: Chance, options: RunOptions) -> tuple[Entry, ...]:
+def _draw_entries(chance: Chance, options: RunOptions, kinds: list[str]) -> tuple[Entry, ...]:
     entries = _some(chance, [(each, each.weight) for each in REPERTOIRE], chance.between(0, 3))
     if chance.percent(70 if _fences_itself(options) else 25):
         entries.append(chance.weighted([(each, each.weight) for each in HANDS_OFF]))
     if chance.percent(35):
         entries.append(chance.weighted([(each, each.weight) for each in PROCEDURES]))
-    if options.remotes and options.fencing and chance.percent(50):
+    # A cluster that is rebuilt from blank disks cannot know of a remote node's other machine.
+    if options.remotes and options.fencing and "rebuild" not in kinds and chance.percent(50):
         entries.append(REPLACE_REMOTE)
     return tuple(entries)
 
