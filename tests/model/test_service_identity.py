@@ -35,6 +35,8 @@ def service(text):
         ("own tenant=a user=www", "own tenant=b user=www", True),
         ("own tenant=a", "own tenant=b", False),
         ("own tenant=a", "other tenant=a", False),
+        ("pgsql pgdata=/a", "pgsqlms pgdata=/a", True),
+        ("pgsql pgdata=/a", "pgsqlms pgdata=/b", False),
     ],
 )
 def test_services_are_the_same_unless_something_tells_them_apart(one, other, is_same):

@@ -14,13 +14,12 @@ from paceline.model.secret_names import holds_secret, secret_spans
 Fingerprint = tuple[tuple[str, int], ...]
 """The name and a checksum of each parameter that holds no secret, sorted by name."""
 
-_HOST_WIDE = frozenset({"ip", "ipv6addr", "device"})
-"""These name the same thing for every agent."""
-_IDENTIFYING = _HOST_WIDE | {
-    "addr", "address", "cidr", "config", "configfile", "datadir", "destination", "directory",
-    "drbd_resource", "instance", "iqn", "key", "lvname", "name", "pgdata", "pid", "pidfile", "pool",
-    "service", "sid", "state", "statefile", "volgrpname",
-}  # fmt: skip
+_IDENTIFYING = frozenset({
+    "addr", "address", "cidr", "config", "configfile", "datadir", "destination", "device",
+    "directory", "drbd_resource", "instance", "ip", "ipv6addr", "iqn", "key", "lvname", "name",
+    "pgdata", "pid", "pidfile", "pool", "service", "sid", "state", "statefile", "volgrpname",
+})  # fmt: skip
+"""One of these with the same value may name the same thing, whatever the agents are."""
 _NAMED_BY_RESOURCE = frozenset({"dummy", "stateful", "delay"})
 """Without an identifying parameter, these agents keep their state under the resource's id."""
 _LAB_PROVIDER = "lab"
@@ -47,7 +46,7 @@ class Service(NamedTuple):
     @property
     def traits(self) -> tuple[str | tuple[str, int], ...]:
         """Two services that may be the same have one of these in common."""
-        return (self.kind, *(pair for pair in self.fingerprint or () if pair[0] in _HOST_WIDE))
+        return (self.kind, *self.identifying.items())
 
 
 def fingerprint_of(parameters: Iterable[tuple[str, str]]) -> Fingerprint:
@@ -72,7 +71,7 @@ def may_be_same(one: Service, other: Service) -> bool:
     first, second = one.identifying, other.identifying
     equal = {name for name, value in first.items() if second.get(name) == value}
     if one.kind != other.kind:
-        return bool(equal & _HOST_WIDE)
+        return bool(equal)
     if one.fingerprint is None or other.fingerprint is None or one.agent.agent_class != "ocf":
         return True
     if equal or first.keys() & second.keys():
