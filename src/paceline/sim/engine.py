@@ -134,6 +134,8 @@ class SimulatedEngine:
         self.nodes = {node_id: Corosync(node_id, self._make_voter()) for node_id in node_ids}
         self.on_ring: list[Callable[[], None]] = []
         """What the world wants to do when the next ring is formed; each once."""
+        self.on_down: Callable[[], None] = lambda: None
+        """Called when a node's Corosync has ended."""
         self.one_sided = 0
         """How many messages were delivered on one side of a cut only."""
 
@@ -183,6 +185,7 @@ class SimulatedEngine:
         corosync.is_up, corosync.is_frozen = False, False
         corosync.client = None
         corosync.pending.clear()
+        self.on_down()
         if is_power_loss and self._chance.percent(30):
             corosync.sequence = 0
         if self.device is not None:

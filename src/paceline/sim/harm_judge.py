@@ -148,6 +148,7 @@ class HarmJudge:
         self._services.on_failure = self._saw_failure
         self._services.on_missing_application = self._saw_missing_application
         self._services.on_death = self._note
+        self._engine.on_down = self._look
         self._watch()
 
     def _watch(self) -> None:
