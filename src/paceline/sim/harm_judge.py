@@ -15,10 +15,11 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from paceline.model.identifiers import NodeName, base_name
+from paceline.model.identifiers import NodeName, OperationId, base_name
+from paceline.model.operation import OperationResult
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.replica.effects import Effect, ExecuteFence
-from paceline.replica.events import EngineLost, Event, Submitted
+from paceline.replica.events import EngineLost, Event, OperationFinished, Submitted
 from paceline.replica.requests import FenceNode, SetAttributes
 from paceline.sim.clock import MS, Clock
 from paceline.sim.copy_judge import FENCE_DEVICE
@@ -131,6 +132,10 @@ class HarmJudge:
         self._machines, self._remotes, self._accuse = machines, remotes, accuse
         self._nodes: dict[NodeName, _Node] = {}
         self._rests: list[Rest] = []
+        self._monitors: dict[OperationId, int] = {}
+        """The last exit status of each recurring operation."""
+        self._lost_ms = -NOTICED_MS
+        """When a node was last seen lost."""
         self._plans_at_rest = 0
         self._stop_reason_us = 0
         self._fence_reason_us: dict[NodeName, int] = {}
@@ -189,9 +194,17 @@ class HarmJudge:
             self._note([request.target] if isinstance(request, FenceNode) else ())
         elif isinstance(event, EngineLost):
             self._note([machine.name])
+        elif isinstance(event, OperationFinished) and event.result.entry.interval_ms:
+            self._saw_monitor(event.result)
         for effect in effects:
             if isinstance(effect, ExecuteFence) and effect.operation.task in ("off", "reboot"):
                 self._check_fencing(effect.operation.target, f"fenced by {machine.name}")
+
+    def _saw_monitor(self, result: OperationResult) -> None:
+        """A monitor that answers otherwise than before, even a recovery, may unblock a stop."""
+        if self._monitors.setdefault(result.operation_id, result.entry.rc) != result.entry.rc:
+            self._monitors[result.operation_id] = result.entry.rc
+            self._note()
 
     def _repeats_a_score(self, event: Submitted) -> bool:
         """Say whether an agent only sets a promotion score again that the cluster already had."""
@@ -216,6 +229,7 @@ class HarmJudge:
             self._nodes = {name: self._nodes.get(name, _Node()) for name in names}
         for machine in self._machines:
             self._follow(machine, self._nodes[machine.name])
+        self._look_at_witnesses()
         for machine in self._machines:
             if self._may_be_fenced(machine, self._nodes[machine.name]):
                 self._fence_reason_us[machine.name] = max(
@@ -242,6 +256,16 @@ class HarmJudge:
             other.witnesses.discard(machine.name)
         if state is State.LEFT:
             node.witnesses = {m.name for m in self._machines if self._is_steady(m)}
+
+    def _look_at_witnesses(self) -> None:
+        """A daemon that restarts around another node's loss cannot know whom that node saw join."""
+        now_ms = self._clock.now_ms
+        if any(node.state is State.LOST for node in self._nodes.values()):
+            self._lost_ms = now_ms
+        if now_ms < self._lost_ms + NOTICED_MS:
+            away = {name for name, node in self._nodes.items() if node.away_since_ms is not None}
+            for node in self._nodes.values():
+                node.witnesses -= away
 
     def _state_of(self, machine: Machine) -> State:
         if not machine.is_on or machine.is_frozen:
