@@ -82,6 +82,9 @@ class Migrations:
             # It left, and did not arrive: nothing can be gone on with, only recovered.
             found.is_failed = True
             found.on_fail = max(found.on_fail, OnFail.RESTART)
+            if target.is_guest and target.reach is Reach.LOST and not newer:
+                # Even with fencing off, a guest is empty only when its container has stopped.
+                found.also_on.append(target)
         elif arrival is not None or any(e.outcome is not OperationOutcome.PENDING for e in there):
             found.partial_target = target
 
