@@ -8,7 +8,6 @@ from cryptography import x509
 from tests.history.kept_cluster import KeptCluster
 
 from paceline.adapters.auth.certificates import NodeCertificates
-from paceline.adapters.auth.token_store import FileTokenBook
 from paceline.adapters.node_paths import node_paths
 from paceline.model.service_checks import Observer, ServiceCheck
 from paceline.model.status import last_real_fencings
@@ -29,13 +28,6 @@ def test_certificates_are_valid(tmp_path: Path, year: int) -> None:
         certificate = x509.load_pem_x509_certificate(pem)
         assert certificate.not_valid_before_utc < TODAY
         assert certificate.not_valid_after_utc > TODAY.replace(year=2040)
-
-
-@pytest.mark.parametrize("years", [-50, -2, 3])
-def test_token_is_accepted(tmp_path: Path, years: int) -> None:
-    paths = node_paths({"PACELINE_STATE_DIR": str(tmp_path)})
-    token = FileTokenBook(paths, now_s=lambda: (TODAY_MS + years * YEAR_MS) // 1000).issue("one")
-    assert FileTokenBook(paths, now_s=lambda: TODAY_MS // 1000).find(token) is not None
 
 
 def store_a_change(cluster: KeptCluster) -> None:

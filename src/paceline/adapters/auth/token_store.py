@@ -15,7 +15,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 import msgspec
 from msgspec import Struct
 
-from paceline.adapters.auth.expiry import FIRST_RELEASE_S
 from paceline.adapters.auth.pcsd_hosts import read_addresses, write_copy
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import make_folder, read_if_there, replace_file
@@ -96,10 +95,7 @@ class FileTokenBook:
         for entry in self._read_tokens():
             if hmac.compare_digest(entry.digest, digest):
                 found = entry
-        if found is None:
-            return None
-        was_clock_behind = found.used < FIRST_RELEASE_S <= now
-        if now - found.used > TOKEN_DAYS_UNUSED_MAX * 86_400 and not was_clock_behind:
+        if found is None or now - found.used > TOKEN_DAYS_UNUSED_MAX * 86_400:
             return None
         if now - found.used > RENEWED_AFTER_S:
             self._change(digest, used=now)
