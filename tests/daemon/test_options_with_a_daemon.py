@@ -68,7 +68,7 @@ def test_start_of_a_fence_device_fails_after_its_own_retries_or_timeout(
     monkeypatch.setattr(
         daemon,
         "_folders",
-        lambda each: dataclasses.replace(real_folders(each), fence=(node.folder,)),
+        lambda *each: dataclasses.replace(real_folders(*each), fence=(node.folder,)),
     )
 
     def story() -> None:
