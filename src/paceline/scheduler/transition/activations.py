@@ -106,9 +106,14 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
         rsc.history.setdefault(node.name, [row])
         settle(work, Found(role=role, is_failed=True, on_fail=OnFail.RESTART), rsc, node)
     elif is_managed and record.interrupted not in MIGRATIONS:
-        rsc.start_pending |= record.interrupted == "start"
+        rsc.start_pending |= record.interrupted == "start" and _may_repeat(work)
         if record.role is ActiveRole.PROMOTED:
             add_running(rsc, node, Role.PROMOTED)
+
+
+def _may_repeat(work: Work) -> bool:
+    """Without quorum nobody can be fenced, so a start or promotion is repeated only later."""
+    return work.has_quorum or work.options.no_quorum_policy == "ignore"
 
 
 def _is_recorded_elsewhere(work: Work, rsc: Resource, node: Node) -> bool:
@@ -164,7 +169,7 @@ def order_after_activations(work: Work, unheard: list[Resource]) -> None:
         _wait_for_daemon(rsc, members=sum(not node.is_remote for node in work.nodes))
     names, copies = HistoryNames(work), _Copies(work)
     for node in filter(_can_be_asked, work.nodes):
-        for record in _interrupted(node):
+        for record in _interrupted(node) if _may_repeat(work) else ():
             _repeat_promotion(node, record)
         for record, running in _unconfirmed(node):
             if running is not None:
