@@ -112,6 +112,9 @@ class OwnWatchdog:
         """Everybody said Hello: what is proved in this view is of now."""
         self._view_ms = self._outlet.now_ms
         self._told = []
+        if self._is_bound and not self._proved_ms:
+            # After a restart, the watchdog has been counting since the previous daemon ended.
+            self._outlet.set_timer(self._tick, 0)
 
     def flight_began(self, happening: FlightBegan) -> None:
         """Something is in flight; a fencing of this very life ends the feeding."""
