@@ -33,7 +33,7 @@ WORKER_MODULE = "paceline.adapters.scheduler.worker"
 TIME_LIMIT_SECONDS = 30.0
 """Far more than 500 resources on 16 nodes take (about one second)."""
 TRIAL_SHARE = 0.5
-"""Of the time limit, as processor time: a plan that passes must also pass on a busy node."""
+"""A trial gets this share of the time limit as processor time, so a busy node can plan it too."""
 TRIALS_MAX = 4
 """At once; each is a process."""
 ERROR_CHARACTERS_MAX = 300
