@@ -10,6 +10,8 @@ if TYPE_CHECKING:  # its library is slow to load, and commands on a file need no
 
 NO_QUORUM = "no-quorum"
 """The code of a change that was refused for lack of quorum; a forced one is taken."""
+NODE_ABSENT = "node-absent"
+"""The code of a change that an absent node must not miss; a forced one is taken."""
 
 
 class VersionMovedError(PacelineError):

@@ -383,7 +383,7 @@ class Replica:
         tell(happened.ViewOpened, leaving.view_opened)
         # The disk
         tell(happened.StateTaken, disk.state_taken)
-        tell(happened.EpochRaised, disk.epoch_raised)
+        tell(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
         tell(happened.DurabilityMoved, answering.durability_moved)
         # Plans and what they do
         tell(
@@ -397,13 +397,14 @@ class Replica:
         tell(happened.PlanEnded, notes.plan_ended, progress.plan_ended, execution.end_forgotten)
         tell(
             happened.FlightBegan,
+            disk.keep_remote_records,
             watchdog.flight_began,
             fencing.flight_began,
             execution.flight_began,
             progress.flight_began,
         )
         tell(happened.FlightsHalted, execution.flights_halted)
-        tell(happened.BatchApplied, execution.batch_applied)
+        tell(happened.BatchApplied, execution.batch_applied, disk.keep_remote_records)
         tell(happened.ResourceReported, notes.resource_reported, progress.resource_reported)
         tell(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
         tell(happened.RecordReleased, notes.record_released, execution.record_released)

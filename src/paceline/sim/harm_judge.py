@@ -108,6 +108,8 @@ class _Node:
     started_ms: int = 0
     away_since_ms: int | None = None
     """Since when Corosync has run without a daemon that has joined."""
+    peers: set[NodeName] = field(default_factory=set)
+    """The nodes whose daemons have had the time to meet this one's."""
     witnesses: set[NodeName] = field(default_factory=set)
     """After a clean stop: the nodes that know of it, and have been up ever since."""
 
@@ -248,14 +250,20 @@ class HarmJudge:
             node.away_since_ms = None
         elif node.away_since_ms is None:
             node.away_since_ms = now_ms
+        if state is State.UP:
+            node.peers.update(each.name for each in self._machines if self._has_met(each, machine))
         if state is node.state:
             return
         self._note([machine.name] if State.LOST in (state, node.state) else ())
         node.state = state
         for other in self._nodes.values():
             other.witnesses.discard(machine.name)
+            other.peers.discard(machine.name)
         if state is State.LEFT:
-            node.witnesses = {m.name for m in self._machines if self._is_steady(m)}
+            node.witnesses = {m.name for m in self._machines if self._is_steady(m)} & node.peers
+
+    def _has_met(self, one: Machine, other: Machine) -> bool:
+        return self._engine.together_us(one.node_id, other.node_id) >= JOINING_MS * MS
 
     def _look_at_witnesses(self) -> None:
         """A daemon that restarts around another node's loss cannot know whom that node saw join."""

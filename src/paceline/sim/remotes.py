@@ -90,6 +90,11 @@ class RemoteMachine:
         self.in_use = successor if successor is not None and address == successor.name else self
         return self.in_use
 
+    @property
+    def former(self) -> "RemoteMachine | None":
+        """The node's other machine, which is not in use."""
+        return self.successor if self.in_use is self else self
+
     # Power and faults.
 
     def power_on(self) -> None:

@@ -5,14 +5,15 @@ from collections.abc import Sequence
 from paceline.commands.tools.options import parse_options
 from paceline.commands.tools.table import load_usage
 from paceline.model.errors import InvalidRequestError
-from paceline.ports.cib_store import NO_QUORUM, CibSnapshot, CibStore, PushOutcome
+from paceline.ports.cib_store import NO_QUORUM, NODE_ABSENT, CibSnapshot, CibStore, PushOutcome
 
 
 class Forcing:
     """The running cluster's configuration, as one call of a tool changes it.
 
-    A change is sent as forced only after it was refused for lack of quorum, because the daemon
-    does not validate a forced change, and many tools need `--force` for other reasons.
+    A change is sent as forced only after it was refused for lack of quorum or of a node,
+    because the daemon does not validate a forced change, and many tools need `--force` for other
+    reasons.
     """
 
     is_live = True
@@ -30,7 +31,7 @@ class Forcing:
         try:
             return self._store.push(document, based_on=based_on, is_forced=is_forced)
         except InvalidRequestError as error:
-            if error.reports[0].code != NO_QUORUM or not self._has_force():
+            if error.reports[0].code not in (NO_QUORUM, NODE_ABSENT) or not self._has_force():
                 raise
         outcome = self._store.push(document, based_on=based_on, is_forced=True)
         # Without quorum no waiting makes it safe, so the tool warns and succeeds, as pcs does.

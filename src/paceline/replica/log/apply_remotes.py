@@ -8,7 +8,7 @@ The history of a remote node is shared state, and only its holder's results chan
 is lost may have done anything there: "stopped" counts no more until the node itself was asked.
 """
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 
 from msgspec import UNSET
 from msgspec.structs import replace
@@ -22,12 +22,13 @@ from paceline.replica.log.apply_activations import (
     end_activations,
     enter_boot,
     has_strict_proofs,
+    load_activation,
     note_interruption,
     record_history,
     records_of,
 )
 from paceline.replica.log.apply_results import put_result
-from paceline.replica.log.entries import HoldChange, HoldStep, Reported
+from paceline.replica.log.entries import Hello, HoldChange, HoldStep, Reported
 from paceline.replica.log.happenings import RemoteChanged
 from paceline.replica.log.history_rows import is_stopped, pending_row, rows_by_resource
 from paceline.replica.log.plan_run import START_LIKE, executor_of
@@ -213,6 +214,25 @@ def forget_remote(state: State, node: NodeName) -> None:
         state.remotes.drop(node)
         state.history_of(node).clear()
         state.forget_attributes(node)
+
+
+def merge_remote_records(state: State, hellos: Sequence[Hello]) -> None:
+    """Add what members started on remote nodes while the base's copy was absent.
+
+    If the base has reached or fenced such a node since, only another machine's records are news.
+    """
+    for record in (each for hello in hellos for each in hello.on_remotes):
+        if not has_strict_proofs(state) or record.node in state.nodes:
+            continue
+        row = state.remotes.get(record.node) or RemoteRow()
+        is_elsewhere = row.machine and record.machine and record.machine.differs_from(row.machine)
+        is_known = any(
+            (each.resource, each.machine) == (record.resource, record.machine)
+            for each in records_of(state, record.node)
+        )
+        if not is_known and (is_elsewhere or row.reach is Reach.UNSEEN):
+            state.remotes.put(record.node, row)
+            load_activation(state, replace(record, is_stranded=True) if is_elsewhere else record)
 
 
 def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChanged]:

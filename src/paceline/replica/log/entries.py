@@ -138,6 +138,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     attributes: tuple[tuple[str, str], ...] = ()
     private_attributes: tuple[tuple[str, str], ...] = ()
     """The sender's own transient attributes, for a base that does not know this boot."""
+    on_remotes: tuple[Activation, ...] = ()
+    """The records of remote nodes, if the sender has served with a copy that may be outdated."""
 
 
 class Suspect(Struct, frozen=True, gc=False, kw_only=True, tag="Suspect"):

@@ -20,7 +20,7 @@ from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, merge_activ
 from paceline.replica.log.apply_attributes import drop_private_for_older_members
 from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
 from paceline.replica.log.apply_plans import PlanApplier
-from paceline.replica.log.apply_remotes import lose_holders
+from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.durability import (
     ERA,
@@ -485,6 +485,7 @@ class Log:
         if not is_continuing:
             had_activations = core.level >= WITH_ACTIVATIONS
             merge_activations(state, proposal.hellos, had_activations=had_activations)
+            merge_remote_records(state, proposal.hellos)
         self.view = View(
             proposal=proposal,
             coordinator=coordinator.node,

@@ -28,8 +28,17 @@ from paceline.replica.member.pending_requests import (
     refused,
     wants_durable,
 )
+from paceline.replica.member.remote_addresses import why_address_must_wait
 from paceline.replica.member.settings import SettingsReader
-from paceline.replica.requests import SURVIVORS_ONLY, ConfirmOff, FenceNode, Outcome, RequestAnswer
+from paceline.replica.requests import (
+    SURVIVORS_ONLY,
+    Configure,
+    ConfirmOff,
+    FenceNode,
+    Outcome,
+    Request,
+    RequestAnswer,
+)
 
 DURABLE_LOOK_MS = 200
 """How often a change that waits to become durable is checked, for what no entry announces."""
@@ -120,7 +129,7 @@ class Answering:
                 if isinstance(request, FenceNode)
                 else ()
             )
-            made = make_entry(
+            made = self._find_refusal(view, request) or make_entry(
                 request_id,
                 request,
                 view=view.id,
@@ -140,6 +149,15 @@ class Answering:
                 self.reply(request_id, refusal_of(request, made, is_open=is_open))
             else:
                 self._outlet.send(made)
+
+    def _find_refusal(self, view: View, request: Request) -> RequestAnswer | None:
+        """Return the refusal of a change that an absent node must not miss."""
+        state = self._log.state
+        version = state.core.value.version
+        if not isinstance(request, Configure) or request.is_forced or request.based_on != version:
+            return None
+        why = why_address_must_wait(view, state.configuration.value, request.configuration)
+        return refused("node-absent", why, version) if why else None
 
     def _vouch(self) -> None:
         """Where no view comes without a node's copy: say that a person vouches for its being off.

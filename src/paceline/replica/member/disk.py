@@ -21,8 +21,8 @@ from paceline.replica.log.views import configured_nodes
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.left_running import uses_sbd
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.readdressed import Readdressed
 from paceline.replica.member.recovery import Recovered
+from paceline.replica.member.remote_addresses import RemoteAddresses
 from paceline.replica.member.settings import SettingsReader
 
 
@@ -46,7 +46,7 @@ class Disk:
         self._format = settings.read().format
         self._recovered = recovered
         self._removed: set[NodeName] = set()
-        self._readdressed = Readdressed(log.state)
+        self._addresses = RemoteAddresses(log.state)
         self._witness_of: tuple[NodeName, ...] = ()
         found = recovered.state
         self._has_left = found is not None and found.has_left
@@ -69,6 +69,16 @@ class Disk:
     def is_copy_current(self) -> bool:
         """Say whether this boot took part in an opened view, and nobody left it behind since."""
         return self._standing.is_current
+
+    @property
+    def unshared_remote_records(self) -> tuple[Activation, ...]:
+        """The records of remote nodes that a member with a newer copy may never have seen."""
+        return self._left_running[1] if self._may_be_outdated() else ()
+
+    def _may_be_outdated(self) -> bool:
+        """Say whether this node has had quorum with a copy that may still lose to an absent one."""
+        core, view = self._log.state.core.value, self._log.view
+        return core.promised > core.lineage.epoch and not (view and view.proposal.is_majority)
 
     def has_left_running(self, boot_id: str) -> bool:
         """Say whether this node left with resources running earlier in this boot."""
@@ -169,6 +179,11 @@ class Disk:
             self._left_running = left_running
             self._outlet.emit(self.journal.write_state(self._durable()))
 
+    def keep_remote_records(self, happening: Happening) -> None:
+        """Follow each start and stop on remote nodes, while their addresses may be outdated."""
+        if len(self._log.state.remotes) and self._may_be_outdated():
+            self.keep_left_running(happening)
+
     def _find_left_running(self) -> tuple[tuple[LeftRunning, ...], tuple[Activation, ...]]:
         state, view, settings = self._log.state, self._log.view, self._settings.read()
         if view is not None and (listed := dict(configured_nodes(view.proposal.hellos))):
@@ -178,7 +193,9 @@ class Disk:
                 if row.node_id not in listed and row.name not in view.nodes
             }
         removed = self._removed if settings.is_fencing_on else ()
-        also_of = {*self._witness_of, *removed, *self._readdressed.find()}
+        also_of = {*self._witness_of, *removed, *self._addresses.find_readdressed()}
+        if self._may_be_outdated():
+            also_of |= self._addresses.find_reached()
         return find_left_running(state, also_of=also_of), find_left_on_remotes(
             state, also_of=also_of
         )

@@ -209,6 +209,7 @@ class Membership:
                 activations=self._own_activations() if is_new or not has_activations(state) else (),
                 attributes=state.attributes.get(me.node) or () if has_own else (),
                 private_attributes=state.private_attributes.get(me.node) or () if has_own else (),
+                on_remotes=self._disk.unshared_remote_records,
             )
         )
 

@@ -276,6 +276,25 @@ class Operators:
         self._repair.append(self.type(lines[0], able[0]))
         return f"{lines[0]} does not succeed"
 
+    def retire_machines(self) -> bool:
+        """Switch off a remote node's former machine, and release its records. Say if that is done.
+
+        With fencing on, a machine that the cluster does not report stays on, for the judge to find.
+        """
+        for machine in self._able()[:1]:
+            status = self.sight(machine).status
+            for node in (each for each in status.nodes if each.name in machine.remotes):
+                stranded = [each.resource for each in node.stranded]
+                former = machine.remotes[node.name].former
+                if former is not None and (stranded or not self._clients.may_fence):
+                    self._judge.saw_confirmed_off(former.name)
+                    former.power_off("it was replaced")
+                if stranded:
+                    release = ("paceline", "release", stranded[0], node.name, "--force")
+                    self.type(Line(argv=release), machine)
+                    return False
+        return True
+
     def _repair_lines(self, machine: Machine, done: set[tuple[str, ...]]) -> list[Line]:
         """Finish a removal that was left half done, then restore the first configuration."""
         members, sight = self.network.members, self.sight(machine)

@@ -114,6 +114,10 @@ class CommandWorld(World):
         may_fence = self.clients.may_fence and not self.options.has_watchdogs
         return len(self.machines) == 2 and has_quorum and may_fence and not self.remotes
 
+    def _clean_up(self) -> bool:
+        """Deal with the former machines of remote nodes, and then refresh."""
+        return self.operators.retire_machines() and super()._clean_up()
+
     def _settle(self) -> None:
         """Undo what the commands did: it may legitimately keep resources from running."""
         self.operators.stop_work()

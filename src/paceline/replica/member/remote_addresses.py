@@ -1,0 +1,76 @@
+"""The addresses of remote nodes: a copy there is found again only through the same address."""
+
+from paceline.cib.tree import parse_cib
+from paceline.model.activation import address_of
+from paceline.model.errors import InvalidRequestError
+from paceline.model.identifiers import NodeName
+from paceline.replica.log.tables import State
+from paceline.replica.log.views import View, configured_nodes, votes_of
+
+
+class RemoteAddresses:
+    """Reads the connections' addresses once for each configuration, and only if there are any."""
+
+    def __init__(self, state: State) -> None:
+        """Begin with nothing read."""
+        self._state = state
+        self._of = b""
+        self._addresses: dict[str, str] = {}
+
+    def find_readdressed(self) -> set[NodeName]:
+        """Return the nodes that were last reached at another address than the configured one."""
+        return {name for name, (old, new) in self._reached().items() if old != new}
+
+    def find_reached(self) -> set[NodeName]:
+        """Return the remote nodes that were reached. Guest nodes end with their hosts."""
+        return set(self._reached())
+
+    def _reached(self) -> dict[NodeName, tuple[str, str]]:
+        reached = {
+            name: row.machine.address for name, row in self._state.remotes.items() if row.machine
+        }
+        document = self._state.configuration.value
+        if reached and self._of is not document:
+            self._of, self._addresses = document, _read_addresses(document)
+        known = self._addresses
+        return {name: (old, known[name]) for name, old in reached.items() if name in known}
+
+
+def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
+    """Return why a change may not add, remove or readdress a remote node now; empty if it may.
+
+    An absent node may start alone (ADR 0010). Each side would then use a machine that the other
+    neither probes nor fences.
+    """
+    proposal = view.proposal
+    witness = proposal.hellos[0]
+    present = {hello.node_id for hello in proposal.hellos}
+    absent = {node: votes for node, votes in votes_of(proposal.hellos) if node not in present}
+    votes = sum(absent.values()) + witness.device_votes
+    if not (view.is_quorate and absent and witness.device_votes) or votes < witness.quorum_votes:
+        return ""
+    changed = _read_addresses(running).items() ^ _read_addresses(submitted).items()
+    if not changed:
+        return ""
+    names = dict(configured_nodes(proposal.hellos))
+    nodes = ", ".join(names.get(node, f"node {node}") for node in absent)
+    remotes = ", ".join(sorted({name for name, _ in changed}))
+    return (
+        f"remote node {remotes} cannot be added, removed or given a new address while {nodes} is "
+        f"absent: with the quorum device, {nodes} could start alone with the old configuration and "
+        f"run resources twice; start or remove {nodes} first, or repeat the command with --force"
+    )
+
+
+def _read_addresses(document: bytes) -> dict[str, str]:
+    try:
+        root = parse_cib(document)
+    except InvalidRequestError:
+        return {}
+    addresses = {}
+    for connection in root.iterfind(".//primitive[@provider='pacemaker'][@type='remote']"):
+        name = connection.get("id", "")
+        pairs = connection.iterfind("instance_attributes/nvpair")
+        values = {pair.get("name", ""): pair.get("value", "") for pair in pairs}
+        addresses[name] = address_of(name, values)
+    return addresses
