@@ -451,3 +451,16 @@ def test_notification_about_other_work_is_held_beside_an_operation_in_flight():
     ledger.plan(action(1, "promote", "A", "n2"))
     ledger.plan(action(1, "promote", "A", "n2"), notice(2, "post-start", "n2"))
     assert ledger.flying() == ["promote n2"]
+
+
+@pytest.mark.parametrize(("level", "wants_plan"), [(4, True), (5, False)])
+def test_carried_notification_calls_for_no_plan_while_other_work_is_held(level, wants_plan):
+    """A new plan would notify again, and the end of that would call for the next."""
+    ledger = Ledger(level=level)
+    first = (notice(1, "pre-stop", "n2"), action(2, "stop", "B", "n3"))
+    ledger.plan(*first)
+    ledger.plan(*first, action(3, "start", "B", "n3", after=(2,)))
+    ledger.finish("notify")
+    assert ledger.wants_plan == wants_plan
+    ledger.finish("stop")
+    assert ledger.wants_plan

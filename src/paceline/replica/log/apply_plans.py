@@ -511,7 +511,7 @@ class PlanApplier:
         of it is left: a resource that was removed while it was probed is still to be forgotten.
         """
         run = self.run
-        if run is None or flight.position >= run.position:
+        if run is None or flight.position >= run.position or flight.ref in run.carried_notices:
             return False
         return run.has_held or (bool(reported.rows) and not run.carries(flight.ref))
 

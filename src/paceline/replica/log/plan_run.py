@@ -43,6 +43,8 @@ WITH_MIGRATION_TARGETS = 4
 WITH_EXACT_LIMITS = 4
 """From this level on, migrations that begin together count against `migration-limit`, and an action
 that is skipped frees its place at once."""
+WITH_QUIET_NOTICES = 5
+"""From this feature level on, the end of a carried notification calls for no new plan."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
 """Tasks after which a resource stands elsewhere than before."""
@@ -128,6 +130,8 @@ class PlanRun:
         self._told_before: list[PlannedAction] = []
         self._unnotified = Unnotified(state)
         self._migrations: dict[NodeName, list[ActionId]] = {}
+        self.carried_notices: frozenset[str] = frozenset()
+        """The notifications of an earlier plan that this one takes over; they hold nothing."""
         self.connections: list[NodeName] = []
         """The remote nodes to whose connections it does something."""
 
@@ -182,6 +186,8 @@ class PlanRun:
         flights = _Flights(self._state.flights.values(), compares_targets=compares_targets)
         if self._state.core.value.level >= WITH_CARRIED_NOTICES:
             flights.note_carried(self._told_before)
+        if self._state.core.value.level >= WITH_QUIET_NOTICES:
+            self.carried_notices = frozenset(flights.carried)
         unhindered = self._told_after_carried(flights)
         moved = {_place(action) for action in late}
         changed = {_place(action) for action in late if action.task in CHANGES}
@@ -465,7 +471,7 @@ class _Flights:
         self._about: dict[tuple[bool, str], list[Flight]] = {}
         self._at: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
         """And by node; a migration at both its ends."""
-        self._carried: set[str] = set()
+        self.carried: set[str] = set()
         self.migrate_targets: frozenset[str] = frozenset(f.action.migrate_target for f in flights)
         for flight in flights:
             self._about.setdefault(_subject(flight.action), []).append(flight)
@@ -482,7 +488,7 @@ class _Flights:
         for action in notifications:
             same = self.find_same(action)
             if same is not None and same.action.meta == action.meta:
-                self._carried.add(same.ref)
+                self.carried.add(same.ref)
 
     def changing(self) -> set[Subject]:
         """Return where a resource is about to stand elsewhere than it did."""
@@ -512,7 +518,7 @@ class _Flights:
             return False
         for flight in self._at.get((_subject(action), action.node), ()):
             other = flight.action
-            if action.node == other.node and flight.ref not in self._carried:
+            if action.node == other.node and flight.ref not in self.carried:
                 return True
             if other.task in MIGRATIONS and action.node in (
                 other.migrate_target,
