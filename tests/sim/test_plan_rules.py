@@ -11,6 +11,7 @@ from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Agent, Finding, Plan, PlannedAction
+from paceline.scheduler import schedule
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
 from paceline.sim.plan_rules import Rule, check_plan
@@ -177,6 +178,18 @@ def test_dependency_does_not_count_as_running_when_its_node_is_fenced() -> None:
 
     assert broken_rules(ordered_and_lost, plan_of("reboot n3 > start a n1 > start b n1")) == set()
     assert broken_rules(ordered_and_lost, plan_of("reboot n3 > start b n1")) == {Rule.ORDERED}
+
+
+@pytest.mark.parametrize("requires", ["fencing", "quorum", "nothing"])
+def test_scheduler_restarts_a_failed_migration_from_a_lost_node(requires: str) -> None:
+    scene = Scene(random.Random(0), nodes=3)
+    scene.primitive("a", meta={"allow-migrate": "true", "requires": requires})
+    scene.absent("a", "n1", "n2")
+    scene.ran("a", "n3", "migrate_to", rc=ERROR, migration=("n3", "n2"))
+    scene.is_now("n3", "lost")
+    plan = schedule(snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000))
+    tasks = [each.task for each in plan.actions if each.resource == "a" and not each.interval_ms]
+    assert "start" in tasks
 
 
 def test_order_after_a_promotion_says_nothing_when_the_resource_is_not_promotable() -> None:

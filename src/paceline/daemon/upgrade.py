@@ -65,9 +65,8 @@ class Upgrade:
             self._file.unlink()
 
     async def _pause(self) -> None:
-        with contextlib.suppress(
-            TimeoutError, OSError
-        ):  # Without the file, the upgrade is refused.
+        # Without the file, the package refuses the upgrade.
+        with contextlib.suppress(TimeoutError, OSError):
             async with asyncio.timeout(PAUSE_WAIT_SECONDS_MAX):
                 await self._end_agents()
             self._file.touch()

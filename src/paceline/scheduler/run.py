@@ -2,6 +2,8 @@
 
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from paceline.model.snapshot import Snapshot
 from paceline.scheduler.placement.place import place_all
 from paceline.scheduler.placement.settling import Layout, assuming, settle
@@ -33,7 +35,7 @@ from paceline.scheduler.transition.anti_colocation import order_anti_colocations
 from paceline.scheduler.transition.cleanup import make_cleanup_actions
 from paceline.scheduler.transition.fencing import block_unfenced_starts, make_fence_actions
 from paceline.scheduler.transition.former_names import order_former_names
-from paceline.scheduler.transition.held_moves import hold_moves
+from paceline.scheduler.transition.held_moves import hold_for_fencing, hold_for_probes
 from paceline.scheduler.transition.in_flight import wait_for_unwanted_flights
 from paceline.scheduler.transition.leftovers import (
     block_successors,
@@ -55,7 +57,7 @@ from paceline.scheduler.transition.ordering import (
 from paceline.scheduler.transition.primitives import make_primitive_actions
 from paceline.scheduler.transition.probe_ordering import order_probes_of_firsts
 from paceline.scheduler.transition.probes import make_probes
-from paceline.scheduler.transition.propagate_flags import spread
+from paceline.scheduler.transition.propagate_flags import is_possible, is_required, spread
 from paceline.scheduler.transition.recurring import check_history, make_recurring, reload_agents
 from paceline.scheduler.transition.remote_ordering import order_remote_actions
 from paceline.scheduler.transition.remote_unknown_state import (
@@ -78,7 +80,31 @@ class _Placed(NamedTuple):
 
 
 def decide(work: Work, reader: HistoryReader) -> Work:
-    """Carry out the phases that decide, and return the result: `work`, or one that replaces it."""
+    """Carry out the phases that decide, and return the result: `work`, or one that replaces it.
+
+    A node whose daemon is silent counts as in maintenance, which can change what is decided for
+    other nodes. That alone must do nothing: a cluster that is at rest otherwise stays so.
+    """
+    work = _decide(work, reader)
+    status = work.snapshot.status
+    if not any(node.is_silent for node in status.nodes) or _is_at_rest(work):
+        return work
+    nodes = (
+        replace(node, in_maintenance=False) if node.is_silent else node for node in status.nodes
+    )
+    snapshot = replace(work.snapshot, status=replace(status, nodes=tuple(nodes)))
+    usual = _decide(*read_state(snapshot, with_reasons=work.reasons is not None))
+    kept, dropped = (usual, work) if _is_at_rest(usual) else (work, usual)
+    dropped.discard()
+    return kept
+
+
+def _is_at_rest(work: Work) -> bool:
+    actions = (action for action in work.actions if not action.is_pseudo)
+    return not any(is_required(action) and is_possible(action) for action in actions)
+
+
+def _decide(work: Work, reader: HistoryReader) -> Work:
     snapshot, with_reasons = work.snapshot, work.reasons is not None
     placed = _place(work, reader, None)
     settled = settle(work, lambda layout: _place(*read_state(snapshot), layout).work)
@@ -147,7 +173,7 @@ def _make_actions(
     order_probes_of_firsts(work)
     families = find_families(work)
     order_former_names(work, families)
-    hold_moves(work)
+    hold_for_fencing(work)
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)
@@ -160,6 +186,7 @@ def _make_actions(
     order_instances(work)
     settle_migrations(work)
     wait_for_unwanted_flights(work)
+    hold_for_probes(work)
     make_notifications(work)
 
 

@@ -38,7 +38,7 @@ def without_node1():
 def test_remote_nodes_stay_while_a_node_is_absent_that_could_start_alone(without_node1, change):
     end = without_node1.run(change, on="node2")
     assert end.status == 1
-    assert "remote1 cannot be added, removed or given a new address while node1"  in end.err
+    assert "remote1 cannot be added, removed or given a new address while node1" in end.err
     without_node1.do("pcs resource meta remote1 priority=1", on="node2")
     plug_in(without_node1, "node1")
     without_node1.change(READDRESS)

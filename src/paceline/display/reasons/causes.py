@@ -105,8 +105,8 @@ _WHY_NOT = {
     " resource of its connection or machine is managed again",
     "recorded-elsewhere": "it is still recorded as active or promoted on another node",
     "blocked": "it is blocked by a failure",
-    "unconfirmed-dependency": "it is ordered after an unmanaged resource whose probe failed; run"
-    " 'pcs resource cleanup' to probe that again",
+    "unconfirmed-dependency": "it is ordered after an unmanaged resource whose guest is being"
+    " fenced, or whose probe failed; run 'pcs resource cleanup' to probe that again",
     "no partner on its node": "the clone that it is ordered after has no instance on that node"
     " (interleave)",
 }

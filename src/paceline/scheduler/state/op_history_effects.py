@@ -100,6 +100,8 @@ def _active(work: Work, found: Found, rsc: Resource, node: Node) -> None:
         add_running(rsc, other, Role.STARTED)
         # Neither end of a failed migration is a healthy copy that could be kept.
         rsc.wants_stop |= rsc.multiple_active == "stop_unexpected"
+        # Without waiting for fencing, the end on a lost node does not count as a second copy.
+        rsc.wants_stop |= node.is_unclean and rsc.requires in ("nothing", "quorum")
     add_running(rsc, node, found.role)
     if found.partial_target is not None:
         rsc.partial_source, rsc.partial_target = node, found.partial_target
@@ -139,7 +141,9 @@ def add_running(rsc: Resource, node: Node, role: Role) -> None:
 
 
 def _on_fail(work: Work, found: Found, rsc: Resource, node: Node) -> None:
-    if node.is_unclean and found.on_fail is not OnFail.FENCE:
+    # A remote node whose connection is only moving or restarting will not be fenced after all.
+    may_return = node.reach is not None and node.is_unseen and found.on_fail is OnFail.RESTART
+    if node.is_unclean and found.on_fail is not OnFail.FENCE and not may_return:
         # It will be fenced, which recovers whatever failed there.
         return
     rsc.on_fail = max(rsc.on_fail, found.on_fail)

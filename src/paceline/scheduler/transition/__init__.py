@@ -16,7 +16,7 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     probe_ordering        what waits for probes
     former_names          instances that run under a former name stop first
     leftovers             what a change has left behind stops before its successor starts
-    held_moves            healthy resources move only after pending fencings and probes
+    held_moves            healthy resources change only after pending fencings and probes
     propagate_flags       "required" and "impossible" spread along the order
     limits                what cannot stop counts against clone-max and promoted-max
     migration             moves become live migrations where possible

@@ -1,46 +1,29 @@
-"""Phase: a healthy resource is not stopped for a move that may be needless, or cannot end yet.
+"""Phase: a healthy resource is not touched for a change that may be needless, or cannot end yet.
 
 Both rules need activation records, so they apply to a running cluster and not to a file. They
-make a stop wait only for actions that cannot wait for a stop themselves, so no cycle arises.
+make an action wait only for those that cannot wait for it themselves, so no cycle arises.
 """
 
 from collections.abc import Iterator
 
-from paceline.scheduler.actions import pseudo, tie
+from paceline.scheduler.actions import is_in_flight, pseudo, tie
+from paceline.scheduler.transition.propagate_flags import is_required
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
 
-def hold_moves(work: Work) -> None:
-    """Order stops after pending probes and fencings. Call this when those have their order."""
-    recorded: set[tuple[str, str]] = {
-        (record.resource, node.name)
-        for node in work.nodes
-        for record in (node.status.activations if node.status is not None else ())
-    }
-    if recorded and work.has_quorum:
-        _hold_for_probes(work, recorded)
-        _hold_for_fencing(work, recorded)
+def hold_for_probes(work: Work) -> None:
+    """Wait for the probes of what probably runs, after a refresh or a daemon's restart.
 
-
-def _hold_for_probes(work: Work, recorded: set[tuple[str, str]]) -> None:
-    """Wait for the probes of what probably runs, such as after a refresh.
-
-    Until then it looks stopped: its dependents cannot run, and placing it again can push others
-    off their nodes. Fence devices have no records. A stop that is wanted anyway does not wait.
+    Until then it looks stopped, and constraints can stop or start any other resource for that. A
+    probe that finds it running ends the plan. Call this when it is known which actions will run.
     """
-    probes = [
-        probe
-        for rsc in work.primitives()
-        for probe, node in _required(rsc, "monitor")
-        if not (probe.interval_ms or probe.after or node.is_remote or node in rsc.running_on)
-        if (rsc.agent_id, node.name) in recorded or (rsc.is_fence_device and not rsc.running_on)
-    ]
+    recorded = _recorded(work)
+    probes = [each for each in work.actions if recorded and _is_awaited_probe(each, recorded)]
     held = [
         action
         for rsc in (work.primitives() if probes else ())
-        if not rsc.failed and rsc.base_role is not Role.STOPPED
-        for task in ("stop", "demote")
-        for action, _ in _required(rsc, task)
+        for action in rsc.actions
+        if action.will_run and _can_wait(rsc, action)
     ]
     if held:
         probed = pseudo(work, "recorded-probed")
@@ -51,13 +34,43 @@ def _hold_for_probes(work: Work, recorded: set[tuple[str, str]]) -> None:
             tie(probed, action, Tie.ORDER)
 
 
-def _hold_for_fencing(work: Work, recorded: set[tuple[str, str]]) -> None:
+def _recorded(work: Work) -> set[tuple[str, str]]:
+    return {
+        (record.resource, node.name)
+        for node in (work.nodes if work.has_quorum else ())
+        for record in (node.status.activations if node.status is not None else ())
+    }
+
+
+def _is_awaited_probe(action: Action, recorded: set[tuple[str, str]]) -> bool:
+    """A probe that has to wait itself, such as for a connection, may take too long."""
+    rsc, node = action.resource, action.node
+    if action.task != "monitor" or action.interval_ms or rsc is None or node is None:
+        return False
+    # Fence devices have no records.
+    may_run = (rsc.agent_id, node.name) in recorded or (rsc.is_fence_device and not rsc.running_on)
+    return may_run and action.will_run and not any(is_required(first) for first, _ in action.after)
+
+
+def _can_wait(rsc: Resource, action: Action) -> bool:
+    """A recovery and a stop that is wanted anyway do not wait, nor do devices and connections."""
+    if action.is_pseudo or is_in_flight(action) or rsc.failed:
+        return False
+    if action.task in ("stop", "demote", "migrate_to"):
+        return rsc.base_role is not Role.STOPPED
+    # A monitor for the stopped role would report the running resource as failed.
+    is_new = action.task in ("start", "promote") or action.interval_ms > 0
+    return is_new and not (rsc.is_fence_device or rsc.is_remote_connection)
+
+
+def hold_for_fencing(work: Work) -> None:
     """Let a move begin after the fencing of lost members, which its start has to wait for.
 
     Otherwise a fencing that fails would take down services that the lost node never ran.
     """
     if not work.fences or any(map(_cannot_wait, work.nodes)):
         return
+    recorded = _recorded(work)
     for rsc in filter(_is_plain_move, work.primitives()):
         for stop, node in _required(rsc, "stop"):
             for fence in work.fences.values() if (rsc.agent_id, node.name) in recorded else ():

@@ -2,7 +2,8 @@
 
 After a failed probe a resource counts as active, because it may be. A managed one is restarted
 before its dependents start. An unmanaged one is not, so they wait for a probe that finds it. Those
-that run already are left alone. Only a running cluster has the records that this needs.
+that run already are left alone. The same holds if it ends with a guest that is being fenced. Only a
+running cluster has the records that this needs.
 """
 
 from paceline.model.status import HistoryEntry, OperationOutcome
@@ -40,6 +41,8 @@ def _hold_dependents(work: Work, first: Action) -> None:
 
 
 def _is_unconfirmed(rsc: Resource, node: Node) -> bool:
+    if node.is_guest and node.is_unclean and rsc.running_on == [node]:
+        return True
     rows = rsc.history.get(node.name, ())
     if not rows or not all(map(_is_failed_probe, rows)) or node.status is None:
         return False
