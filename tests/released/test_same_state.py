@@ -23,7 +23,7 @@ REMOTE_FAULTS = ("remote-crash", "remote-cut", "remote-move", "remote-leave")
     ("commit", "old_log", "remotes"),
     [
         ("a33746a", "paceline.replica.machine", 0),
-        ("57e2e32d", LOG, 1),
+        pytest.param("57e2e32d", LOG, 1, marks=pytest.mark.long),
         ("e5f0b36f", LOG, 0),
         ("e5f0b36f", LOG, 1),
         pytest.param("57e2e32d", LOG, 0, marks=pytest.mark.long),

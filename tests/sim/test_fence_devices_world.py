@@ -8,7 +8,7 @@ from paceline.sim.world import RunOptions
 
 
 @pytest.mark.parametrize("devices", ["ipmi", "pair"])
-@pytest.mark.parametrize("seed", sampled(range(15, 20), one_in=5))
+@pytest.mark.parametrize("seed", sampled(range(15, 20), one_in=5, mark=pytest.mark.long))
 def test_promises_hold(seed: int, devices: str) -> None:
     result = run_seed(seed, RunOptions(fencing=True, devices=devices))
     assert not result.violations, [str(violation) for violation in result.violations]

@@ -22,6 +22,7 @@ def violations(words: str) -> list[str]:
     return [str(each) for each in run_seed(*read_seed(f"{words} --forecasts")).violations]
 
 
+@pytest.mark.long
 def test_forecasts_hold_and_nearly_all_are_compared() -> None:
     counts: Counter[str] = Counter()
     for seed in range(1, 11):

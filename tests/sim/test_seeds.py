@@ -44,7 +44,7 @@ def test_no_bug_comes_back_when_a_seed_found_it_once(seed: int, options: RunOpti
     check_held(seed, options)
 
 
-@pytest.mark.parametrize("seed", sampled([1, 2, 3], one_in=3))
+@pytest.mark.parametrize("seed", sampled([1, 2, 3], one_in=3, mark=pytest.mark.long))
 def test_same_seed_gives_same_digest_when_it_is_run_twice(seed: int) -> None:
     first, second = run_seed(seed, RunOptions()), run_seed(seed, RunOptions())
     assert first.digest == second.digest

@@ -24,7 +24,7 @@ def breaks(rule: str, kinds: str, *, seeds: int = 6, nodes: int = 3) -> bool:
     return any(rule == violation.rule for result in results for violation in result.violations)
 
 
-@pytest.mark.parametrize("seed", sampled(range(3), one_in=3))
+@pytest.mark.parametrize("seed", sampled(range(3), one_in=3, mark=pytest.mark.long))
 def test_same_seed_gives_same_digest_when_run_twice(seed: int) -> None:
     options = RunOptions()
     first, second = run(seed, options), run(seed, options)

@@ -46,6 +46,7 @@ def test_mistakes_are_those_that_people_make(source: str, expected: set[str]) ->
     assert changes(source) == expected
 
 
+@pytest.mark.long
 def test_every_mistake_leaves_a_module_that_can_be_read() -> None:
     for path in sorted((CHECKOUT / "src/paceline/daemon").glob("*.py")):
         source = path.read_bytes()
@@ -110,6 +111,7 @@ def test_failure_of_a_test_that_reads_a_clock_has_to_be_confirmed(
     not shutil.which("bwrap") or not (CHECKOUT / ".venv/bin/python").exists(),
     reason="needs bubblewrap and .venv",
 )
+@pytest.mark.long
 def test_mistake_is_noticed_in_the_copy_and_nothing_else_is_changed(tmp_path: Path) -> None:
     before = (CHECKOUT / MODULE).read_bytes()
     enclosure = Enclosure(tmp_path)
