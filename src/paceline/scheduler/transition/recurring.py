@@ -132,6 +132,9 @@ def _monitor_active(
     start = rsc.find_action("start", node)
     promote = rsc.find_action("promote", node)
     demote = rsc.find_action("demote", node)
+    if entry is not None and entry.position and any(a and a.is_repeated for a in (start, promote)):
+        # A repeated operation restarts nothing else, but it ends the monitor like any other.
+        action.require("an interrupted operation is repeated")
     if start is not None:
         # What runs unmanaged is watched, though it might not be able to start here again.
         is_left_running = not (rsc.is_managed or rsc.blocked) and node in rsc.running_on
