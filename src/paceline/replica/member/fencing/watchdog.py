@@ -4,7 +4,7 @@ free  --stonith-watchdog-timeout is set, the own disk has it--> bound
 free   fed as long as events are handled: nobody counts on its reset
 bound  fed for the watchdog's own time after each proof: an own Ping came back in a quorate view
        fed, too, where nothing runs here and nothing can start
-bound --this life is to be fenced--> condemned: never fed again
+bound --this life is to be fenced, and has promised its reset--> condemned: never fed again
 
 A daemon that starts where the option is set is bound from the beginning: others may count on what
 the one before it said.
@@ -12,7 +12,7 @@ the one before it said.
 
 from collections.abc import Callable
 
-from paceline.model.plan import ActionKind
+from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.watchdog_times import ring_ms, why_too_short
 from paceline.replica.effects import FeedWatchdog
@@ -67,6 +67,8 @@ class OwnWatchdog:
         self._disk = disk
         self._is_bound = False
         self._is_condemned = False
+        self._fencings: set[str] = set()
+        """The fencings of this node that are in flight."""
         self._is_armed = False
         self._reset_ms = 0
         self._token_ms = 0
@@ -118,9 +120,20 @@ class OwnWatchdog:
 
     def flight_began(self, happening: FlightBegan) -> None:
         """Something is in flight; a fencing of this very life ends the feeding."""
-        action = happening.flight.action
+        if self._is_own_fencing(happening.flight.action):
+            self._fencings.add(happening.flight.ref)
+            self._follow_fencings()
+
+    def _is_own_fencing(self, action: PlannedAction) -> bool:
         is_fencing = action.kind is ActionKind.FENCE and action.task in OFF_TASKS
-        if self._identity.has_watchdog and is_fencing and action.node == self._identity.node:
+        return self._identity.has_watchdog and is_fencing and action.node == self._identity.node
+
+    def _follow_fencings(self) -> None:
+        """Give up once a fencing may count on the watchdog. Without a promise it has failed."""
+        state = self._log.state
+        self._fencings = {ref for ref in self._fencings if ref in state.flights}
+        promise = state.watchdogs.get(self._identity.node)
+        if self._fencings and promise is not None and promise.boot_id == self._identity.boot_id:
             self._is_condemned = True
 
     # Looking
@@ -128,6 +141,7 @@ class OwnWatchdog:
     def _look(self) -> None:
         """Feed, or ask for the proof that allows it; again after a while."""
         self._outlet.set_timer(self._tick, self._tick_ms)
+        self._follow_fencings()
         self._bind()
         now_ms, view = self._outlet.now_ms, self._log.view
         if not self._is_bound:
@@ -168,6 +182,7 @@ class OwnWatchdog:
 
         When it was sent, nobody had a newer view without this node, or the view were another.
         """
+        self._follow_fencings()
         view, asked_ms = self._log.view, self._asked.get(nonce)
         if asked_ms is None or view is None or not view.is_quorate or self._is_condemned:
             return
