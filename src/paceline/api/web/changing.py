@@ -34,6 +34,7 @@ from paceline.commands.config.proposal import Result
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.request.contract import Command
 from paceline.commands.request.options import find_unprintable
+from paceline.model.command_line import split_command
 from paceline.model.masked_command import masked_command
 from paceline.runtime.overview_client import Onlooker, Said
 
@@ -267,7 +268,7 @@ class Changing:
 def _words_of(line: str) -> tuple[str, ...]:
     """Return the arguments of a `pcs` line; none for anything else."""
     try:
-        program, *words = shlex.split(line)
+        program, *words = split_command(line)
     except ValueError:
         return ()
     return tuple(words) if program == "pcs" else ()

@@ -1,7 +1,6 @@
 """`config batch`: play several commands on a copy, and apply the result as one change."""
 
 import json
-import shlex
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -24,6 +23,7 @@ from paceline.commands.config.proposal import (
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import wants_json
+from paceline.model.command_line import split_command
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.masked_command import command_secrets, masked_command
 from paceline.model.reports import has_errors
@@ -75,7 +75,7 @@ def batch(request: Request, ports: Ports) -> Outcome:
 
 def _split(line: str) -> list[str]:
     try:
-        words = shlex.split(line)
+        words = split_command(line)
     except ValueError as error:  # The line is not repeated, because it may have a password.
         raise UsageError(f"a command cannot be read: {str(error).lower()}") from error
     return words[1:] if words[:1] in (["pcs"], ["paceline"]) else words

@@ -80,7 +80,7 @@ def ask_secret(request: Request, ports: Ports, option: str, question: str) -> st
         raise _unanswered(question, f"--{option} FILE")
     path = None if path == ASK else path
     secret = request.ask(f"{question}: ", True) if path is None else _read_secrets(ports, path)
-    if not (line := secret.partition("\n")[0].removesuffix("\r")):
+    if not (line := secret.partition("\n")[0].removesuffix("\r")).strip():
         raise refusal("invalid-answer", f"{path or question}: the password is empty")
     return line
 
@@ -97,8 +97,10 @@ def ask_secrets(request: Request, ports: Ports, option: str, questions: Sequence
             secrets.append(request.ask(f"{question} [the same]: ", True) or secrets[-1])
         return secrets
     text = _read_secrets(ports, path)
-    lines = [line.removesuffix("\r") for line in text.rstrip("\r\n").split("\n")]
-    if not all(lines) or len(lines) not in (1, len(questions)):
+    lines = [line.removesuffix("\r") for line in text.split("\n")]
+    while lines and not lines[-1].strip():
+        lines.pop()
+    if not all(map(str.strip, lines)) or len(lines) not in (1, len(questions)):
         each = f", or {len(questions)} lines with one each" * (len(questions) > 1)
         raise refusal("invalid-answer", f"{path} must have one line with the password{each}")
     return lines * (len(questions) // len(lines))

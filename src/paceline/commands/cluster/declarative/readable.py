@@ -5,12 +5,12 @@ shorter way stands among `commands` as it is typed. `docs/guide/yaml-configurati
 its readers, `readable_export` makes one of commands.
 """
 
-import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from paceline.commands.cluster.declarative.script import without_program
 from paceline.commands.cluster.declarative.xml_parts import section_of
 from paceline.commands.cluster.declarative.yaml_text import Tree
+from paceline.model.command_line import split_command
 
 Words = list[str]
 FORMAT = "1"
@@ -241,7 +241,7 @@ def _raw(tree: Tree, is_exact: bool) -> list[Words]:
     found = []
     for number, line in enumerate(_list(tree, "commands"), start=1):
         try:
-            words = without_program(shlex.split(line))
+            words = without_program(split_command(line))
         except ValueError as problem:
             raise DescriptionError(f"commands: {number}: {problem}") from problem
         if not words:
