@@ -428,14 +428,26 @@ def _show_usage_error(error: UsageError, terminal: Terminal, usage: str) -> int:
 
 def _show_unknown(words: Sequence[str], session: Session, terminal: Terminal) -> int:
     """Say that there is no such command, what is near, and what there is; return 1."""
+    from textwrap import fill  # only this error needs it
+
     commands = commands_of(words[0])
     prefix = known_prefix(words, commands)
     if pointer := _pointer(words[: len(prefix) + 1], session.program):
         terminal.err(f"{pointer}\n")
         return 1
     known = next_words(prefix, commands) if prefix else tuple(SUMMARIES)
-    usage = usage_of(session.program, prefix, commands) if prefix else overview(session.program)
     unknown = words[len(prefix)] if len(prefix) < len(words) else ""
+    if prefix and unknown:
+        typed = " ".join((session.program, *prefix))
+        listed = fill(
+            ", ".join(known),
+            initial_indent="    ",
+            subsequent_indent="    ",
+            break_on_hyphens=False,
+        )
+        usage = f"Usage: {typed} COMMAND ...\n{listed}\nFor details: {typed} --help"
+    else:
+        usage = usage_of(session.program, prefix, commands) if prefix else overview(session.program)
     terminal.err(f"\n{usage}\n")
     near = suggest(unknown, known) if unknown and unknown not in known else ()
     if near:

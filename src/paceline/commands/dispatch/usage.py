@@ -24,11 +24,9 @@ COMMON_OPTIONS = (
     ("--request-timeout SECONDS", "Set the timeout for requests to other nodes."),
 )
 FIRST_STEPS = (
+    ("init NODE...", "Create a cluster with fencing."),
+    ("service add web --address IP", "Add a service, here a web server."),
     ("overview", "Check an existing cluster."),
-    ("host auth NODE...", "New cluster: 1. Authenticate."),
-    ("cluster setup NAME NODE... --start", "2. Create and start it."),
-    ("stonith create NAME AGENT ...", "3. Configure fencing."),
-    ("resource create NAME AGENT ...", "4. Add your services."),
     ("COMMAND --help", "Show usage and examples."),
 )
 
