@@ -184,3 +184,35 @@ def test_metrics_of_outages_end_with_their_resource(cluster):
     assert outage_metrics() == both
     cluster.run("paceline resource delete website")
     assert outage_metrics() == set()
+
+
+def advice(cluster: ExampleCluster) -> str:
+    return " ".join(cluster.replicas.pcs("overview")[1].split())
+
+
+def test_node_that_is_cut_off_raises_no_alarm_about_the_service(cluster: ExampleCluster) -> None:
+    lone = msgspec.structs.replace(result("node2", "no route to host"), is_cut_off=True)
+    local = msgspec.structs.replace(result("node1"), is_local=True)
+    for each in (lone, local):
+        values = {f"{RESULT_PREFIX}website": msgspec.json.encode(each).decode()}
+        assert cluster.set_attributes(values, node=each.node, private=True).is_ok
+    assert list(concerns(cluster)) == ["check-partly-failed"]
+    assert choose_checkers(NODES, {"a"}, [lone], is_up=True) >= {"a"}
+
+
+def test_failover_is_offered_switched_on_and_removed_with_the_check(cluster: ExampleCluster):
+    command = "paceline service check failover website"
+    publish(cluster, "node2", "HTTP status 503")
+    assert "pcs resource move website" in advice(cluster)
+    assert f"{command} on" in advice(cluster)
+    cluster.run(f"{command} on")
+    assert "already on" in cluster.run(f"{command} on")
+    assert "The cluster moves it if this lasts" in advice(cluster)
+    for node in ("node2", "node3"):
+        assert cluster.set_attributes({"paceline-avoid-website": "failed"}, node=node).is_ok
+    assert "It failed on node2, node3 too, so moving does not help" in advice(cluster)
+    publish(cluster, "node2")
+    assert "website avoids node3" in advice(cluster)
+    cluster.run("paceline service check remove website")
+    assert "paceline-avoid" not in cluster.run("pcs constraint")
+    assert "has no end-to-end check" in cluster.run(f"{command} on", 1)

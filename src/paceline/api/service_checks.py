@@ -2,25 +2,31 @@
 
 `model.service_checks` says which those are. Without a check in the configuration this only looks at
 one file's date every two seconds. With one, it sleeps until the cluster's state changes, and each
-check that runs here has a thread. A result is published only when it changes.
+check that runs here has a thread. A result is published only when it changes. What the results
+mean for this node is left to `service_failover`.
 """
 
 import logging
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
+from ipaddress import ip_address
 from pathlib import Path
 
 import msgspec
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.service_probe import probe
+from paceline.adapters.host.neighbors import Neighbors
+from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.node_paths import CIB_NAME, node_paths
+from paceline.api.service_failover import PUBLISH_MS_MAX, Holders, Marks, evidence_of
 from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.model.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
+from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
 from paceline.model.service_checks import (
@@ -31,7 +37,9 @@ from paceline.model.service_checks import (
     results_of,
     verdict_of,
 )
+from paceline.model.service_failover import find_unplugged
 from paceline.model.serving import serving_in
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.ports.daemon import Daemon
 
@@ -40,34 +48,44 @@ LOG = logging.getLogger("paceline.api")
 IDLE_S = 2.0
 PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
-WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
+WATCH_MS, BUSY_MS = 30_000, 500
+NETWORK_S = 2.0
+"""How long a node relies on what its network has answered."""
 
-Holders = Sequence[set[str]]
-"""For each primitive of a resource, the nodes on which it serves."""
 Publish = Callable[[str, CheckResult | None], bool]
 
 
 def start_service_checks(environment: Mapping[str, str]) -> None:
     """Keep checking, in threads that end with the process."""
-    watch = CheckWatch(DaemonClient(environment), node_paths(environment).state / CIB_NAME)
+    cib_file = node_paths(environment).state / CIB_NAME
+    watch = CheckWatch(DaemonClient(environment), cib_file, LocalSystem(environment).neighbors)
     threading.Thread(target=watch.run, name="checks", daemon=True).start()
 
 
 class _Runner:
     """One check on this node."""
 
-    def __init__(self, check: ServiceCheck, observer: Observer, publish: Publish) -> None:
+    def __init__(
+        self, check: ServiceCheck, observer: Observer, publish: Publish, neighbors: Neighbors
+    ) -> None:
         self.check, self._observer, self._publish = check, observer, publish
+        self._neighbors = neighbors
+        self._network: tuple[float, bool] | None = None
+        """When the network was last asked in this outage, and whether it was silent."""
         self._wake, self._is_stopped = threading.Event(), False
         self._published: CheckResult | None = None
         self._holders: Holders = ()
-        self._is_local = False
+        self._is_local = self._is_holder_unplugged = False
         self.thread = threading.Thread(target=self._run, name="check", daemon=True)
 
-    def follow(self, published: CheckResult | None, holders: Holders, local: str) -> None:
+    def follow(
+        self, published: CheckResult | None, holders: Holders, status: ClusterStatus
+    ) -> None:
         """Take what the cluster has from this node; ask at once if the resource has moved."""
         self._published = published
-        self._is_local = any(local in nodes for nodes in holders)
+        self._is_local = any(status.local_node in nodes for nodes in holders)
+        unplugged = find_unplugged(status.reports, parse_target(self.check.url).host)
+        self._is_holder_unplugged = any(unplugged & nodes for nodes in holders)
         if self.thread.ident is None:
             self.thread.start()
         if holders != self._holders:
@@ -84,18 +102,43 @@ class _Runner:
             self._wake.clear()
             began_ms = _now_ms()
             problem, is_local = probe(target, check.timeout_ms), self._is_local
-            result = observer.see(problem, is_local=is_local, began_ms=began_ms, now_ms=_now_ms())
+            if not problem:
+                self._network = None
+            # The first failure is not published, so the network is not asked for it.
+            is_cut_off = bool(problem) and observer.is_failing and self._is_cut_off(target.host)
+            result = observer.see(
+                problem,
+                is_local=is_local,
+                is_cut_off=is_cut_off,
+                began_ms=began_ms,
+                now_ms=_now_ms(),
+            )
             if result is not None and result != self._published and not self._is_stopped:
                 self._published = result if self._publish(check.resource, result) else None
             self._wake.wait(observer.pause_ms(check.interval_ms, _now_ms()) / 1000)
+
+    def _is_cut_off(self, host: str) -> bool:
+        """Say whether this node may be the cause of a failure. It is not if the cause is known."""
+        if self._is_local or self._is_holder_unplugged or not all(self._holders):
+            self._network = None
+            return False
+        if self._network is None or time.monotonic() > self._network[0] + NETWORK_S:
+            try:
+                is_silent = self._neighbors.is_cut_off_from(ip_address(host))
+            except ValueError:  # A host name says nothing about the network.
+                is_silent = False
+            self._network = time.monotonic(), is_silent
+        return self._network[1]
 
 
 class CheckWatch:
     """Starts and stops this node's runners as the cluster changes."""
 
-    def __init__(self, daemon: Daemon, cib_file: Path) -> None:
+    def __init__(self, daemon: Daemon, cib_file: Path, neighbors: Neighbors) -> None:
         """`cib_file` is the daemon's copy of the configuration."""
-        self._daemon, self._cib_file = daemon, cib_file
+        self._daemon, self._cib_file, self._neighbors = daemon, cib_file, neighbors
+        self._marks = Marks(daemon)
+        self._configuration: Configuration | None = None
         self._file_mark: tuple[int, int] | None = None
         self._file_has_checks = False
         self._version, self._mark = "", ""
@@ -120,11 +163,13 @@ class CheckWatch:
             return IDLE_S
         try:
             timeout_ms = WATCH_MS if self._checked else int(IDLE_S * 1000)
+            timeout_ms = BUSY_MS if self._marks.is_busy else timeout_ms
             mark = self._daemon.watch(self._mark, timeout_ms=timeout_ms)
             began = time.thread_time()
             if mark != self._mark or self._stopping:
                 self._look()
                 self._mark = mark
+            self._marks.update()
         except UnreachableError:
             self._keep_only({})
             self._version = self._mark = ""
@@ -151,27 +196,27 @@ class CheckWatch:
             stored = self._daemon.state("configuration")
             document, self._version = stored.configuration, stored.version
             has_checks = CHECK.encode() in document
-            self._checked = (
-                read_checked(read_configuration(parse_cib(document))) if has_checks else ()
-            )
+            self._configuration = read_configuration(parse_cib(document)) if has_checks else None
+            self._checked = read_checked(self._configuration) if self._configuration else ()
         status = msgspec.convert(answer.status, ClusterStatus)
-        local = status.local_node
-        published = results_in(
-            pair for node in status.nodes if node.name == local for pair in node.attributes
-        )
-        own = {each.resource: each for each in published}
-        self._assign(status, own)
+        attributes = next((n.attributes for n in status.nodes if n.name == status.local_node), ())
+        own = {each.resource: each for each in results_in(attributes)}
+        holders = _find_holders(status, self._checked)
+        self._assign(status, own, holders)
+        evidence = {}
+        if self._configuration is not None:
+            snapshot = Snapshot(configuration=self._configuration, status=status)
+            moving = ((each, each.check.resource) for each in self._checked if each.may_move)
+            evidence = {name: evidence_of(snapshot, each, holders[name]) for each, name in moving}
+        self._marks.follow(evidence, dict(attributes))
         self._stopping = [each for each in self._stopping if each.thread.is_alive()]
         for resource in own.keys() - self._runners.keys():
             self._publish(resource, None)
-        self._is_clean = not (own or self._runners or self._stopping)
+        self._is_clean = not (own or self._runners or self._stopping or self._marks.is_busy)
 
-    def _assign(self, status: ClusterStatus, own: Mapping[str, CheckResult]) -> None:
-        serving: dict[tuple[str, bool], set[str]] = {}
-        for service, where in serving_in(status).items() if self._checked else ():
-            serving.setdefault((base_name(service.resource), service.is_promotion), set()).update(
-                where
-            )
+    def _assign(
+        self, status: ClusterStatus, own: Mapping[str, CheckResult], found: Mapping[str, Holders]
+    ) -> None:
         local = status.local_node
         nodes = [
             node.name
@@ -183,17 +228,16 @@ class CheckWatch:
         ]
         mine = {}
         for each in self._checked:
-            check = each.check
-            holders = [serving.get((part, each.is_promotable), set()) for part in each.parts]
+            check, holders = each.check, found[each.check.resource]
             seen = results_of(status, check)
             if local in choose_checkers(nodes, set().union(*holders), seen, is_up=all(holders)):
                 mine[check.resource] = check, holders, verdict_of(seen)
-        self._keep_only({resource: found[0] for resource, found in mine.items()})
+        self._keep_only({resource: check for resource, (check, _, _) in mine.items()})
         for resource, (check, holders, verdict) in mine.items():
             if resource not in self._runners:
                 observer = Observer(node=local, check=check, before=verdict)
-                self._runners[resource] = _Runner(check, observer, self._publish)
-            self._runners[resource].follow(own.get(resource), holders, local)
+                self._runners[resource] = _Runner(check, observer, self._publish, self._neighbors)
+            self._runners[resource].follow(own.get(resource), holders, status)
 
     def _keep_only(self, wanted: Mapping[str, ServiceCheck]) -> None:
         for resource, runner in tuple(self._runners.items()):
@@ -211,6 +255,16 @@ class CheckWatch:
             ).is_ok
         except UnreachableError:
             return False
+
+
+def _find_holders(status: ClusterStatus, checked: tuple[Checked, ...]) -> dict[str, Holders]:
+    serving: dict[tuple[str, bool], set[str]] = {}
+    for service, where in serving_in(status).items() if checked else ():
+        serving.setdefault((base_name(service.resource), service.is_promotion), set()).update(where)
+    return {
+        each.check.resource: [serving.get((part, each.is_promotable), set()) for part in each.parts]
+        for each in checked
+    }
 
 
 def _now_ms() -> int:

@@ -36,6 +36,8 @@ def is_disabled(view: StatusView, resource: str) -> bool:
 
 def check_text(result: CheckResult) -> str:
     """Return what a node saw, as a clause."""
+    if result.is_cut_off:
+        return f"{result.node} cannot check {result.url}: no host answers on that network"
     if result.problem:
         return f"{result.url} fails from {result.node} ({result.problem})"
     itself = ", which runs it" if result.is_local else ""

@@ -20,7 +20,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     """What one node has seen since `since_ms`, by its clock.
 
     `problem` is empty while the service answers. `is_local` means that this node runs the
-    resource, so the request may have crossed no network. Secrets in `url` are masked.
+    resource, so the request may have crossed no network. `is_cut_off` means that no host answers
+    this node on the service's network. Secrets in `url` are masked.
     """
 
     resource: str
@@ -29,6 +30,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     since_ms: int
     problem: str = ""
     is_local: bool = False
+    is_cut_off: bool = False
 
 
 def results_in(attributes: Iterable[tuple[str, str]]) -> list[CheckResult]:

@@ -62,6 +62,8 @@ class ServiceCheck:
     interval_ms: int = INTERVAL_MS
     timeout_ms: int = TIMEOUT_MS
     fault: str = ""
+    moves_service: bool = False
+    """The service goes to another node if that can serve its clients (`service_failover`)."""
 
     @property
     def shown_url(self) -> str:
@@ -76,8 +78,12 @@ def results_of(status: ClusterStatus, check: ServiceCheck) -> list[CheckResult]:
 
 
 def verdict_of(results: Sequence[CheckResult]) -> CheckResult | None:
-    """Return the result that counts: the service is up if it answers any other node."""
-    counted = [each for each in results if not each.is_local] or results
+    """Return the result that counts: the service is up if it answers any other node.
+
+    A node that is cut off knows nothing about the service.
+    """
+    connected = [each for each in results if not each.is_cut_off]
+    counted = [each for each in connected if not each.is_local] or connected
     return min(counted, key=lambda each: (bool(each.problem), each.since_ms), default=None)
 
 
@@ -94,7 +100,9 @@ def choose_checkers(
     others = [node for node in nodes if node not in holders] or list(nodes)
     failing = {each.node for each in results if each.problem}
     if failing:
-        return {*others, *failing}
+        # If the others are cut off, only the service's own node can say that it works.
+        needs_holders = any(each.is_cut_off for each in results)
+        return {*others, *failing, *(node for node in nodes if needs_holders)}
     # Whoever has a result stays until the first choice has one too, so that there is no gap.
     reporting = {each.node for each in results}
     return set(others[:1]) if reporting.issuperset(others[:1]) else {*others[:1], *reporting}
@@ -111,8 +119,13 @@ class Observer:
         self._result: CheckResult | None = None
         self._failing_since_ms = 0
 
+    @property
+    def is_failing(self) -> bool:
+        """Whether the last request has failed."""
+        return bool(self._failing_since_ms)
+
     def see(
-        self, problem: str, *, is_local: bool, began_ms: int, now_ms: int
+        self, problem: str, *, is_local: bool, began_ms: int, now_ms: int, is_cut_off: bool = False
     ) -> CheckResult | None:
         """Take the outcome of a request, and return the result so far."""
         is_first_failure = bool(problem) and not self._failing_since_ms
@@ -130,6 +143,7 @@ class Observer:
                 since_ms=since_ms,
                 problem=problem,
                 is_local=is_local,
+                is_cut_off=is_cut_off,
             )
         return self._result
 

@@ -38,11 +38,17 @@ class InspectHost(Struct, frozen=True, kw_only=True):
 
 
 class UnitState(Struct, frozen=True, kw_only=True):
-    """A systemd unit. `is_enabled` means that it starts at boot."""
+    """A systemd unit. `is_enabled` means that it starts at boot.
+
+    `name` is its own name if it was asked for by an alias. `triggers` are the sockets, timers and
+    paths that start it.
+    """
 
     is_installed: bool = False
     is_enabled: bool = False
     is_active: bool = False
+    name: str = ""
+    triggers: tuple[str, ...] = ()
 
 
 class PathKind(StrEnum):

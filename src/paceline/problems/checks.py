@@ -1,16 +1,30 @@
 """Services that run according to their agents, and do not answer their end-to-end check."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 
-from paceline.cib.features.services import find_moved_url, read_checked, read_checks
+from paceline.cib.features.services import (
+    find_moved_url,
+    read_checked,
+    read_checks,
+    why_check_cannot_move,
+)
 from paceline.cib.options.service_meta import CHECK
 from paceline.display.services import check_text, serving_nodes
-from paceline.display.status.view import find_resources
+from paceline.display.status.view import find_resources, primitives
 from paceline.model.check_result import CheckResult
-from paceline.model.problem import Impact, Problem, Remedy, ServiceState, Severity, resource
+from paceline.model.problem import (
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    resource,
+)
 from paceline.model.service_checks import ServiceCheck, parse_target, results_of, verdict_of
+from paceline.model.service_failover import AVOID_MS, Mark, marks_of
 from paceline.problems.known import Known
+from paceline.problems.network import dead_interfaces_towards
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""
@@ -25,7 +39,9 @@ def check_problems(known: Known) -> Iterator[Problem]:
     for check in (each.check for each in read_checked(configuration)):
         results = results_of(known.snapshot.status, check)
         failing, verdict = [each for each in results if each.problem], verdict_of(results)
-        nodes = serving_nodes(known.view, (check.resource,)) if failing else ()
+        marks = marks_of((n for n in known.snapshot.status.nodes if n.has_joined), check.resource)
+        has_marks = any(marks.values())
+        nodes = serving_nodes(known.view, (check.resource,)) if failing or has_marks else ()
         if verdict is None or not nodes:
             continue
         service = next(
@@ -34,28 +50,68 @@ def check_problems(known: Known) -> Iterator[Problem]:
         if url := find_moved_url(configuration, check):
             yield _outdated(check, url)
         elif verdict.problem:
-            yield _failed(check, service, nodes, verdict, results)
-        elif abs(known.now_ms - max(each.since_ms for each in results)) >= DISAGREEMENT_MS_MIN:
-            yield _partly_failed(check, service, failing[0], results)
+            yield _failed(known, check, service, nodes, verdict, marks)
+        else:
+            agreed_ms = abs(known.now_ms - max(each.since_ms for each in results))
+            if failing and (failing[0].is_cut_off or agreed_ms >= DISAGREEMENT_MS_MIN):
+                yield _partly_failed(known, check, service, failing[0])
+            for node in _failed_on(marks):
+                yield _moved_away(check, service, node)
+
+
+def _failed_on(marks: Mapping[str, str]) -> list[str]:
+    return [node for node, mark in marks.items() if mark in (Mark.FAILED, Mark.FAILED_EARLIER)]
+
+
+def _what_follows(
+    known: Known, check: ServiceCheck, place: str, marks: Mapping[str, str]
+) -> tuple[str, tuple[Remedy, ...]]:
+    """Return what the cluster does about a failing check, and how a move may end the outage."""
+    name = check.resource
+    if not all(each.is_managed for each in primitives(find_resources(known.view.resources, name))):
+        why = Remedy(text="See why, and how to end that", command=f"paceline why {name}")
+        return "It is unmanaged or in maintenance, so the cluster does nothing.", (why,)
+    if why_check_cannot_move(known.snapshot.configuration, name):
+        return "The cluster does not act on this check.", ()
+    if not check.moves_service:
+        move = Remedy(text="Try it on another node", command=f"pcs resource move {name}")
+        always = Remedy(
+            text="Let the cluster do that by itself",
+            command=f"paceline service check failover {name} on",
+        )
+        return "The cluster does not act on this check.", (move, always) if len(marks) > 1 else ()
+    others = {node: mark for node, mark in marks.items() if node != place}
+    if marks.get(place):
+        why = Remedy(text="If it stays, see what keeps it there", command=f"paceline why {name}")
+        return "The cluster moves it as soon as another node may run it.", (why,)
+    if any(mark in ("", Mark.FAILED_EARLIER) for mark in others.values()):
+        return "The cluster moves it if this lasts, unless it has just moved several times.", ()
+    if tried := ", ".join(_failed_on(others)):
+        return f"It failed on {tried} too, so moving does not help, and it stays.", ()
+    return "No other node could serve the clients, so it stays.", ()
 
 
 def _failed(
+    known: Known,
     check: ServiceCheck,
     service: str,
     nodes: Sequence[str],
     verdict: CheckResult,
-    results: Sequence[CheckResult],
+    marks: Mapping[str, str],
 ) -> Problem:
-    port, place = parse_target(check.url).port, nodes[0]
+    target, place = parse_target(check.url), nodes[0]
+    port = target.port
+    follows, moves = _what_follows(known, check, place, marks)
     return Problem(
         code="check-failed",
         severity=Severity.OUTAGE,
         subject=resource(check.resource),
         title=f"{check.shown_url} does not answer clients ({verdict.problem})",
         cause=f"{check.resource} is running on {', '.join(nodes)} according to its monitor, but "
-        f"its end-to-end check fails from {verdict.node}. The cluster does not act on this check.",
-        evidence=tuple(map(check_text, results)),
+        f"its end-to-end check fails from {verdict.node}. {follows}",
+        evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
         remedies=(
+            *moves,
             Remedy(
                 text=f"On {place}, check that it listens on the virtual IP, and that the firewall "
                 f"allows port {port}",
@@ -68,20 +124,40 @@ def _failed(
         ),
         affected=(Impact(service=service, since_ms=verdict.since_ms),),
         since_ms=verdict.since_ms,
+        caused_by=dead_interfaces_towards(known, target.host, nodes),
     )
 
 
-def _partly_failed(
-    check: ServiceCheck, service: str, failed: CheckResult, results: Sequence[CheckResult]
-) -> Problem:
+def _moved_away(check: ServiceCheck, service: str, node: str) -> Problem:
+    return Problem(
+        code="check-moved",
+        severity=Severity.WARNING,
+        subject=resource(check.resource),
+        key=node,
+        title=f"{check.resource} avoids {node}, where it did not answer clients",
+        cause=f"Its end-to-end check failed while it ran on {node}, and may fail again after a "
+        f"failover. This warning ends after {AVOID_MS // 60_000} minutes, or when it serves there.",
+        remedies=(
+            Remedy(text=f"See what happened on {node}", command="paceline history"),
+            Remedy(
+                text="Once you have fixed the server, firewall or network there, try it",
+                command=f"paceline service move {check.resource} {node}",
+                warning="Clients are not served during the move",
+            ),
+        ),
+        affected=(Impact(service=service, state=ServiceState.AT_RISK),),
+    )
+
+
+def _partly_failed(known: Known, check: ServiceCheck, service: str, failed: CheckResult) -> Problem:
     return Problem(
         code="check-partly-failed",
         severity=Severity.WARNING,
         subject=resource(check.resource),
         title=f"{failed.node} cannot reach {check.shown_url}",
-        cause=f"The service answers other nodes, so the network or firewall of {failed.node} is "
+        cause=f"The service answers on other nodes, so the network or firewall of {failed.node} is "
         "the likely cause. Clients may not reach the service if it moves there.",
-        evidence=tuple(map(check_text, results)),
+        evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
         remedies=(
             Remedy(
                 text=f"On {failed.node}, check the route and the firewall",
@@ -90,6 +166,7 @@ def _partly_failed(
         ),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
         since_ms=failed.since_ms,
+        caused_by=dead_interfaces_towards(known, parse_target(check.url).host, (failed.node,)),
     )
 
 

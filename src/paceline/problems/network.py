@@ -7,6 +7,7 @@ from itertools import combinations
 from shlex import join
 from typing import NamedTuple
 
+from paceline.cib.features.services import find_failover_rules
 from paceline.display.problems import names_text
 from paceline.display.status.view import places, primitives
 from paceline.foresight.design.members import members_of
@@ -73,6 +74,12 @@ def dead_interfaces_under(known: Known, name: str, nodes: Collection[str]) -> tu
     )
 
 
+def dead_interfaces_towards(known: Known, host: str, nodes: Collection[str]) -> tuple[str, ...]:
+    """Return the ids of the problems that explain why these nodes have no path to an address."""
+    names = (each.resource for each in _addresses(known) if each.ip.lower() == host)
+    return tuple(each for name in names for each in dead_interfaces_under(known, name, nodes))
+
+
 def _addresses(known: Known) -> Iterator[_Address]:
     where: dict[str, set[str]] = {}
     for each in primitives(known.view.resources):
@@ -131,8 +138,11 @@ def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Ad
         cause = f"After a failover to {name}, clients could not reach {ips}."
         state, remedies = ServiceState.AT_RISK, [repair]
     else:
-        cause = (
-            f"Clients cannot reach {ips}. Its agent does not notice that, so nothing fails over."
+        moved = find_failover_rules(known.snapshot.configuration)
+        cause = f"Clients cannot reach {ips}. " + (
+            "The cluster moves it if another node has that network."
+            if all(each.service in moved for each in here)
+            else "Its agent does not notice that, so nothing fails over."
         )
         state, remedies = ServiceState.DOWN, [repair, *_evacuation(known, name, dead.networks)]
     return Problem(

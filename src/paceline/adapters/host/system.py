@@ -2,20 +2,18 @@
 
 import contextlib
 import glob
-import json
 import os
 import pwd
 import re
 import shutil
-import socket
 import stat
-import time
 from collections.abc import Mapping, Sequence
-from ipaddress import ip_address, ip_interface
+from ipaddress import ip_address
 from pathlib import Path
 from typing import assert_never
 
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
+from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.systemctl import SEARCH_PATH
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.adapters.storage.durable_files import sync_folder
@@ -39,9 +37,6 @@ from paceline.ports.host_calls import (
 )
 
 ASK_MS_MAX = 20_000
-NEIGHBOR_WAITS_S = (0.1, 0.4, 0.7)
-"""Together they cover the kernel's second ARP request, a second after the first."""
-DISCARD_PORT = 9
 _FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
 _BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
@@ -52,6 +47,7 @@ class LocalSystem:
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         """Programs get only PATH and Paceline's own variables."""
+        self.neighbors = Neighbors(lambda words: self._run("ip", *words).out)
         self._path = ":".join(filter(None, (environment.get("PATH"), SEARCH_PATH)))
         self._environment = {
             "PATH": self._path,
@@ -75,7 +71,7 @@ class LocalSystem:
             units=self._units(request.units),
             paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
             disks={path: self._disk(path) for path in request.disks if _is_disk(path)},
-            addresses=self._addresses() if request.with_network else (),
+            addresses=self.neighbors.addresses() if request.with_network else (),
             listeners=self._listeners() if request.with_network else (),
             neighbors={
                 each: found for each in request.neighbors if (found := self._neighbor(each))
@@ -139,7 +135,7 @@ class LocalSystem:
         valid = [name for name in states if _UNIT.fullmatch(name) and "@." not in unit_name(name)]
         if not valid:
             return states
-        properties = "--property=LoadState,ActiveState,UnitFileState"
+        properties = "--property=LoadState,ActiveState,UnitFileState,Id,TriggeredBy"
         shown = self._run("systemctl", "show", properties, *map(unit_name, valid)).out.decode()
         paragraphs = shown.split("\n\n")
         for index, name in enumerate(valid):
@@ -150,6 +146,8 @@ class LocalSystem:
                 is_installed=load == "loaded" if load else has_unit_file(name, UNIT_FOLDERS),
                 is_enabled=found.get("UnitFileState") == "enabled",
                 is_active=found.get("ActiveState") in ("active", "activating", "reloading"),
+                name="" if found.get("Id") == unit_name(name) else found.get("Id", ""),
+                triggers=tuple(found.get("TriggeredBy", "").split()),
             )
         return states
 
@@ -177,36 +175,11 @@ class LocalSystem:
             mounted_at=mounted_at,
         )
 
-    def _addresses(self) -> tuple[str, ...]:
-        try:
-            rows = json.loads(self._run("ip", "-json", "address", "show", "up").out or b"[]")
-        except ValueError:
-            return ()
-        return tuple(
-            f"{found['local']}/{found['prefixlen']}"
-            for row in rows
-            for found in row.get("addr_info", ())
-            if found.get("scope") == "global"
-        )
-
     def _neighbor(self, text: str) -> str:
-        """Have the kernel resolve an address anew. Unlike ping, no firewall hides the answer."""
         try:
-            address = ip_address(text)
+            return self.neighbors.find_hardware(ip_address(text))
         except ValueError as error:
             raise refusal("no-address", f"'{text}' is not an IP address") from error
-        if not any(address in ip_interface(each).network for each in self._addresses()):
-            return ""
-        self._run("ip", "neighbor", "flush", "to", str(address))
-        family = socket.AF_INET6 if address.version == 6 else socket.AF_INET
-        with contextlib.suppress(OSError), socket.socket(family, socket.SOCK_DGRAM) as link:
-            link.sendto(b"", (str(address), DISCARD_PORT))
-        for wait_s in NEIGHBOR_WAITS_S:
-            time.sleep(wait_s)
-            shown = self._run("ip", "neighbor", "show", "to", str(address), "nud", "reachable")
-            if found := re.search(r"lladdr (\S+)", shown.out.decode(errors="replace")):
-                return found[1]
-        return ""
 
     def _listeners(self) -> tuple[Listener, ...]:
         return parse_listeners(self._run("ss", "-Hltnp").out.decode(errors="replace"))

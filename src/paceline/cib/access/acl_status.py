@@ -24,6 +24,7 @@ from paceline.model.check_result import RESULT_PREFIX
 from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plain_text import as_plain_record
+from paceline.model.service_failover import AVOID_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 
 _PAIRS = "transient_attributes/instance_attributes/nvpair"
@@ -92,6 +93,8 @@ class StatusView:
         if attribute.startswith(RESULT_PREFIX):
             resource = attribute.removeprefix(RESULT_PREFIX)
             return resource in self._denied_checks or self._is_denied(resource)
+        if attribute.startswith(AVOID_PREFIX):
+            return self._is_denied(attribute.removeprefix(AVOID_PREFIX))
         if resource := resource_of(attribute):
             return self._is_denied(resource)
         # The second search is slow, and only tells `db-2-problem` from `db-problem`.

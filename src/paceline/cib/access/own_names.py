@@ -27,6 +27,7 @@ from paceline.model import postgresql
 from paceline.model.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.service_checks import parse_target
+from paceline.model.service_failover import AVOID_PREFIX
 from paceline.model.stored_json import parse_stored
 
 PREFIX = "paceline-"
@@ -150,6 +151,12 @@ FEATURES = (
                 Place.NODE, f"{RESULT_PREFIX}*", RECORD, partial(parse_stored, kind=CheckResult)
             ),
         ),
+    ),
+    Feature(
+        write="change the node attribute `paceline-avoid-NAME`",
+        effect="moves a service that has an end-to-end check",
+        need=Need.ITS_RESOURCE,
+        names=(OwnName(Place.NODE, f"{AVOID_PREFIX}*", WORD),),
     ),
     Feature(
         write="`pcs monitoring allow`, `deny` and `token`, or the properties that they set",

@@ -2,7 +2,7 @@
 
 import shlex
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paceline.cib.options.service_meta import (
     CHECK,
@@ -13,13 +13,16 @@ from paceline.cib.options.service_meta import (
     RESOURCES,
     SERVICE,
 )
-from paceline.model.booleans import is_true
+from paceline.cib.parse.options import own_value
+from paceline.model.booleans import is_false, is_true
 from paceline.model.configuration import (
     Bundle,
     Clone,
     Configuration,
     ConfiguredResource,
     Group,
+    LocationConstraint,
+    NodeExpression,
     Primitive,
 )
 from paceline.model.durations import parse_duration_ms
@@ -33,6 +36,7 @@ from paceline.model.service_checks import (
     ServiceCheck,
     parse_target,
 )
+from paceline.model.service_failover import AVOID_PREFIX, BONUS
 from paceline.model.services import Service
 
 
@@ -118,13 +122,44 @@ def _read_answers(text: str) -> dict[str, str]:
 
 def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
     """Return the checks by resource."""
-    found = {}
+    found, rules = {}, find_failover_rules(configuration)
     for resource in with_inner(configuration.resources):
         meta = own_meta(resource) if resource.meta else {}
         if url := meta.get(CHECK):
             interval, timeout = meta.get(CHECK_INTERVAL, ""), meta.get(CHECK_TIMEOUT, "")
-            found[str(resource.id)] = make_check(resource.id, url, interval, timeout)
+            check = make_check(resource.id, url, interval, timeout)
+            found[str(resource.id)] = replace(check, moves_service=resource.id in rules)
     return found
+
+
+def find_failover_rules(configuration: Configuration) -> dict[str, str]:
+    """Return the id of each location constraint that lets a check move its resource."""
+    return {
+        resource: constraint.id
+        for constraint in configuration.constraints
+        if isinstance(constraint, LocationConstraint)
+        for resource in constraint.resources
+        for rule in constraint.rules
+        for each in rule.expressions
+        if isinstance(each, NodeExpression) and each.attribute == AVOID_PREFIX + resource
+    }
+
+
+def failover_rule(resource: str) -> tuple[str, ...]:
+    """Return the pcs command that lets a resource's check move it."""
+    options = (f"constraint-id=location-{resource}-serves-clients", f"score={BONUS}")
+    rule = f"not_defined {AVOID_PREFIX}{resource}"
+    return ("constraint", "location", resource, "rule", *options, rule)
+
+
+def why_check_cannot_move(configuration: Configuration, resource: str) -> str:
+    """Return why a check may not move this resource; "" if it may."""
+    if is_false(own_value(configuration.options, "symmetric-cluster")):
+        return "with symmetric-cluster=false, its rule would allow the resource on every node"
+    for top in configuration.resources:
+        if isinstance(top, Clone | Bundle) and any(x.id == resource for x in with_inner((top,))):
+            return "clones and bundles are not supported"
+    return ""
 
 
 def find_moved_url(configuration: Configuration, check: ServiceCheck) -> str:
@@ -182,6 +217,8 @@ class Checked:
     check: ServiceCheck
     parts: tuple[str, ...]
     is_promotable: bool
+    may_move: bool
+    """It is to move the resource, and does not ask a former address."""
 
 
 def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
@@ -198,7 +235,11 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
                     top.is_master_element or is_true(own_meta(top).get("promotable"))
                 )
                 parts = tuple(each.id for each in primitives_in((resource,)))
+                check = checks[resource.id]
+                may_move = check.moves_service and not find_moved_url(configuration, check)
                 found.append(
-                    Checked(check=checks[resource.id], parts=parts, is_promotable=is_promotable)
+                    Checked(
+                        check=check, parts=parts, is_promotable=is_promotable, may_move=may_move
+                    )
                 )
     return tuple(found)

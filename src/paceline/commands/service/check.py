@@ -1,10 +1,13 @@
-"""`service check add` and `service check remove`: the end-to-end check of any resource."""
+"""`service check add`, `remove` and `failover`: the end-to-end check of any resource."""
 
 from paceline.cib.features.services import (
     check_unambiguous,
+    failover_rule,
+    find_failover_rules,
     make_check,
     read_checks,
     read_services,
+    why_check_cannot_move,
     with_inner,
 )
 from paceline.cib.options.service_meta import CHECK, CHECK_INTERVAL, CHECK_TIMEOUT
@@ -21,6 +24,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
+from paceline.commands.service.recipe import Words
 from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -35,7 +39,7 @@ def add_check(request: Request, ports: Ports) -> Outcome:
     interval, timeout = request.value("interval") or "", request.value("timeout") or ""
     if fault := make_check(resource, url, interval, timeout).fault:
         raise refusal("invalid-check", f"invalid check: {fault}")
-    return _set(request, ports, resource, url, interval, timeout)
+    return _apply(request, ports, _settings(resource, url, interval, timeout))
 
 
 def remove_check(request: Request, ports: Ports) -> Outcome:
@@ -46,7 +50,32 @@ def remove_check(request: Request, ports: Ports) -> Outcome:
     resource = _find_resource(configuration, request.arguments[0])
     if resource not in read_checks(configuration):
         return Outcome(text=f"'{resource}' has no end-to-end check.")
-    return _set(request, ports, resource, "", "", "")
+    return _apply(
+        request, ports, _settings(resource, "", "", ""), *_rule_removal(configuration, resource)
+    )
+
+
+def switch_failover(request: Request, ports: Ports) -> Outcome:
+    """Let a check move its service, or make it only observe."""
+    if len(request.arguments) != 2 or request.arguments[1] not in ("on", "off"):
+        raise UsageError()
+    configuration = read_configuration(read_cib(ports))
+    name, is_on = request.arguments[0], request.arguments[1] == "on"
+    resource = _find_resource(configuration, name)
+    removal = _rule_removal(configuration, resource)
+    if is_on and resource not in read_checks(configuration):
+        advice = f"  To add one: {request.program} service check add {name} URL"
+        raise refusal("no-check", f"'{name}' has no end-to-end check", advice=advice)
+    if is_on == bool(removal):
+        return Outcome(text=f"Failover by the check of '{name}' is already {request.arguments[1]}.")
+    if is_on and (why := why_check_cannot_move(configuration, resource)):
+        raise refusal("check-cannot-move", f"the check cannot move '{name}': {why}")
+    return _apply(request, ports, *(removal or (failover_rule(resource),)))
+
+
+def _rule_removal(configuration: Configuration, resource: str) -> tuple[Words, ...]:
+    rule = find_failover_rules(configuration).get(resource)
+    return (("constraint", "delete", rule),) if rule else ()
 
 
 def _find_resource(configuration: Configuration, name: str) -> str:
@@ -58,12 +87,14 @@ def _find_resource(configuration: Configuration, name: str) -> str:
     return name
 
 
-def _set(
-    request: Request, ports: Ports, resource: str, url: str, interval: str, timeout: str
-) -> Outcome:
-    steps = Steps(request, ports)
+def _settings(resource: str, url: str, interval: str, timeout: str) -> Words:
     pairs = (f"{CHECK}={url}", f"{CHECK_INTERVAL}={interval}", f"{CHECK_TIMEOUT}={timeout}")
-    steps.configure([("resource", "meta", resource, *pairs)])
+    return ("resource", "meta", resource, *pairs)
+
+
+def _apply(request: Request, ports: Ports, *commands: Words) -> Outcome:
+    steps = Steps(request, ports)
+    steps.configure(commands)
     return Outcome(text=DRY_RUN_NOTICE if steps.is_dry_run else "")
 
 
@@ -79,7 +110,18 @@ COMMANDS = (
         details="The URL is http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or "
         "postgresql://ADDRESS[:PORT]. By default it is checked every 2 seconds, and may take 5 "
         "seconds to answer. The result appears in the status, alerts, metrics and history. It "
-        "never restarts or moves anything.",
+        "moves the service only after 'service check failover' has allowed that.",
+    ),
+    Command(
+        words="service check failover",
+        handler=switch_failover,
+        needs=Needs.CIB,
+        right=Right.WRITE,
+        arguments="<service or resource> on|off",
+        help="Let the end-to-end check move a service to a node that can serve its clients.",
+        details="The service then leaves a node that has no carrier on its network, or on which "
+        "the check keeps failing. Each node is tried once, and the service is never stopped. This "
+        "adds or removes one location constraint. 'service add' turns it on.",
     ),
     Command(
         words="service check remove",

@@ -98,6 +98,7 @@ def service_record(shown: Shown) -> dict[str, Json]:
             "since_ms": each.since_ms,
             "problem": each.problem,
             "is_local": each.is_local,
+            "is_cut_off": each.is_cut_off,
         }
         for each in shown.results
     ]
@@ -168,7 +169,9 @@ def _check_lines(shown: Shown, now_ms: int) -> list[str]:
     check = shown.check
     if check is None or check.fault:
         return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]
-    lines = [f"End-to-end check: {shown.check_state} (every {length_text(check.interval_ms)})"]
+    acts = "moves the service if it fails" if check.moves_service else "only observes"
+    every = f"every {length_text(check.interval_ms)}"
+    lines = [f"End-to-end check: {shown.check_state} ({every}), {acts}"]
     lines += [
         f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"
         for each in shown.results

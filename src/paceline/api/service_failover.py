@@ -1,0 +1,104 @@
+"""Keep this node's marks up to date, by which services avoid it (`model.service_failover`)."""
+
+import time
+from collections.abc import Mapping, Sequence
+
+from paceline.cib.features.services import Checked
+from paceline.model.errors import UnreachableError
+from paceline.model.service_checks import parse_target, results_of, verdict_of
+from paceline.model.service_failover import (
+    AVOID_PREFIX,
+    Evidence,
+    Mark,
+    Memory,
+    decide,
+    find_unplugged,
+    marks_of,
+)
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import NodeKind
+from paceline.ports.daemon import Daemon
+
+PUBLISH_MS_MAX = 5_000
+
+Holders = Sequence[set[str]]
+"""For each primitive of a resource, the nodes on which it serves."""
+
+
+def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evidence:
+    """Return what the local node knows about a service."""
+    status, check = snapshot.status, checked.check
+    local, results = status.local_node, results_of(status, check)
+    members = [each for each in status.nodes if each.kind is NodeKind.MEMBER and each.has_joined]
+    is_failing = any(each.problem for each in results)
+    return Evidence(
+        node=local,
+        marks=marks_of(members, check.resource),
+        holder=min(set[str]().union(*holders), default=""),
+        is_up=all(holders),
+        is_managed=not is_failing or _is_managed(snapshot, check.resource),
+        has_carrier=local not in find_unplugged(status.reports, parse_target(check.url).host),
+        is_cut_off=any(each.is_cut_off for each in results if each.node == local),
+        verdict=verdict_of(results),
+    )
+
+
+def _is_managed(snapshot: Snapshot, resource: str) -> bool:
+    # This loads the scheduler, which is needed only in an outage.
+    from paceline.display.status.view import find_resources, primitives, view_of
+
+    view = view_of(snapshot, updated_ms=snapshot.status.now_ms)
+    return all(each.is_managed for each in primitives(find_resources(view.resources, resource)))
+
+
+class Marks:
+    """Decides about this node, and sets its attributes."""
+
+    def __init__(self, daemon: Daemon) -> None:
+        """Begin without evidence."""
+        self._daemon = daemon
+        self._evidence: Mapping[str, Evidence] = {}
+        self._memories: dict[str, Memory] = {}
+        self._published: dict[str, str] = {}
+
+    @property
+    def is_busy(self) -> bool:
+        """Say whether time alone can change a decision, or a mark is still to be removed."""
+        is_failing = (each.verdict and each.verdict.problem for each in self._evidence.values())
+        return bool(self._published) or any(is_failing)
+
+    def follow(self, evidence: Mapping[str, Evidence], attributes: Mapping[str, str]) -> None:
+        """Take the evidence by resource, and the attributes that this node has."""
+        self._evidence = evidence
+        self._published = {
+            name.removeprefix(AVOID_PREFIX): value
+            for name, value in attributes.items()
+            if name.startswith(AVOID_PREFIX)
+        }
+        self._memories = {name: self._memories.get(name) or self._recall(name) for name in evidence}
+
+    def _recall(self, resource: str) -> Memory:
+        """Go on with the mark of an earlier process."""
+        mark = self._published.get(resource, "")
+        is_kept = mark in (Mark.FAILED, Mark.FAILED_EARLIER)
+        return Memory(mark=mark, marked_ms=_now_ms()) if is_kept else Memory()
+
+    def update(self) -> None:
+        """Decide, and publish what has changed."""
+        wanted = dict.fromkeys(self._published, "")
+        for name, evidence in self._evidence.items():
+            self._memories[name], wanted[name] = decide(self._memories[name], evidence, _now_ms())
+        for name, mark in wanted.items():
+            if mark != self._published.get(name, "") and self._publish(name, mark):
+                self._published = {n: m for n, m in (self._published | {name: mark}).items() if m}
+
+    def _publish(self, resource: str, mark: str) -> bool:
+        values = {AVOID_PREFIX + resource: str(mark) or None}
+        try:
+            return self._daemon.set_attributes(values, timeout_ms=PUBLISH_MS_MAX).is_ok
+        except UnreachableError:
+            return False
+
+
+def _now_ms() -> int:
+    return time.monotonic_ns() // 1_000_000

@@ -1,0 +1,183 @@
+"""Decide whether a node should be avoided by a service that has an end-to-end check.
+
+Each node decides only about itself, and publishes the answer as a node attribute. A location rule
+gives every node without that attribute the same bonus. So the scheduler moves the service to a
+better node if there is one, and never stops it: no score gets lower.
+
+    no mark --carrier lost, or its network does not answer--> no-carrier, cut-off --> no mark
+    no mark --clients are not served here, and another node is left to try--> failed
+    failed --served elsewhere--> failed-earlier --time, or the service needs this node--> no mark
+
+Each node is tried once in an outage. The last one has no node left to try, and keeps the service.
+"""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from ipaddress import ip_address, ip_network
+
+from paceline.model.check_result import CheckResult
+from paceline.model.node_report import NodeReport
+from paceline.model.status import NodeStatus
+
+AVOID_PREFIX = "paceline-avoid-"
+"""Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""
+BONUS = 100_000
+"""It outweighs any usual stickiness or preference, but not INFINITY."""
+REFUSED = "connection refused"
+
+OUTAGE_MS = 3_000
+"""Long enough for a server's reload, and for a node that is cut off to notice it."""
+FIRST_ANSWER_MS, FIRST_CONNECTION_MS = 8_000, 60_000
+"""The same after a start. A slow server refuses connections for long, though its unit is active."""
+CRASH_LOOP_MS = 60_000
+"""Two outages within this time count as one long one."""
+RECOVERY_MS = 15_000
+"""A service has recovered when it has answered for this long; one in a crash loop never does."""
+OTHERS_FIRST_MS = 2_000
+"""How long a node that failed earlier leaves the service to those that have not."""
+AVOID_MS = 600_000
+"""How long a node is avoided after the service has recovered elsewhere."""
+MOVES_MAX, MOVES_WINDOW_MS = 3, 300_000
+"""How often one node gives a service away."""
+
+
+class Mark(StrEnum):
+    """Why a service avoids a node."""
+
+    NO_CARRIER = "no-carrier"
+    CUT_OFF = "cut-off"
+    FAILED = "failed"
+    FAILED_EARLIER = "failed-earlier"
+
+
+def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
+    """Return the mark of each of these nodes; "" for none."""
+    return {node.name: dict(node.attributes).get(AVOID_PREFIX + resource, "") for node in nodes}
+
+
+def find_unplugged(reports: Iterable[NodeReport], host: str) -> set[str]:
+    """Return the nodes that have no carrier on the network of an address."""
+    try:
+        address = ip_address(host)
+    except ValueError:
+        return set()
+    return {
+        report.node
+        for report in reports
+        for dead in report.dead_interfaces
+        if any(address in ip_network(each) for each in dead.networks)
+    }
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Evidence:
+    """What one node knows about a service. `marks` has all nodes that are online."""
+
+    node: str
+    marks: Mapping[str, str]
+    holder: str
+    """The node on which any part of the service runs; "" if there is none."""
+    is_up: bool
+    """All parts run there, according to their agents."""
+    is_managed: bool
+    has_carrier: bool
+    is_cut_off: bool
+    verdict: CheckResult | None
+    """What the check says, by `verdict_of`."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Memory:
+    """What a node remembers between two decisions. Times are by its monotonic clock."""
+
+    mark: str = ""
+    """`FAILED`, `FAILED_EARLIER` or none. A mark for the network comes before it."""
+    marked_ms: int = 0
+    was_published: bool = False
+    is_cut_off: bool = False
+    """As it was when the service was last up. Otherwise its address cannot answer anyway."""
+    phase: tuple[str, bool, str] = ("", False, "")
+    """The holder, whether it has a mark, and "passing", "failing" or ""."""
+    phase_ms: int = 0
+    has_answered: bool = False
+    """The service has answered since it came to this node."""
+    outages_ms: tuple[int, ...] = ()
+    """When the last two outages on this node began."""
+    moves_ms: tuple[int, ...] = ()
+
+
+def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str]:
+    """Return the new memory, and the mark that this node is to have now; "" for none."""
+    if memory.mark and memory.was_published and not evidence.marks.get(evidence.node):
+        memory = replace(memory, mark="")  # An administrator has removed it.
+    memory = replace(memory, was_published=bool(evidence.marks.get(evidence.node)))
+    memory = _follow(memory, evidence, now_ms)
+    if evidence.holder == evidence.node:
+        mark = _as_holder(memory, evidence, now_ms)
+    else:
+        mark = _as_standby(memory, evidence, now_ms)
+    if mark != memory.mark:
+        moves_ms = (*memory.moves_ms, now_ms) if mark == Mark.FAILED else memory.moves_ms
+        memory = replace(memory, mark=mark, marked_ms=now_ms, moves_ms=moves_ms[-MOVES_MAX:])
+    if evidence.is_up:
+        memory = replace(memory, is_cut_off=evidence.is_cut_off)
+    if not evidence.has_carrier:
+        return memory, Mark.NO_CARRIER
+    return memory, Mark.CUT_OFF if memory.is_cut_off else mark
+
+
+def _follow(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
+    """Note since when the service has been as it is now."""
+    verdict, state = evidence.verdict, ""
+    if verdict is not None and evidence.is_up and evidence.is_managed:
+        state = "failing" if verdict.problem else "passing"
+    phase = (evidence.holder, bool(evidence.marks.get(evidence.holder)), state)
+    if phase == memory.phase:
+        return memory
+    is_here = evidence.holder == evidence.node
+    # A restart by the cluster is known before the check fails, so it is not counted.
+    is_new_outage = memory.phase[2] == "passing" and state == "failing"
+    outages_ms = (*memory.outages_ms, now_ms)[-2:] if is_new_outage else memory.outages_ms
+    return replace(
+        memory,
+        phase=phase,
+        phase_ms=now_ms,
+        has_answered=is_here and bool(state) and (memory.has_answered or state == "passing"),
+        outages_ms=outages_ms if is_here else (),
+    )
+
+
+def _as_holder(memory: Memory, evidence: Evidence, now_ms: int) -> str:
+    state, lasts_ms = memory.phase[2], now_ms - memory.phase_ms
+    if memory.mark:
+        return "" if state == "passing" and lasts_ms >= RECOVERY_MS else memory.mark
+    verdict = evidence.verdict
+    if state != "failing" or verdict is None:
+        return ""
+    others = (mark for node, mark in evidence.marks.items() if node != evidence.node)
+    has_target = any(mark in ("", Mark.FAILED_EARLIER) for mark in others)
+    recent_moves = sum(now_ms - each < MOVES_WINDOW_MS for each in memory.moves_ms)
+    is_due = lasts_ms >= _patience_ms(memory, verdict, now_ms)
+    return Mark.FAILED if is_due and has_target and recent_moves < MOVES_MAX else ""
+
+
+def _patience_ms(memory: Memory, verdict: CheckResult, now_ms: int) -> int:
+    if not memory.has_answered:
+        return FIRST_CONNECTION_MS if verdict.problem == REFUSED else FIRST_ANSWER_MS
+    is_loop = sum(now_ms - each < CRASH_LOOP_MS for each in memory.outages_ms) > 1
+    return 0 if is_loop else OUTAGE_MS
+
+
+def _as_standby(memory: Memory, evidence: Evidence, now_ms: int) -> str:
+    _, is_holder_marked, state = memory.phase
+    lasts_ms = now_ms - memory.phase_ms
+    if memory.mark == Mark.FAILED:
+        has_recovered = state == "passing" and lasts_ms >= RECOVERY_MS
+        # A holder without a carrier serves nobody, so any node is better.
+        is_needed = evidence.marks.get(evidence.holder) == Mark.NO_CARRIER
+        return Mark.FAILED_EARLIER if has_recovered or is_needed else Mark.FAILED
+    if memory.mark == Mark.FAILED_EARLIER:
+        is_needed = is_holder_marked and lasts_ms >= OTHERS_FIRST_MS
+        return "" if is_needed or now_ms - memory.marked_ms >= AVOID_MS else memory.mark
+    return ""
