@@ -1,6 +1,7 @@
 """`paceline service` on nodes with a real systemd, the real servers and the unchanged agents."""
 
 import json
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -80,6 +81,7 @@ def test_nginx_is_taken_over_and_its_check_sees_what_the_monitor_cannot(nodes: N
     holder, other = add(nodes, "web")
     assert other.run("systemctl is-enabled nginx").stdout == "disabled\n"
 
+    run(holder, "paceline service check failover shop off")
     rule = f"add rule inet f in ip daddr {ADDRESS} tcp dport 80 drop"
     chain = "add chain inet f in { type filter hook input priority 0; }"
     run(holder, f"nft 'add table inet f; {chain}; {rule}'")
@@ -105,12 +107,73 @@ def test_apache_gets_its_status_page_and_fails_over(nodes: Nodes) -> None:
     fail_over_and_remove(holder, other)
 
 
+def test_site_moves_to_the_node_that_can_serve_it(nodes: Nodes) -> None:
+    holder, other = add(nodes, "web --server apache")
+    chain = "add chain inet f in { type filter hook input priority 0; }"
+    block = (
+        f"nft 'add table inet f; {chain}; add rule inet f in ip daddr {ADDRESS} tcp dport 80 drop'"
+    )
+    troubles = {
+        "blocked port": (block, "nft delete table inet f"),
+        "hung server": ("pkill -STOP apache2", "true"),
+    }
+    for name, (cause, cure) in troubles.items():
+        began = time.monotonic()
+        run(holder, cause)
+        wait_for(holder, FETCH.replace("-m 5", "-m 1"), f"served by {other.name}")
+        print(f"{name}: served again after {time.monotonic() - began:.1f} s")
+        run(holder, cure)
+        wait_for(holder, "paceline overview", f"shop avoids {holder.name}")
+        wait_for(holder, "crm_mon -1 -A", "failed-earlier")
+        holder, other = other, holder
+    run(holder, "paceline service remove shop")
+    wait_for(holder, "crm_mon -1 -A | grep -c paceline-avoid", "0")
+
+
 @pytest.mark.extra
 def test_haproxy_fails_over(nodes: Nodes) -> None:
     need_programs("/usr/sbin/haproxy")
     for node in nodes:
         run(node, HAPROXY)
     fail_over_and_remove(*add(nodes, "web --server haproxy"))
+
+
+SOCKET = """set -e; cd /etc/systemd/system
+printf '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nAlias=other.service\\n' >app.service
+printf '[Socket]\\nListenStream=7000\\n[Install]\\nWantedBy=sockets.target\\n' >app.socket
+systemctl daemon-reload; systemctl enable --now app.socket app.service"""
+
+
+def test_socket_moves_with_its_unit_and_an_alias_is_refused(nodes: Nodes) -> None:
+    for node in nodes:
+        run(node, SOCKET)
+    alias = nodes[0].run("paceline service add unit --unit other --take-over")
+    assert "Use: --unit app.service" in alias.stderr
+    run(nodes[0], "paceline service add unit --unit app --take-over")
+    for holder, other in (nodes, nodes[::-1]):
+        if f"running on {holder.name}" not in run(holder, "paceline service show app"):
+            run(holder, f"paceline service move app {holder.name}")
+        assert f"running on {holder.name}" in run(holder, "paceline service restart app")
+        assert other.run("echo >/dev/tcp/127.0.0.1/7000").returncode != 0
+        assert other.run("systemctl is-active app.socket app").stdout.split() == ["inactive"] * 2
+    run(nodes[0], "paceline service remove app")
+
+
+def test_take_over_that_fails_puts_the_unit_back(nodes: Nodes) -> None:
+    fussy = f"[Service]\\nExecStartPre=/bin/sh -c '! ip address | grep {ADDRESS}'\\n"
+    drop_in = "/etc/systemd/system/pages.service.d"
+    for node in nodes:
+        run(
+            node, f'mkdir -p {drop_in}; printf "{fussy}" >{drop_in}/a.conf; systemctl daemon-reload'
+        )
+    run(nodes[1], "systemctl enable --now pages")
+    done = nodes[0].run(f"paceline service add unit --unit pages --address {ADDRESS} --take-over")
+    assert "pages runs as before" in " ".join(done.stderr.split()), done.stdout + done.stderr
+    wait_for(nodes[1], FETCH.replace(ADDRESS, "localhost"), "served by worker2")
+    assert "No services" in run(nodes[0], "paceline service list")
+    for node in nodes:
+        run(node, f"systemctl disable --now pages; rm -r {drop_in}; systemctl daemon-reload")
+        node.run("systemctl reset-failed")
 
 
 @pytest.mark.smoke

@@ -220,12 +220,13 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "cluster patch": (install_servers,),
     **{
         f"service {verb}": (install_servers, "resource delete web", "service add web")
-        for verb in ("list", "show", "remove")
+        for verb in ("list", "show", "remove", "restart", "move", "stop", "start")
     },
     "service add postgresql": (install_postgresql,),
     "service switchover": (install_postgresql, "service add postgresql"),
     "service rejoin": (install_postgresql, "service add postgresql"),
     "service check remove": ("service check add",),
+    "service check failover": ("service check add",),
     "config undo": ("node attribute node1 rack=7", "node attribute node1 rack=8"),
     "tag delete": ("tag create",),
     "tag update": ("tag create",),

@@ -355,3 +355,25 @@ def test_clients_with_a_scope_are_refused(cluster: Cluster) -> None:
     install_postgresql(cluster)
     line = "paceline service add postgresql --address 192.168.222.40/24 --dry-run"
     assert "is not a network" in cluster.refused(f"{line} --clients 'fd00::%x trust #/64'")
+
+
+def test_service_is_restarted_moved_stopped_and_started(cluster: Cluster) -> None:
+    assert "not_defined paceline-avoid-web" in cluster.run(WEB)
+    before = cluster.versions
+    for verb in ("restart", "move", "stop"):
+        assert "web-server" in cluster.run(f"paceline service {verb} web --dry-run")
+    assert cluster.versions == before
+    said = cluster.run("paceline service restart web")
+    assert "resource restart web-server" in said
+    assert "is running on node1" in said
+    assert "is running on node2" in cluster.run("paceline service move web")
+    assert "is not running" in cluster.run("paceline service stop web")
+    assert "is running on" in cluster.run("paceline service start web")
+    assert "does not exist" in cluster.refused("paceline service stop shop")
+
+
+def test_port_on_another_address_is_only_a_warning(cluster: Cluster) -> None:
+    cluster.system("node1").units["redis-server"] = UnitState(is_installed=True)
+    cluster.system("node1").listeners = (Listener(address="127.0.0.53", port=53, program="dns"),)
+    line = "paceline service add unit --unit redis-server --address 192.168.222.40 --port 53"
+    assert "must listen only on 192.168.222.40" in cluster.run(line)

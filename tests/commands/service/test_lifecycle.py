@@ -8,6 +8,7 @@ import pytest
 from tests.commands.service.test_add import STATUS_PAGE, WEB, Cluster
 
 from paceline.model.check_result import RESULT_PREFIX, CheckResult
+from paceline.ports.host_calls import UnitState
 
 
 @pytest.fixture
@@ -47,7 +48,18 @@ def test_ban_of_another_node_causes_no_warning_about_files(cluster: Cluster) -> 
     assert "Validation" not in cluster.run(f"{WEB} --nodes node2")
 
 
+def test_take_over_that_fails_puts_back_what_it_found(cluster: Cluster) -> None:
+    cluster.replicas.failing = {("start", "node1"), ("start", "node2")}
+    assert "apache2 runs as before" in " ".join(cluster.run(WEB, 1).split())
+    assert cluster.changes("node2")[-2:] == ["systemctl enable apache2", "systemctl start apache2"]
+    assert not any("paceline-status" in path for path in cluster.system("node2").paths)
+    assert "No services" in cluster.run("paceline service list")
+
+
 def test_repeated_add_tries_a_failed_start_again(cluster: Cluster) -> None:
+    for node in ("node1", "node2"):
+        cluster.system(node).units["apache2"] = UnitState(is_installed=True)
+        cluster.system(node).listeners = ()
     cluster.replicas.failing = {("start", "node1"), ("start", "node2")}
     assert "is configured, but is not running" in cluster.run(WEB, 1)
     cluster.replicas.failing = set()

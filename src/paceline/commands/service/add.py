@@ -1,10 +1,16 @@
 """`service add KIND`: check every node, prepare them, and configure the service in one change."""
 
-from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
-from paceline.cib.features.services import check_unambiguous, read_services, record_of
+from paceline.cib.features.services import (
+    check_unambiguous,
+    failover_rule,
+    read_services,
+    record_of,
+    why_check_cannot_move,
+)
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
 from paceline.cib.names import check_id_form
 from paceline.cib.options.service_meta import CHECK
@@ -13,7 +19,6 @@ from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
-from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.answers import NODES, declaration, read_answers
@@ -22,11 +27,23 @@ from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.recipe import Job, Plan, Recipe, Words, ban
-from paceline.commands.service.state import retry_failed_starts, wait_for_check, wait_until_running
+from paceline.commands.service.state import (
+    has_given_up,
+    retry_failed_starts,
+    wait_for_check,
+    wait_until_running,
+)
+from paceline.commands.service.take_over import (
+    Found,
+    agree_on_units,
+    put_back,
+    take_over,
+    was_serving,
+)
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.services import Service
-from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
+from paceline.ports.host_calls import InspectHost, RunProgram
 
 GROUP_STICKINESS = 100
 """The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""
@@ -37,16 +54,23 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
     plan = recipe.plan(job)
+    found: Found = {}
     if job.is_configured:
         request.findings.stop_if_errors()
         request.progress(f"Service '{job.name}' is already configured.")
         _prepare_new_nodes(job, plan)
         retry_failed_starts(job, plan.resources)
     else:
-        _set_up(recipe, job, plan)
+        found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
-    lines = [wait_until_running(job, plan.resources)]
+    try:
+        lines = [wait_until_running(job, plan.resources)]
+    except InvalidRequestError as error:
+        # After `prepare`, the units may no longer find their data as they left it.
+        if was_serving(found) and plan.prepare is None and has_given_up(job, plan.resources):
+            raise _undo(recipe, job, plan, found, error) from error
+        raise
     if plan.finish is not None:
         plan.finish()
     if plan.check:
@@ -98,26 +122,46 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
         )
 
 
-def _set_up(recipe: Recipe, job: Job, plan: Plan) -> None:
+def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     hosts = check_nodes(job, plan)
     job.request.findings.stop_if_errors()
     commands = (
         *plan.commands,
         *_bans(job, plan),
         *_stickiness(job, plan),
+        *_failover(job, plan),
         _record(recipe, job, plan),
     )
     job.steps.check_configure(commands)
-    running = _agree_on_units(job, hosts)
+    found = agree_on_units(job, hosts)
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
     for node, change in plan.changes:
         job.hosts.change(node, change)
-    for node, units in running.items():
-        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
+    take_over(job, found)
     if plan.prepare is not None:
         plan.prepare()
     job.steps.configure(commands)
+    return found
+
+
+def _undo(
+    recipe: Recipe, job: Job, plan: Plan, found: Found, error: InvalidRequestError
+) -> InvalidRequestError:
+    """Remove a service that does not start, and let its units run as before. Return the error."""
+    job.request.progress(f"Service '{job.name}' does not start. Putting back what was found.")
+    job.steps.run("resource", "delete", *plan.resources)
+    if recipe.after_remove is not None:
+        recipe.after_remove(replace(job, answers={**job.answers, **plan.detected}))
+    put_back(job, found)
+    causes = error.reports[0].message.partition("\n")[2]
+    return refusal(
+        "take-over-undone",
+        f"service '{job.name}' did not start in the cluster, so it was removed, and "
+        f"{', '.join(plan.units)} runs as before\n{causes}".rstrip(),
+        advice=f"  To see the agents' output: {job.request.program} history\n"
+        "  To try again after the fix: repeat this command",
+    )
 
 
 def _prepare_new_nodes(job: Job, plan: Plan) -> None:
@@ -140,10 +184,21 @@ def _bans(job: Job, plan: Plan) -> list[Words]:
 
 def _stickiness(job: Job, plan: Plan) -> list[Words]:
     """Keep the service's group where it runs: each move is an outage. The user's default wins."""
-    is_group = any(words[-2:] == ("group", job.name) for words in plan.commands)
-    if not is_group or has_default_stickiness(read_configuration(read_cib(job.ports))):
+    if not _is_group(job, plan) or has_default_stickiness(read_configuration(read_cib(job.ports))):
         return []
     return [("resource", "meta", job.name, f"{STICKINESS}={GROUP_STICKINESS}")]
+
+
+def _failover(job: Job, plan: Plan) -> list[Words]:
+    """Let the check move the service's group."""
+    if not plan.check or plan.resources[0] != job.name or not _is_group(job, plan):
+        return []
+    is_refused = why_check_cannot_move(read_configuration(read_cib(job.ports)), job.name)
+    return [] if is_refused else [failover_rule(job.name)]
+
+
+def _is_group(job: Job, plan: Plan) -> bool:
+    return any(words[-2:] == ("group", job.name) for words in plan.commands)
 
 
 def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:
@@ -152,31 +207,6 @@ def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
     check = (f"{CHECK}={plan.check}",) if plan.check else ()
     return ("resource", "meta", plan.resources[0], *record_of(service), *check)
-
-
-def _agree_on_units(job: Job, hosts: Mapping[str, HostInspected]) -> dict[str, list[str]]:
-    """Return the units to disable and stop, by node. Raises InvalidRequestError without consent."""
-    found = {
-        node: units
-        for node, host in hosts.items()
-        if (units := [n for n, unit in host.units.items() if unit.is_enabled or unit.is_active])
-    }
-    if not found:
-        return found
-    request = job.request
-    names = ", ".join(dict.fromkeys(unit for units in found.values() for unit in units))
-    fact = f"{names} is running or enabled outside the cluster on {', '.join(found)}"
-    if job.steps.is_dry_run and not request.has("take-over"):
-        request.progress(f"{fact}. A real run asks before it stops that, or needs --take-over.")
-        return found
-    question = f"{fact}.\nStop and disable it there, so that the cluster can run it?"
-    if not ask_yes_no(request, "take-over", question, default=True):
-        raise refusal(
-            "unit-enabled",
-            f"{fact}; nothing was changed",
-            advice="  To stop and disable it there, repeat the command with --take-over",
-        )
-    return found
 
 
 def _command(recipe: Recipe) -> Command:

@@ -86,18 +86,33 @@ def _agent_paths(plan: Plan) -> dict[str, tuple[str, str]]:
 
 def _check_ports(job: Job, plan: Plan, node: str, host: HostInspected) -> None:
     has_running_unit = any(unit.is_active for unit in host.units.values())
-    taken = {
-        (each.port, each.program)
+    others = [
+        each
         for each in host.listeners
         if each.port in plan.ports
         and not (has_running_unit and (not plan.programs or each.program in plan.programs))
-    }
+    ]
+    taken = set()
+    for each in others:
+        if job.answers["address"] and _is_elsewhere(each.address, address_of(job)):
+            job.request.findings.warn(
+                "port-shared",
+                f"{each.program or 'a program'} uses port {each.port} on {each.address} of {node}, "
+                f"so the service must listen only on {address_of(job)}",
+            )
+        else:
+            taken.add((each.port, each.program))
     for port, program in sorted(taken):
         job.error(
             "port-in-use",
             f"port {port} is already in use on {node}" + (f", by {program}" if program else ""),
             f"Stop that program. To see it, run on {node}: ss -ltnp sport = :{port}",
         )
+
+
+def _is_elsewhere(listening: str, virtual_ip: str) -> bool:
+    """Say whether a socket is bound to one other address, so that the virtual IP's port is free."""
+    return listening not in ("*", "0.0.0.0", "::", virtual_ip)
 
 
 def _check_address(job: Job, hosts: Mapping[str, HostInspected]) -> None:

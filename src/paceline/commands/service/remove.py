@@ -9,6 +9,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.kinds import RECIPES
@@ -26,6 +27,10 @@ def remove(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     job, service = find_job(request, ports, request.arguments[0])
     _check_can_stop(job, service)
+    is_asked = request.is_terminal and not job.steps.is_dry_run
+    question = f"Stop service '{service.name}' and delete its resources? Its data is kept."
+    if is_asked and not ask_yes_no(request, "yes", question, default=False):
+        raise refusal("not-confirmed", "nothing was changed")
     job.steps.run("resource", "delete", *service.resources)
     recipe = RECIPES.get(service.kind)
     kept: list[str] = []
@@ -59,8 +64,9 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name>",
-        options=("dry-run",),
+        options=("dry-run", "yes"),
         help="Stop a service and delete its resources. Its data is kept.",
+        details="On a terminal it asks first, unless --yes is given.",
         aliases=(Alias(words="service delete"),),
     ),
 )

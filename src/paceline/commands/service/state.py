@@ -34,6 +34,16 @@ def retry_failed_starts(job: Job, resources: Sequence[str]) -> None:
         job.steps.run("resource", "cleanup", name)
 
 
+def has_given_up(job: Job, resources: Sequence[str]) -> bool:
+    """Say whether a start has failed, and nothing of the service is starting or stuck."""
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    states = tuple(state for name in resources for state in find_resources(view.resources, name))
+    parts = list(primitives(states))
+    failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
+    is_busy = any(each.pending_task or each.is_blocked or not each.is_managed for each in parts)
+    return not is_busy and any(base_name(each.id) in failed for each in parts)
+
+
 def wait_until_running(job: Job, resources: Sequence[str]) -> str:
     """Wait for the resources, and say where they run. Raises InvalidRequestError if they do not."""
     request, ports = job.request, job.ports

@@ -38,7 +38,12 @@ def plan(job: Job) -> Plan:
         raise refusal(
             "invalid-answer", f"--unit: {unit} must run on every node, outside the cluster"
         )
-    for node, host in job.inspect(InspectHost(units=(unit,))).items():
+    hosts = job.inspect(InspectHost(units=(unit,)))
+    for node, host in hosts.items():
+        if own_name := host.units[unit].name:
+            # Disabling the unit would remove that alias.
+            message = f"--unit: on {node}, {unit} is only another name for {own_name}"
+            raise refusal("invalid-answer", message, advice=f"  Use: --unit {quote(own_name)}")
         if not host.units[unit].is_installed:
             job.error(
                 "not-installed",
@@ -51,6 +56,9 @@ def plan(job: Job) -> Plan:
             raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
         disk = disks.check_disk(job, answers["directory"])
     monitor = ("op", "monitor", "interval=10s", "timeout=100s")
+    triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
+    # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
+    sockets = (each for each in triggers if each.endswith(".socket"))
     no_check = (
         "There is no end-to-end check without --address and --port. To add one: "
         f"{job.request.program} service check add {job.name} URL"
@@ -60,11 +68,15 @@ def plan(job: Job) -> Plan:
         commands=(
             *(disks.disk_commands(job, disk) if disk else ()),
             *((create_address(job, *group),) if address else ()),
+            *(
+                ("resource", "create", f"{job.name}-socket{n}", f"systemd:{each}", *monitor, *group)
+                for n, each in enumerate(sockets, start=1)
+            ),
             ("resource", "create", f"{job.name}-unit", f"systemd:{unit}", *monitor, *group),
         ),
         check=endpoint(job, "tcp", port) if address and port else "",
         ports=(int(port),) if port else (),
-        units=(unit,),
+        units=(*triggers, unit),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         notes=() if address and port else (no_check,),
     )

@@ -295,8 +295,9 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "only reports, or changes what is reported": (
         "alert", "cib element description", "config backup", "dr", "overview others", "agent-log",
-        "problem", "service check", "logs",
+        "problem", "logs",
     ),
+    "needs the API service, whose end-to-end checks are not simulated": ("service check",),
     "only combines or reverts other edits, and pushes the result as 'cluster apply' does": (
         "config batch", "config undo",
     ),
@@ -319,6 +320,9 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     "runs commands of the repertoire, and prepares machines, which are not simulated": (
         "init", "cluster patch", "cluster node replace", "service add", "service remove",
         "service rejoin", "service switchover", "cluster node join",
+    ),
+    "only runs a `resource` command of the repertoire": (
+        "service start", "service stop", "service restart", "service move",
     ),
     "is played by the fault `release`, with a made-up next release": ("upgrade",),
 }  # fmt: skip

@@ -1,0 +1,110 @@
+"""`service start`, `stop`, `restart` and `move`: the `resource` commands for a whole service."""
+
+from collections.abc import Callable
+
+from paceline.cib.features.services import check_unambiguous, read_checks, read_services
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
+from paceline.commands.request.steps import Steps, step_failure
+from paceline.commands.service.lookup import unknown_service
+from paceline.display.services import serving_nodes
+from paceline.display.status.view import find_resources
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+from paceline.model.service_failover import AVOID_PREFIX, Mark, marks_of
+from paceline.model.services import Service
+
+
+def start(request: Request, ports: Ports) -> Outcome:
+    """Enable all resources of a service, and wait until they run."""
+    service = _find(request, ports)
+    return _run(request, ports, service, "resource", "enable", *service.resources, "--wait")
+
+
+def stop(request: Request, ports: Ports) -> Outcome:
+    """Disable all resources of a service, and wait until they have stopped."""
+    service = _find(request, ports)
+    return _run(request, ports, service, "resource", "disable", *service.resources, "--wait")
+
+
+def restart(request: Request, ports: Ports) -> Outcome:
+    """Restart what comes after the service's address and disk, which hold it on its node."""
+    service = _find(request, ports)
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    (main, *_) = find_resources(view.resources, service.resources[0])
+    members = main.children if main.kind == "group" else ()
+    servers = (each.id for each in members if each.agent_type not in ("IPaddr2", "Filesystem"))
+    server = next(servers, service.resources[0])
+    return _run(request, ports, service, "resource", "restart", server)
+
+
+def move(request: Request, ports: Ports) -> Outcome:
+    """Move a service, also to a node on which its check has failed."""
+    service = _find(request, ports, more=1)
+    main, target, read = service.resources[0], request.arguments[1:], ports.cib.read()
+    view = view_of_snapshot(read, ports.now_ms())
+    if any(each.is_promotable for each in find_resources(view.resources, main)):
+        advice = f"  To move its primary: {request.program} service switchover {service.name}"
+        raise refusal("service-replicated", f"'{service.name}' is replicated", advice=advice)
+    marks = marks_of(status_of(read, ports.now_ms()).nodes, main)
+    for node in (each for each in target if marks.get(each)):
+        if marks[node] not in (Mark.FAILED, Mark.FAILED_EARLIER):
+            message = f"{node} cannot reach the network of '{service.name}' ({marks[node]})"
+            raise refusal("node-cut-off", message, advice=f"  See: {request.program} overview")
+        if request.has("dry-run"):
+            return Outcome(text=f"The service would move to {node}, where its check has failed.")
+        answer = ports.daemon.set_attributes({AVOID_PREFIX + main: None}, node=node)
+        if not answer.is_ok:
+            raise refusal(answer.code, f"{node} is still avoided: {answer.message}")
+    return _run(request, ports, service, "resource", "move", main, *target)
+
+
+def _find(request: Request, ports: Ports, more: int = 0) -> Service:
+    """Return the named service, or a resource with a check as `service list` shows it."""
+    if not 1 <= len(request.arguments) <= 1 + more:
+        raise UsageError()
+    name, configuration = request.arguments[0], read_configuration(read_cib(ports))
+    check_unambiguous(configuration, name)
+    if service := read_services(configuration).get(name):
+        return service
+    if name not in read_checks(configuration):
+        raise unknown_service(request, name)
+    return Service(name=name, kind="", resources=(name,), answers={})
+
+
+def _run(request: Request, ports: Ports, service: Service, *words: str) -> Outcome:
+    steps = Steps(request, ports)
+    if steps.is_dry_run:
+        words = (*(each for each in words if each != "--wait"), "--dry-run")
+        if not (forecast := steps.read(*words)).is_ok:
+            raise step_failure(words, forecast)
+        return Outcome(text=forecast.out.rstrip())
+    steps.run(*words)
+    nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), service.resources)
+    state = f"is running on {', '.join(nodes)}" if nodes else "is not running"
+    if not nodes and words[1] != "disable":
+        advice = f"  To see why: {request.program} why {service.resources[0]}"
+        raise refusal("service-not-running", f"service '{service.name}' {state}", advice=advice)
+    return Outcome(text=f"Service '{service.name}' {state}.")
+
+
+def _command(handler: Callable[[Request, Ports], Outcome], text: str, more: str = "") -> Command:
+    return Command(
+        words=f"service {handler.__name__}",
+        handler=handler,
+        needs=Needs.CLUSTER,
+        right=Right.WRITE,
+        arguments=f"<name>{more}",
+        options=("dry-run",),
+        help=text,
+    )
+
+
+COMMANDS = (
+    _command(start, "Start a service that was stopped, and wait until it runs."),
+    _command(stop, "Stop a service, and keep it stopped."),
+    _command(restart, "Restart a service's server on the node where it runs."),
+    _command(move, "Move a service to another node.", " [<node>]"),
+)
