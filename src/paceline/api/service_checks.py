@@ -48,7 +48,7 @@ LOG = logging.getLogger("paceline.api")
 IDLE_S = 2.0
 PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
-WATCH_MS, BUSY_MS = 30_000, 500
+WATCH_MS, BUSY_MS = 30_000, 250
 NETWORK_S = 2.0
 """How long a node relies on what its network has answered."""
 
@@ -84,7 +84,7 @@ class _Runner:
         """Take what the cluster has from this node; ask at once if the resource has moved."""
         self._published = published
         self._is_local = any(status.local_node in nodes for nodes in holders)
-        unplugged = find_unplugged(status.reports, parse_target(self.check.url).host)
+        unplugged = find_unplugged(status.nodes, parse_target(self.check.url).host)
         self._is_holder_unplugged = any(unplugged & nodes for nodes in holders)
         if self.thread.ident is None:
             self.thread.start()

@@ -2,7 +2,10 @@
 
 import time
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 
+from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.cib.features.services import Checked
 from paceline.model.errors import UnreachableError
 from paceline.model.service_checks import parse_target, results_of, verdict_of
@@ -12,7 +15,6 @@ from paceline.model.service_failover import (
     Mark,
     Memory,
     decide,
-    find_unplugged,
     marks_of,
 )
 from paceline.model.snapshot import Snapshot
@@ -37,7 +39,7 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
         holder=min(set[str]().union(*holders), default=""),
         is_up=all(holders),
         is_managed=not is_failing or _is_managed(snapshot, check.resource),
-        has_carrier=local not in find_unplugged(status.reports, parse_target(check.url).host),
+        host=parse_target(check.url).host,
         is_cut_off=any(each.is_cut_off for each in results if each.node == local),
         verdict=verdict_of(results),
     )
@@ -57,15 +59,15 @@ class Marks:
     def __init__(self, daemon: Daemon) -> None:
         """Begin without evidence."""
         self._daemon = daemon
+        self._watch, self._interfaces = InterfaceWatch(), InterfaceMemory()
         self._evidence: Mapping[str, Evidence] = {}
         self._memories: dict[str, Memory] = {}
         self._published: dict[str, str] = {}
 
     @property
     def is_busy(self) -> bool:
-        """Say whether time alone can change a decision, or a mark is still to be removed."""
-        is_failing = (each.verdict and each.verdict.problem for each in self._evidence.values())
-        return bool(self._published) or any(is_failing)
+        """Say whether there is a carrier to watch, or a mark to remove."""
+        return bool(self._evidence or self._published)
 
     def follow(self, evidence: Mapping[str, Evidence], attributes: Mapping[str, str]) -> None:
         """Take the evidence by resource, and the attributes that this node has."""
@@ -86,7 +88,12 @@ class Marks:
     def update(self) -> None:
         """Decide, and publish what has changed."""
         wanted = dict.fromkeys(self._published, "")
-        for name, evidence in self._evidence.items():
+        # The daemon's report has the interfaces too, but up to four seconds later.
+        with suppress(OSError):
+            if self._evidence and (interfaces := self._watch.read_if_changed()) is not None:
+                self._interfaces.update(interfaces)
+        for name, known in self._evidence.items():
+            evidence = replace(known, dead_interfaces=self._interfaces.dead())
             self._memories[name], wanted[name] = decide(self._memories[name], evidence, _now_ms())
         for name, mark in wanted.items():
             if mark != self._published.get(name, "") and self._publish(name, mark):

@@ -12,13 +12,15 @@ Each node is tried once in an outage. The last one has no node left to try, and 
 """
 
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.check_result import CheckResult
-from paceline.model.node_report import NodeReport
+from paceline.model.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
 from paceline.model.status import NodeStatus
+from paceline.model.stored_json import parse_stored
 
 AVOID_PREFIX = "paceline-avoid-"
 """Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""
@@ -26,6 +28,8 @@ BONUS = 100_000
 """It outweighs any usual stickiness or preference, but not INFINITY."""
 REFUSED = "connection refused"
 
+CARRIER_MS = 400
+"""A carrier must be lost at two looks."""
 OUTAGE_MS = 3_000
 """Long enough for a server's reload, and for a node that is cut off to notice it."""
 FIRST_ANSWER_MS, FIRST_CONNECTION_MS = 8_000, 60_000
@@ -56,18 +60,23 @@ def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
     return {node.name: dict(node.attributes).get(AVOID_PREFIX + resource, "") for node in nodes}
 
 
-def find_unplugged(reports: Iterable[NodeReport], host: str) -> set[str]:
-    """Return the nodes that have no carrier on the network of an address."""
+def is_unplugged(interfaces: Iterable[DeadInterface], host: str) -> bool:
+    """Say whether one of these interfaces was the way to an address."""
     try:
         address = ip_address(host)
     except ValueError:
-        return set()
-    return {
-        report.node
-        for report in reports
-        for dead in report.dead_interfaces
-        if any(address in ip_network(each) for each in dead.networks)
-    }
+        return False
+    return any(address in ip_network(net) for each in interfaces for net in each.networks)
+
+
+def find_unplugged(nodes: Iterable[NodeStatus], host: str) -> set[str]:
+    """Return the nodes that report no carrier on an address's network, in a private attribute."""
+    found: set[str] = set()
+    for node in nodes:
+        with suppress(ValueError):
+            report = parse_stored(dict(node.attributes).get(REPORT_ATTRIBUTE, ""), NodeReport)
+            found.update([node.name] if is_unplugged(report.dead_interfaces, host) else ())
+    return found
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,10 +90,11 @@ class Evidence:
     is_up: bool
     """All parts run there, according to their agents."""
     is_managed: bool
-    has_carrier: bool
     is_cut_off: bool
     verdict: CheckResult | None
     """What the check says, by `verdict_of`."""
+    host: str
+    dead_interfaces: tuple[DeadInterface, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -95,6 +105,8 @@ class Memory:
     """`FAILED`, `FAILED_EARLIER` or none. A mark for the network comes before it."""
     marked_ms: int = 0
     was_published: bool = False
+    unplugged_ms: int | None = None
+    """Since when this node has had no carrier."""
     is_cut_off: bool = False
     """As it was when the service was last up. Otherwise its address cannot answer anyway."""
     phase: tuple[str, bool, str] = ("", False, "")
@@ -111,7 +123,11 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
     """Return the new memory, and the mark that this node is to have now; "" for none."""
     if memory.mark and memory.was_published and not evidence.marks.get(evidence.node):
         memory = replace(memory, mark="")  # An administrator has removed it.
-    memory = replace(memory, was_published=bool(evidence.marks.get(evidence.node)))
+    unplugged_ms = None
+    if is_unplugged(evidence.dead_interfaces, evidence.host):
+        unplugged_ms = now_ms if memory.unplugged_ms is None else memory.unplugged_ms
+    was_published = bool(evidence.marks.get(evidence.node))
+    memory = replace(memory, was_published=was_published, unplugged_ms=unplugged_ms)
     memory = _follow(memory, evidence, now_ms)
     if evidence.holder == evidence.node:
         mark = _as_holder(memory, evidence, now_ms)
@@ -122,7 +138,7 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
         memory = replace(memory, mark=mark, marked_ms=now_ms, moves_ms=moves_ms[-MOVES_MAX:])
     if evidence.is_up:
         memory = replace(memory, is_cut_off=evidence.is_cut_off)
-    if not evidence.has_carrier:
+    if unplugged_ms is not None and now_ms - unplugged_ms >= CARRIER_MS:
         return memory, Mark.NO_CARRIER
     return memory, Mark.CUT_OFF if memory.is_cut_off else mark
 
@@ -153,7 +169,7 @@ def _as_holder(memory: Memory, evidence: Evidence, now_ms: int) -> str:
     if memory.mark:
         return "" if state == "passing" and lasts_ms >= RECOVERY_MS else memory.mark
     verdict = evidence.verdict
-    if state != "failing" or verdict is None:
+    if state != "failing" or verdict is None or memory.unplugged_ms is not None:
         return ""
     others = (mark for node, mark in evidence.marks.items() if node != evidence.node)
     has_target = any(mark in ("", Mark.FAILED_EARLIER) for mark in others)

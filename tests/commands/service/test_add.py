@@ -372,6 +372,13 @@ def test_service_is_restarted_moved_stopped_and_started(cluster: Cluster) -> Non
     assert "does not exist" in cluster.refused("paceline service stop shop")
 
 
+def test_service_without_an_address_restarts_on_its_node(cluster: Cluster) -> None:
+    cluster.run("paceline service add unit app --unit redis-server")
+    cluster.run("paceline service move app node2")
+    assert "is running on node2" in cluster.run("paceline service restart app")
+    assert "restarting" not in cluster.run("pcs constraint --full")
+
+
 def test_port_on_another_address_is_only_a_warning(cluster: Cluster) -> None:
     cluster.system("node1").units["redis-server"] = UnitState(is_installed=True)
     cluster.system("node1").listeners = (Listener(address="127.0.0.53", port=53, program="dns"),)

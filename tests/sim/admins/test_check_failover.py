@@ -1,5 +1,6 @@
 """A check moves its service to a node that can serve the clients, with the real scheduler."""
 
+import dataclasses
 from collections import defaultdict
 from contextlib import contextmanager
 
@@ -11,7 +12,7 @@ from paceline.api.service_failover import evidence_of
 from paceline.cib.features.services import read_checked
 from paceline.model.check_result import CheckResult
 from paceline.model.identifiers import RequestId
-from paceline.model.node_report import DeadInterface, NodeReport
+from paceline.model.node_report import DeadInterface
 from paceline.model.service_failover import AVOID_PREFIX, Memory, decide
 from paceline.model.snapshot import Snapshot
 from paceline.replica.requests import SetAttributes
@@ -64,11 +65,12 @@ class Site:
         status = replace(
             daemon.replica.status(),
             checks=tuple(map(self._result, self.nodes)),
-            reports=tuple(NodeReport(node=each, dead_interfaces=DEAD) for each in self.unplugged),
         )
         (checked,) = read_checked(configuration)
         snapshot = Snapshot(configuration=configuration, status=status)
         evidence = evidence_of(snapshot, checked, [set(self.cluster.nodes_of("web"))])
+        if node in self.unplugged:
+            evidence = dataclasses.replace(evidence, dead_interfaces=DEAD)
         self._memories[node], mark = decide(self._memories[node], evidence, world.clock.now_ms)
         if mark != evidence.marks[node]:
             request = SetAttributes(node=node, values=((f"{AVOID_PREFIX}web", str(mark) or None),))

@@ -13,7 +13,7 @@ from paceline.display.services import serving_nodes
 from paceline.display.status.view import find_resources
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service_failover import AVOID_PREFIX, Mark, marks_of
+from paceline.model.service_failover import AVOID_PREFIX, BONUS, Mark, marks_of
 from paceline.model.services import Service
 
 
@@ -30,14 +30,26 @@ def stop(request: Request, ports: Ports) -> Outcome:
 
 
 def restart(request: Request, ports: Ports) -> Outcome:
-    """Restart what comes after the service's address and disk, which hold it on its node."""
+    """Restart what comes after the service's address and disk, which hold it on its node.
+
+    A service without either is held there by a temporary constraint.
+    """
     service = _find(request, ports)
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     (main, *_) = find_resources(view.resources, service.resources[0])
     members = main.children if main.kind == "group" else ()
     servers = (each.id for each in members if each.agent_type not in ("IPaddr2", "Filesystem"))
     server = next(servers, service.resources[0])
-    return _run(request, ports, service, "resource", "restart", server)
+    words, nodes = ("resource", "restart", server), serving_nodes(view, service.resources)
+    is_held = bool(members) and server not in (members[0].id, main.id)
+    if is_held or len(nodes) != 1 or main.kind == "clone" or request.has("dry-run"):
+        return _run(request, ports, service, *words)
+    steps, hold = Steps(request, ports), f"location-{main.id}-restarting"
+    steps.run("constraint", "location", "add", hold, main.id, nodes[0], f"score={BONUS}")
+    try:
+        return _run(request, ports, service, *words)
+    finally:
+        steps.run("constraint", "delete", hold)
 
 
 def move(request: Request, ports: Ports) -> Outcome:
