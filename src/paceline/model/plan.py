@@ -18,6 +18,10 @@ UNMANAGED_ON = "unmanaged-on"
 """A fact of `do_shutdown`: the nodes that have active unmanaged resources, separated by spaces."""
 
 
+FENCES_REMOTE = ("remote", "true")
+"""In the meta attributes of a fencing: the target is a remote node."""
+
+
 class ActionKind(StrEnum):
     """Who carries an action out."""
 

@@ -173,7 +173,8 @@ class PlanApplier:
             position=core.position,
         )
         yield from run.prepare(open_piece(piece) for piece in entry.plan.pieces)
-        for connection in run.connections:
+        fenced = run.fenced_remotes if activations.has_strict_proofs(state) else ()
+        for connection in (*run.connections, *fenced):
             remotes.note_connection(state, connection)
         # Replaced ones are kept while others are to be told of what they have in flight.
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])

@@ -50,7 +50,7 @@ def is_taking(action: PlannedAction) -> bool:
 
 
 def note_connection(state: State, node: NodeName) -> None:
-    """The log reads no configuration: it learns of a remote node from a plan for its connection."""
+    """The log reads no configuration: it learns of a remote node from a plan that concerns it."""
     if state.core.value.level < WITH_REMOTES:
         return
     member = state.nodes.get(node)

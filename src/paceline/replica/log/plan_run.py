@@ -18,7 +18,7 @@ from itertools import chain
 from msgspec import Struct
 
 from paceline.model.identifiers import ActionId, NodeName
-from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.plan import FENCES_REMOTE, ActionKind, Plan, PlannedAction
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.tables import Cell, State, Table
 from paceline.replica.log.unnotified import Unnotified
@@ -134,6 +134,7 @@ class PlanRun:
         """The notifications of an earlier plan that this one takes over; they hold nothing."""
         self.connections: list[NodeName] = []
         """The remote nodes to whose connections it does something."""
+        self.fenced_remotes: list[NodeName] = []
 
     def prepare(self, pieces: Iterable[Sequence[PlannedAction]]) -> Steps[None]:
         """Take the actions in, and note what waits for what."""
@@ -145,6 +146,8 @@ class PlanRun:
                     self.connections.append(NodeName(action.resource))
                 elif action.kind is ActionKind.FENCE and action.task != "on":
                     self.fence_targets.add(action.node)
+                    if FENCES_REMOTE in action.meta:
+                        self.fenced_remotes.append(action.node)
                 if action.task in MIGRATIONS:
                     self._migrations.setdefault(action.node, []).append(action.id)
             yield

@@ -11,7 +11,7 @@ from paceline.cib.fencing.devices import order_fencers
 from paceline.cib.parse.attributes import duration_ms_or, score_or
 from paceline.model.agent_name import is_chosen_by_path
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
-from paceline.model.plan import ActionKind, Agent, Placement, Plan, PlannedAction
+from paceline.model.plan import FENCES_REMOTE, ActionKind, Agent, Placement, Plan, PlannedAction
 from paceline.scheduler.actions import is_in_flight
 from paceline.scheduler.state.bundles import host_meta
 from paceline.scheduler.state.digests import digest_of, only, without
@@ -236,6 +236,7 @@ def _planned(work: Work, action: Action, after: list[int]) -> PlannedAction:
             fencing_delay_ms=action.fence_delay_ms,
             downed=() if task == "on" else (name,),
             fencers=_fencers(work, node) if node is not None and task != "on" else (),
+            meta=(FENCES_REMOTE,) if node is not None and node.is_remote else (),
             **common,  # type: ignore[arg-type]
         )
     if kind is ActionKind.CLUSTER or rsc is None:
