@@ -62,12 +62,14 @@ def test_listening_socket_is_found() -> None:
         assert server.getsockname() in [(each.address, each.port) for each in found]
 
 
-def test_wildcard_listeners_of_both_families_are_one() -> None:
+def test_wildcard_listeners_keep_their_family() -> None:
     text = (
         'LISTEN 0 511 0.0.0.0:80 0.0.0.0:* users:(("nginx",pid=7,fd=5))\n'
         'LISTEN 0 511 [::]:80 [::]:* users:(("nginx",pid=7,fd=6))\n'
     )
-    assert parse_listeners(text) == (Listener(address="*", port=80, program="nginx"),)
+    assert parse_listeners(text) == tuple(
+        Listener(address="*", port=80, program="nginx", version=each) for each in (4, 6)
+    )
 
 
 @pytest.mark.parametrize(

@@ -35,6 +35,9 @@ class MemorySystem:
     addresses: tuple[str, ...] = ()
     listeners: tuple[Listener, ...] = ()
     neighbors: dict[str, str] = field(default_factory=dict)
+    interfaces: dict[str, str] = field(default_factory=dict)
+    certificates: dict[str, int] = field(default_factory=dict)
+    answer_site: Callable[[str, str], str] | None = None
     changes: list[HostChange] = field(default_factory=list)
     run: Callable[[RunProgram], HostChanged] = lambda _program: HostChanged()
 
@@ -58,6 +61,11 @@ class MemorySystem:
             disks={path: self.disks[path] for path in request.disks if path in self.disks},
             neighbors={key: mac for key, mac in self.neighbors.items() if key in request.neighbors},
             addresses=self.addresses if request.with_network else (),
+            interfaces=self.interfaces if request.with_network else {},
+            certificates={
+                p: ms for p, ms in self.certificates.items() if p in request.certificates
+            },
+            sites=tuple(self.answer_site(*x) for x in request.sites) if self.answer_site else (),
             listeners=self.listeners if request.with_network else (),
         )
 

@@ -89,6 +89,18 @@ def test_failed_check_lengthens_an_outage_and_is_one_by_itself() -> None:
     ]  # fmt: skip
 
 
+def test_outage_that_a_command_ends_was_not_planned() -> None:
+    window = Span(began_ms=0, ended_ms=60_000)
+    ended = {"outages": outage(45_000, 46_000), "client_outages": outage(5_000, 47_000)}
+    recording = Recording(
+        window, [incident("configured", 45_000, 46_000, **ended)], lambda _: RUNNING
+    )
+    periods = availability_of({"it": WEB}, [recording], window)["it"]
+    assert [(each.began_ms, each.state) for each in periods] == [
+        (0, "up"), (5_000, "unplanned"), (45_000, "planned"), (47_000, "up"),
+    ]  # fmt: skip
+
+
 def test_unique_clone_is_down_only_without_any_instance() -> None:
     parts = frozenset({Service("ip:0"), Service("ip:1")})
     found = timeline(

@@ -97,7 +97,8 @@ class _Runner:
         self._wake.set()
 
     def _run(self) -> None:
-        check, observer, target = self.check, self._observer, parse_target(self.check.url)
+        check, observer = self.check, self._observer
+        target = parse_target(check.url, check.host)
         while not self._is_stopped:
             self._wake.clear()
             began_ms = _now_ms()
@@ -206,7 +207,7 @@ class CheckWatch:
         evidence = {}
         if self._configuration is not None:
             snapshot = Snapshot(configuration=self._configuration, status=status)
-            moving = ((each, each.check.resource) for each in self._checked if each.may_move)
+            moving = ((x, x.check.resource) for x in self._checked if x.check.moves_service)
             evidence = {name: evidence_of(snapshot, each, holders[name]) for each, name in moving}
         self._marks.follow(evidence, dict(attributes))
         self._stopping = [each for each in self._stopping if each.thread.is_alive()]

@@ -8,6 +8,7 @@ from dataclasses import replace
 from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.cib.features.services import Checked
 from paceline.model.errors import UnreachableError
+from paceline.model.readiness import find_obstacles
 from paceline.model.service_checks import parse_target, results_of, verdict_of
 from paceline.model.service_failover import (
     AVOID_PREFIX,
@@ -40,6 +41,7 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
         is_up=all(holders),
         is_managed=not is_failing or _is_managed(snapshot, check.resource),
         host=parse_target(check.url).host,
+        is_ready=not find_obstacles(status.readiness, check.resource).get(local),
         is_cut_off=any(each.is_cut_off for each in results if each.node == local),
         verdict=verdict_of(results),
     )

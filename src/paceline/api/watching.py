@@ -1,4 +1,4 @@
-"""The part of the API service that watches the cluster: alerts, checks and scheduled fence tests.
+"""The part of the API service that watches the cluster: alerts, checks, readiness, fence tests.
 
 It starts with the service, to remove the results of checks that were deleted meanwhile. If the
 configuration has no work for it, it then ends, and the main process starts it when there is some.
@@ -16,6 +16,7 @@ from paceline.api.monitoring.settings import SettingsReader
 from paceline.api.monitoring.sharing import Followed
 from paceline.api.monitoring.watch import AlertWatch
 from paceline.api.parts import Lifeline
+from paceline.api.readiness_watch import start_readiness_watch
 from paceline.api.service_checks import start_service_checks
 from paceline.display.alerts.troubles import Troubles
 from paceline.runtime.overview_client import run_in_service
@@ -35,6 +36,7 @@ def watch_cluster(
         alerts = asyncio.create_task(_make_alert_watch(environment).run())
         start_fence_schedule(environment)
         start_service_checks(environment)
+        start_readiness_watch(environment)
         lifeline.report_ready()
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(ended.wait(), TRIAL_S)

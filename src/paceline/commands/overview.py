@@ -7,9 +7,11 @@ import msgspec
 from msgspec.structs import replace
 
 from paceline.cib.access.masking import find_secrets, mask_document
+from paceline.cib.features.services import read_services
 from paceline.cib.tree import parse_cib
 from paceline.commands.history.show import chosen_episodes
 from paceline.commands.peers.dry_run import ring_of
+from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.problems.gather import gather
@@ -27,9 +29,18 @@ from paceline.display.overview.happenings import (
     with_events,
     with_past,
 )
-from paceline.display.overview.records import Detail, History, Kind, Level, Neighbour, Overview
+from paceline.display.overview.records import (
+    Detail,
+    History,
+    Kind,
+    Level,
+    Neighbour,
+    Outlook,
+    Overview,
+)
 from paceline.display.overview.situation import Situation, situation_of, situation_without_reasons
 from paceline.display.overview.summary import overview_of, overview_without_cluster
+from paceline.foresight.failover import YES
 from paceline.foresight.lost_node import foresee_loss
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import HistoryEvent
@@ -45,6 +56,7 @@ from paceline.ports.history import RECORDS_MAX, HistoryStore
 from paceline.ports.node_calls import ReadStatus, StatusRead
 from paceline.ports.peers import PeerProblem
 from paceline.problems.finder import find_problems
+from paceline.problems.known import Known
 
 WIDTH = 80
 OTHERS_MS_MAX = 5_000
@@ -92,7 +104,20 @@ def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
     known = gather(ports, read)
     now = known.situation or situation_without_reasons(known.snapshot, known.view)
     found = with_past(overview_of(now, find_problems(known)), known.episodes)
-    return now, replace(found, is_read_only=read.is_read_only)
+    failovers = _failovers(known, read, ports) if known.situation and known.is_live else ()
+    return now, replace(found, is_read_only=read.is_read_only, failovers=failovers)
+
+
+def _failovers(known: Known, read: CibSnapshot, ports: Ports) -> tuple[Outlook, ...]:
+    services = list(read_services(known.snapshot.configuration).values())
+    return tuple(
+        Outlook(
+            service=name,
+            level=Level.WELL if each.state == YES else Level.WARNING,
+            text=f"{name} {each.text}",
+        )
+        for name, each in read_failovers(ports, read, services).items()
+    )
 
 
 def _from_history(
@@ -116,7 +141,11 @@ def _not_running(ports: Ports) -> Overview:
     node = ports.open_node().look.name()
     if not ports.files.exists(ports.corosync_conf_path):
         return Overview(
-            cluster="", node=node, level=Level.OFF, headline="This host is not part of a cluster"
+            cluster="",
+            node=node,
+            level=Level.OFF,
+            headline="This host is not part of a cluster",
+            facts=("To make one: paceline init NODE NODE...",),
         )
     others = [name for name in _members(ports) if not find_name(name, [node])]
     why = (

@@ -1,5 +1,6 @@
 """The past as people read it: a line for an event or an episode, and an episode drawn to scale."""
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -17,6 +18,13 @@ ROWS_MAX = 40
 OUTAGES_MAX = 10
 BAR_COLUMNS = 30
 ROUTINE_TASKS = (PROBE, "notify")
+_MOVES = (
+    (r"cli-prefer-(\S+) added", r"move of \1 requested"),
+    (r"cli-prefer-(\S+) removed", r"move constraint of \1 removed"),
+    (r"cli-ban-(\S+)-on-(\S+) added", r"\1 banned from \2"),
+    (r"cli-ban-(\S+)-on-(\S+) removed", r"ban of \1 from \2 removed"),
+)
+_BOOKKEEPING = re.compile(r"constraint cli-\S+ removed|paceline-patch|^node \S+ .*\bmaster-")
 
 
 def time_text(time_ms: int, *, has_ms: bool = False) -> str:
@@ -55,7 +63,23 @@ def episode_words(episode: Episode) -> tuple[str, str]:
 
 
 def _with_changes(text: str, changes: Sequence[str]) -> str:
-    return f"{text}: {first_few(changes, ', ')}" if changes else text
+    return f"{text}: {first_few([*map(_as_asked, changes)], ', ')}" if changes else text
+
+
+def _as_asked(change: str) -> str:
+    """Name a move or a ban as the user asked for it, not by its constraint."""
+    for pattern, words in _MOVES:
+        if found := re.fullmatch(f"location constraint {pattern}", change):
+            return found.expand(words)
+    return change
+
+
+def is_bookkeeping(episode: Episode) -> bool:
+    """Say whether an episode did nothing, and only recorded a score, a move or a patch run."""
+    changes = [change for cause in episode.causes for change in cause.changes]
+    is_idle = not (episode.deeds or episode.outages or episode.client_outages)
+    is_configured = all(cause.kind == "configured" for cause in episode.causes)
+    return is_idle and is_configured and bool(changes) and all(map(_BOOKKEEPING.search, changes))
 
 
 def first_few(texts: Sequence[str], between: str) -> str:

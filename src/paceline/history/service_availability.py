@@ -22,6 +22,8 @@ from paceline.model.state import ResourceState
 
 Need = frozenset[Service]
 """Parts that can stand in for each other, such as the instances of a clone."""
+EARLIER_MS = 1_000
+"""A request that began this long before a command may have failed because of it."""
 _WORST_FIRST = tuple(State)
 _BEST_FIRST = (State.UP, State.NO_DATA, State.UNPLANNED, State.PLANNED, State.ABSENT)
 
@@ -121,9 +123,21 @@ def _failed_checks(recordings: Sequence[Recording]) -> dict[str, list[Period]]:
     found: dict[str, list[Period]] = {}
     for name, episode in (each for recording in recordings for each in recording.incidents):
         for outage in episode.client_outages:
-            state = state_caused_by(episode) if episode.outages else State.UNPLANNED
-            period = Period(outage.began_ms, outage.ended_ms, state, name)
-            found.setdefault(outage.resource, []).append(period)
+            # What began before the command that ended it was not planned.
+            acted_ms = min((each.began_ms for each in episode.outages), default=outage.ended_ms)
+            is_older = outage.began_ms < min(acted_ms, episode.began_ms) - EARLIER_MS
+            own_ms = (
+                min(acted_ms, outage.ended_ms)
+                if is_older or not episode.outages
+                else outage.began_ms
+            )
+            periods = (
+                Period(outage.began_ms, own_ms, State.UNPLANNED, name),
+                Period(own_ms, outage.ended_ms, state_caused_by(episode), name),
+            )
+            found.setdefault(outage.resource, []).extend(
+                x for x in periods if x.began_ms < x.ended_ms
+            )
     return found
 
 

@@ -23,16 +23,24 @@ DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Target:
-    """A parsed URL. `path` includes the query."""
+    """A parsed URL. `path` includes the query. `name` is the site that is asked for there."""
 
     scheme: str
     host: str
     port: int
     path: str = "/"
+    name: str = ""
 
 
-def parse_target(url: str) -> Target:
-    """Read the URL of a check. Raises ValueError with the reason."""
+def parse_host_name(name: str) -> str:
+    """Return the name of a web site. Raises ValueError."""
+    if not re.fullmatch(r"[\w-]{1,63}(\.[\w-]{1,63}){0,126}", name, re.ASCII):
+        raise ValueError(f"'{name}' is not a host name such as www.example.com")
+    return name
+
+
+def parse_target(url: str, name: str = "") -> Target:
+    """Read the URL of a check, and the name of its site. Raises ValueError with the reason."""
     if not url.isascii() or not url.isprintable() or " " in url:
         raise ValueError("the URL must be printable ASCII without spaces")
     parts = urlsplit(url)
@@ -50,7 +58,10 @@ def parse_target(url: str) -> Target:
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
     if path != "/" and not parts.scheme.startswith("http"):
         raise ValueError(f"a {parts.scheme} check has no path")
-    return Target(scheme=parts.scheme, host=parts.hostname, port=port, path=path)
+    if name and not parts.scheme.startswith("http"):
+        raise ValueError(f"a {parts.scheme} check sends no host name")
+    name = name and parse_host_name(name)
+    return Target(scheme=parts.scheme, host=parts.hostname, port=port, path=path, name=name)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,6 +70,8 @@ class ServiceCheck:
 
     resource: str
     url: str
+    host: str = ""
+    """The site's name, for the Host header and TLS. By default it is the URL's address."""
     interval_ms: int = INTERVAL_MS
     timeout_ms: int = TIMEOUT_MS
     fault: str = ""

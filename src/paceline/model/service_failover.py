@@ -7,6 +7,7 @@ better node if there is one, and never stops it: no score gets lower.
     no mark --carrier lost, or its network does not answer--> no-carrier, cut-off --> no mark
     no mark --clients are not served here, and another node is left to try--> failed
     failed --served elsewhere--> failed-earlier --time, or the service needs this node--> no mark
+    no mark --a standby could not run the service--> not-ready --it can, or is needed--> no mark
 
 Each node is tried once in an outage. The last one has no node left to try, and keeps the service.
 """
@@ -26,7 +27,7 @@ AVOID_PREFIX = "paceline-avoid-"
 """Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""
 BONUS = 100_000
 """It outweighs any usual stickiness or preference, but not INFINITY."""
-REFUSED = "connection refused"
+REFUSED, NO_ANSWER = "connection refused", "no answer within"
 
 CARRIER_MS = 400
 """A carrier must be lost at two looks."""
@@ -53,6 +54,11 @@ class Mark(StrEnum):
     CUT_OFF = "cut-off"
     FAILED = "failed"
     FAILED_EARLIER = "failed-earlier"
+    NOT_READY = "not-ready"
+
+
+WORTH_TRYING = ("", Mark.FAILED_EARLIER, Mark.NOT_READY)
+"""When clients are not served, such a node is better than none, and gives up its mark."""
 
 
 def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
@@ -94,6 +100,8 @@ class Evidence:
     verdict: CheckResult | None
     """What the check says, by `verdict_of`."""
     host: str
+    is_ready: bool = True
+    """Nothing is known that would keep this node from running the service (`readiness`)."""
     dead_interfaces: tuple[DeadInterface, ...] = ()
 
 
@@ -122,7 +130,7 @@ class Memory:
 def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str]:
     """Return the new memory, and the mark that this node is to have now; "" for none."""
     if memory.mark and memory.was_published and not evidence.marks.get(evidence.node):
-        memory = replace(memory, mark="")  # An administrator has removed it.
+        memory = replace(memory, mark="", moves_ms=())  # An administrator has removed it.
     unplugged_ms = None
     if is_unplugged(evidence.dead_interfaces, evidence.host):
         unplugged_ms = now_ms if memory.unplugged_ms is None else memory.unplugged_ms
@@ -140,7 +148,20 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
         memory = replace(memory, is_cut_off=evidence.is_cut_off)
     if unplugged_ms is not None and now_ms - unplugged_ms >= CARRIER_MS:
         return memory, Mark.NO_CARRIER
-    return memory, Mark.CUT_OFF if memory.is_cut_off else mark
+    if memory.is_cut_off:
+        return memory, Mark.CUT_OFF
+    is_spared = (
+        not evidence.is_ready
+        and evidence.holder != evidence.node
+        and not _is_needed(memory, now_ms)
+    )
+    return memory, mark or (Mark.NOT_READY if is_spared else "")
+
+
+def _is_needed(memory: Memory, now_ms: int) -> bool:
+    """Say whether the service wants to leave its node, and no better node has taken it."""
+    _, is_holder_marked, _ = memory.phase
+    return is_holder_marked and now_ms - memory.phase_ms >= OTHERS_FIRST_MS
 
 
 def _follow(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
@@ -172,7 +193,7 @@ def _as_holder(memory: Memory, evidence: Evidence, now_ms: int) -> str:
     if state != "failing" or verdict is None or memory.unplugged_ms is not None:
         return ""
     others = (mark for node, mark in evidence.marks.items() if node != evidence.node)
-    has_target = any(mark in ("", Mark.FAILED_EARLIER) for mark in others)
+    has_target = any(mark in WORTH_TRYING for mark in others)
     recent_moves = sum(now_ms - each < MOVES_WINDOW_MS for each in memory.moves_ms)
     is_due = lasts_ms >= _patience_ms(memory, verdict, now_ms)
     return Mark.FAILED if is_due and has_target and recent_moves < MOVES_MAX else ""
@@ -182,18 +203,21 @@ def _patience_ms(memory: Memory, verdict: CheckResult, now_ms: int) -> int:
     if not memory.has_answered:
         return FIRST_CONNECTION_MS if verdict.problem == REFUSED else FIRST_ANSWER_MS
     is_loop = sum(now_ms - each < CRASH_LOOP_MS for each in memory.outages_ms) > 1
-    return 0 if is_loop else OUTAGE_MS
+    # A server that took the connection and hangs has had two whole timeouts already.
+    return 0 if is_loop or verdict.problem.startswith(NO_ANSWER) else OUTAGE_MS
 
 
 def _as_standby(memory: Memory, evidence: Evidence, now_ms: int) -> str:
-    _, is_holder_marked, state = memory.phase
-    lasts_ms = now_ms - memory.phase_ms
+    state, lasts_ms = memory.phase[2], now_ms - memory.phase_ms
     if memory.mark == Mark.FAILED:
         has_recovered = state == "passing" and lasts_ms >= RECOVERY_MS
         # A holder without a carrier serves nobody, so any node is better.
         is_needed = evidence.marks.get(evidence.holder) == Mark.NO_CARRIER
         return Mark.FAILED_EARLIER if has_recovered or is_needed else Mark.FAILED
     if memory.mark == Mark.FAILED_EARLIER:
-        is_needed = is_holder_marked and lasts_ms >= OTHERS_FIRST_MS
-        return "" if is_needed or now_ms - memory.marked_ms >= AVOID_MS else memory.mark
+        return (
+            ""
+            if _is_needed(memory, now_ms) or now_ms - memory.marked_ms >= AVOID_MS
+            else memory.mark
+        )
     return ""

@@ -21,6 +21,8 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     `programs` are names to find in the system's PATH, or absolute paths. `paths` and `files` may
     be glob patterns; of `files` the text is returned too. `disks` are block devices.
     `neighbors` are addresses in the node's own networks, for which it asks who has them.
+    `certificates` are PEM files. `sites` are asked as by an end-to-end check, each as a URL and
+    the host name to send.
     """
 
     programs: tuple[str, ...] = ()
@@ -29,12 +31,16 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     files: tuple[str, ...] = ()
     disks: tuple[str, ...] = ()
     neighbors: tuple[str, ...] = ()
+    certificates: tuple[str, ...] = ()
+    sites: tuple[tuple[str, str], ...] = ()
     with_network: bool = False
 
     @property
     def is_privileged(self) -> bool:
         """Say whether the answer can hold something that only root may see."""
-        return bool(self.paths or self.files or self.disks or self.neighbors)
+        return any(
+            (self.paths, self.files, self.disks, self.neighbors, self.certificates, self.sites)
+        )
 
 
 class UnitState(Struct, frozen=True, kw_only=True):
@@ -90,18 +96,24 @@ class DiskState(Struct, frozen=True, kw_only=True):
 
 
 class Listener(Struct, frozen=True, kw_only=True):
-    """A listening TCP socket. `address` is `*` for all; `program` is "" for the kernel."""
+    """A listening TCP socket. `address` is `*` for all; `program` is "" for the kernel.
+
+    `version` is 4 or 6 for a `*` that stands only for the addresses of that IP version.
+    """
 
     address: str
     port: int
     program: str = ""
+    version: int = 0
 
 
 class HostInspected(Struct, frozen=True, kw_only=True):
     """What was found. Programs, paths and disks that do not exist are left out.
 
     `family` is `debian`, `redhat`, `suse` or "". `addresses` (`192.168.222.31/24`) and `listeners`
-    are set with `with_network`. `neighbors` has the hardware address of each one that answered.
+    are set with `with_network`, and so is the interface of each address. `neighbors` has the
+    hardware address of each one that answered, and `certificates` when each expires. `sites` has
+    what is wrong with each site, or "". Releases before 0.4.0 leave the last three empty.
     """
 
     family: str = ""
@@ -112,6 +124,9 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     addresses: tuple[str, ...] = ()
     listeners: tuple[Listener, ...] = ()
     neighbors: dict[str, str] = {}
+    interfaces: dict[str, str] = {}
+    certificates: dict[str, int] = {}
+    sites: tuple[str, ...] = ()
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):

@@ -9,6 +9,7 @@ from paceline.history.lookup import find_down_since_ms
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, problem_id
+from paceline.model.service_checks import verdict_of
 from paceline.model.state import ResourceState
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
@@ -66,7 +67,10 @@ def down_since_ms(known: Known, service: ResourceState) -> int:
     """Return when a service that is down stopped serving; 0 if that is unknown."""
     names = _names(service)
     times = (find_down_since_ms(known.episodes, names, is_promotion=each) for each in (False, True))
-    if since_ms := min(filter(None, times), default=0):
+    # A server that hangs has been down for its clients since before its monitor noticed.
+    verdict = verdict_of([x for x in known.snapshot.status.checks if x.resource == service.id])
+    checked_ms = verdict.since_ms if verdict and verdict.problem else 0
+    if since_ms := min(filter(None, (*times, checked_ms)), default=0):
         return since_ms
     if not known.situation or any(places(each) for each in primitives((service,))):
         return 0

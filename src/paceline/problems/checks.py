@@ -4,12 +4,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 
 from paceline.cib.features.services import (
-    find_moved_url,
+    asks_former_address,
     read_checked,
     read_checks,
+    read_services,
     why_check_cannot_move,
 )
-from paceline.cib.options.service_meta import CHECK
 from paceline.display.services import check_text, serving_nodes
 from paceline.display.status.view import find_resources, primitives
 from paceline.model.check_result import CheckResult
@@ -19,10 +19,13 @@ from paceline.model.problem import (
     Remedy,
     ServiceState,
     Severity,
+    problem_id,
     resource,
 )
+from paceline.model.readiness import find_obstacles
 from paceline.model.service_checks import ServiceCheck, parse_target, results_of, verdict_of
-from paceline.model.service_failover import AVOID_MS, Mark, marks_of
+from paceline.model.service_failover import AVOID_MS, WORTH_TRYING, Mark, marks_of
+from paceline.model.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
 
@@ -36,6 +39,8 @@ def check_problems(known: Known) -> Iterator[Problem]:
     for check in read_checks(configuration).values():
         if check.fault:
             yield _invalid(check)
+        elif asks_former_address(configuration, check):
+            yield _outdated(check, read_services(configuration))
     for check in (each.check for each in read_checked(configuration)):
         results = results_of(known.snapshot.status, check)
         failing, verdict = [each for each in results if each.problem], verdict_of(results)
@@ -47,9 +52,7 @@ def check_problems(known: Known) -> Iterator[Problem]:
         service = next(
             str(top.id) for top in known.view.resources if find_resources((top,), check.resource)
         )
-        if url := find_moved_url(configuration, check):
-            yield _outdated(check, url)
-        elif verdict.problem:
+        if verdict.problem:
             yield _failed(known, check, service, nodes, verdict, marks)
         else:
             agreed_ms = abs(known.now_ms - max(each.since_ms for each in results))
@@ -63,12 +66,16 @@ def _failed_on(marks: Mapping[str, str]) -> list[str]:
     return [node for node, mark in marks.items() if mark in (Mark.FAILED, Mark.FAILED_EARLIER)]
 
 
+def _is_managed(known: Known, name: str) -> bool:
+    return all(each.is_managed for each in primitives(find_resources(known.view.resources, name)))
+
+
 def _what_follows(
     known: Known, check: ServiceCheck, place: str, marks: Mapping[str, str]
 ) -> tuple[str, tuple[Remedy, ...]]:
     """Return what the cluster does about a failing check, and how a move may end the outage."""
     name = check.resource
-    if not all(each.is_managed for each in primitives(find_resources(known.view.resources, name))):
+    if not _is_managed(known, name):
         why = Remedy(text="See why, and how to end that", command=f"paceline why {name}")
         return "It is unmanaged or in maintenance, so the cluster does nothing.", (why,)
     if why_check_cannot_move(known.snapshot.configuration, name):
@@ -84,7 +91,7 @@ def _what_follows(
     if marks.get(place):
         why = Remedy(text="If it stays, see what keeps it there", command=f"paceline why {name}")
         return "The cluster moves it as soon as another node may run it.", (why,)
-    if any(mark in ("", Mark.FAILED_EARLIER) for mark in others.values()):
+    if any(mark in WORTH_TRYING for mark in others.values()):
         return "The cluster moves it if this lasts, unless it has just moved several times.", ()
     if tried := ", ".join(_failed_on(others)):
         return f"It failed on {tried} too, so moving does not help, and it stays.", ()
@@ -101,13 +108,22 @@ def _failed(
 ) -> Problem:
     target, place = parse_target(check.url), nodes[0]
     port = target.port
+    obstacles = find_obstacles(known.snapshot.status.readiness, check.resource).get(place, ())
+    is_blocked = any(each.code == "firewall" for each in obstacles)
+    is_managed = _is_managed(known, check.resource)
+    holding = (
+        "maintenance-mode",
+        problem_id("node-maintenance", place),
+        problem_id("unmanaged", service),
+    )
     follows, moves = _what_follows(known, check, place, marks)
     return Problem(
         code="check-failed",
         severity=Severity.OUTAGE,
         subject=resource(check.resource),
         title=f"{check.shown_url} does not answer clients ({verdict.problem})",
-        cause=f"{check.resource} is running on {', '.join(nodes)} according to its monitor, but "
+        cause=f"{check.resource} {'is' if is_managed else 'was'} running on {', '.join(nodes)} "
+        f"according to its {'last ' * (not is_managed)}monitor, but "
         f"its end-to-end check fails from {verdict.node}. {follows}",
         evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
         remedies=(
@@ -119,12 +135,16 @@ def _failed(
             ),
             Remedy(
                 text="If the service itself is at fault, restart it",
-                command=f"pcs resource restart {check.resource}",
+                command=f"paceline service restart {check.resource}",
             ),
         ),
         affected=(Impact(service=service, since_ms=verdict.since_ms),),
         since_ms=verdict.since_ms,
-        caused_by=dead_interfaces_towards(known, target.host, nodes),
+        caused_by=(
+            *dead_interfaces_towards(known, target.host, nodes),
+            *(() if is_managed else holding),
+            *([problem_id("not-ready", check.resource, place)] if is_blocked else ()),
+        ),
     )
 
 
@@ -170,20 +190,18 @@ def _partly_failed(known: Known, check: ServiceCheck, service: str, failed: Chec
     )
 
 
-def _outdated(check: ServiceCheck, url: str) -> Problem:
-    command = f"pcs resource meta {check.resource} {quote(f'{CHECK}={url}')}"
-    if check.shown_url != check.url:
-        command = f"pcs resource meta {check.resource} {CHECK}=URL"
+def _outdated(check: ServiceCheck, services: Mapping[str, Service]) -> Problem:
+    name = next(each.name for each in services.values() if each.resources[0] == check.resource)
     return Problem(
         code="check-invalid",
         severity=Severity.WARNING,
         subject=resource(check.resource),
         title=f"the end-to-end check of {check.resource} asks its former address",
-        cause=f"The virtual IP was changed, and the check still asks {check.shown_url}.",
+        cause=f"The virtual IP was changed, so the check of {check.shown_url} is not run.",
         remedies=(
             Remedy(
-                text="Give the check the new address",
-                command=command,
+                text="Give the check, and all else that needs it, the new address",
+                command=f"paceline service update {quote(name)}",
             ),
         ),
     )

@@ -11,6 +11,7 @@ from paceline.history.changes import find_change_before
 from paceline.model.diagnosis import Diagnosis
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Severity, problem_id, resource
+from paceline.model.scores import INFINITY
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.problems.design import CAUSES_OF_FAILURES
 from paceline.problems.known import Known
@@ -55,6 +56,9 @@ def _problem(
         cause += f" It also failed on {names_text(others)}."
     is_blocked = any(each.is_blocked and not each.is_frozen for each in instances)
     is_running = any(places(each) and not each.is_failed for each in instances)
+    counts = (each.count for each in known.view.fail_counts if base_name(each.resource) == name)
+    if 1 < (count := sum(counts)) < INFINITY:
+        cause += f" It has failed {count} times."
     if is_blocked:
         cause += " The cluster is not allowed to recover it."
     elif is_running:

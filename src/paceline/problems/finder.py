@@ -13,6 +13,7 @@ from paceline.problems import (
     hosts,
     network,
     nodes,
+    readiness,
     resources,
 )
 from paceline.problems.beginnings import with_beginning
@@ -28,7 +29,9 @@ CHECKS: tuple[Check, ...] = (
     checks.check_problems,
     network.network_problems,
     fencing.fencing_problems,
+    readiness.readiness_problems,
     hosts.host_problems,
+    nodes.patch_problems,
     cluster.property_problems,
     cluster.machinery_problems,
     resources.resource_problems,

@@ -125,19 +125,42 @@ def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
             cause = "A patch run has drained it and is not finished, so it may be half patched."
             end = Remedy(text="See how far the run is", command="paceline cluster patch")
         found = _about(state, "node-standby", "is in standby", warning, cause, end)
-        yield replace(found, caused_by=("all-in-standby",))
+        yield replace(found, caused_by=("all-in-standby", problem_id("patch-stopped", name)))
     if _is_unhealthy(known, state):
         yield _unhealthy(state)
 
 
+def _patch_progress(known: Known) -> Iterator[tuple[str, list[str]]]:
+    """Yield each node of a patch run with its phase, followed by why that has failed."""
+    for each in known.snapshot.configuration.nodes:
+        values = (v for one in each.attributes for key, v in one.pairs if key == PATCH_PROGRESS)
+        yield from ((each.name, value.split(" ", 2)[1:]) for value in values)
+
+
 def _is_being_patched(known: Known, name: str) -> bool:
-    return any(
-        key == PATCH_PROGRESS and value.split()[1:2] not in (["waiting"], ["done"])
-        for each in known.snapshot.configuration.nodes
-        if each.name == name
-        for one in each.attributes
-        for key, value in one.pairs
-    )
+    phases = (words[:1] for each, words in _patch_progress(known) if each == name)
+    return any(each not in (["waiting"], ["done"]) for each in phases)
+
+
+def patch_problems(known: Known) -> Iterator[Problem]:
+    """Yield a patch run that has stopped at a failure."""
+    for name, words in _patch_progress(known):
+        if len(words) > 1:
+            risk = "" if words[0] == "waiting" else f" {name} may be half patched."
+            yield Problem(
+                code="patch-stopped",
+                severity=Severity.WARNING,
+                subject=node(name),
+                title=f"a patch run has stopped at {name}",
+                cause=f"It is not finished: {words[1]}.{risk}",
+                remedies=(
+                    Remedy(text="See how far the run is", command="paceline cluster patch"),
+                    Remedy(
+                        text="Fix that and repeat its command, or give it up",
+                        command="paceline cluster patch --cancel",
+                    ),
+                ),
+            )
 
 
 def _is_unhealthy(known: Known, state: NodeState) -> bool:

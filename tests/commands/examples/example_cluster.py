@@ -74,7 +74,12 @@ RESOURCES = (
 )
 DISKS = ("/dev/watchdog", "/dev/disk/by-id/scsi-sbd")
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
-NOT_INSTALLED = {"controld": "", "redis-server": "", "booth-site": '<parameter name="config"/>'}
+NOT_INSTALLED = {
+    "apache2": "",
+    "controld": "",
+    "redis-server": "",
+    "booth-site": '<parameter name="config"/>',
+}
 """The parameters of agents from packages that the tests do not install."""
 RING = RingRead(
     token_ms=3000, consensus_ms=3600, members=3, breaks=0,
@@ -190,9 +195,10 @@ class Corosync(ContentEngine):
 
     def __init__(self) -> None:
         self.members, self.expected, self.is_waiting = 3, 3, False
+        self.is_two_node = False
 
     def quorum_text(self) -> str:
-        needed = self.expected // 2 + 1
+        needed = 1 if self.is_two_node else self.expected // 2 + 1
         flags = "Quorate" if self.members >= needed and not self.is_waiting else ""
         votes = dict.fromkeys(range(1, self.members + 1), 1)
         return report(votes, expected=self.expected, needed=needed, flags=flags)

@@ -11,8 +11,7 @@ FAILURES = {
         None,
         "Error: Unable to read Corosync configuration '/etc/corosync/corosync.conf': No such file "
         "or directory\n"
-        "  this node is not in a cluster; to create one:  pcs host auth NODE NODE; pcs cluster "
-        "setup NAME NODE NODE\n",
+        "  this node is not in a cluster; to create one:  paceline init NODE NODE\n",
     ),
     "broken": (
         b"totem {\nversion 2\n}\n",

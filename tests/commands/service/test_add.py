@@ -26,12 +26,14 @@ NODES = ("node1", "node2")
 WEB = "paceline service add web --address 192.168.222.30/24"
 NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK}"
 STATUS_PAGE = "/etc/apache2/conf-enabled/paceline-status.conf"
-LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid")
+LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "nft")
 
 
 class Cluster(ExampleCluster):
     def __init__(self, folder: Path) -> None:
         super().__init__(folder, NODES, ("property set stonith-enabled=false --force",))
+        self.corosync.members = self.corosync.expected = len(NODES)
+        self.corosync.is_two_node = True
         for name in NODES:
             install(self.system(name), self.network.nodes[name].addresses[0])
 
@@ -43,7 +45,8 @@ class Cluster(ExampleCluster):
         return [
             " ".join(each.argv) if isinstance(each, RunProgram) else each.path
             for each in self.system(name).changes
-            if not isinstance(each, RunProgram) or each.argv[0] not in LOOKS
+            if not isinstance(each, RunProgram)
+            or (each.argv[0] not in LOOKS and each.argv[1] != "cat")
         ]
 
     @property
@@ -81,7 +84,12 @@ def test_web_takes_apache_over_and_is_configured_in_one_change(cluster: Cluster)
     assert cluster.changes("node2") == [STATUS_PAGE, "systemctl disable --now apache2"]
     shown = json.loads(cluster.run("paceline service show web --json"))
     assert (shown["state"], shown["check"]["url"]) == ("running", "http://192.168.222.30:80/")
-    assert shown["options"] == {"address": "192.168.222.30/24", "server": "apache", "port": "80"}
+    assert shown["options"] == {
+        "address": "192.168.222.30/24",
+        "server": "apache",
+        "port": "80",
+        "run-as": "agent",
+    }
 
 
 def test_port_is_opened_in_the_firewall_only_with_consent(cluster: Cluster) -> None:
@@ -215,7 +223,9 @@ def test_what_the_cluster_already_runs_is_not_taken_over(cluster: Cluster) -> No
     cluster.run("paceline service add unit --unit redis-server")
     unit = "paceline service add unit other --unit redis-server.service"
     assert "already manages redis-server" in cluster.refused(unit)
-    assert "already manages apache" in cluster.refused(f"{WEB} second")
+    said = cluster.refused(f"{WEB.replace('.30', '.29')} second")
+    assert "already manages apache" in said
+    assert "service update web --more-addresses 192.168.222.29/24" in said
     nfs = f"paceline service add nfs --address 192.168.222.30 --device {DISK} --format xfs"
     assert "already used by resource 'web-ip'" in cluster.refused(nfs)
 

@@ -106,10 +106,47 @@ def test_check_of_the_former_address_is_no_outage(cluster: Cluster) -> None:
     cluster.run("paceline resource update web-ip ip=192.168.222.29")
     said = fail_check(cluster, url)
     assert "is DOWN" not in said
-    assert "resource meta web paceline-check=http://192.168.222.29:80/health" in said
+    assert "paceline service update web" in said
+    assert "already configured" in cluster.run(WEB.replace(".30", ".29"))
+    cluster.run("paceline service update web")
+    assert "http://192.168.222.29:80/health" in cluster.run("paceline service list")
 
 
 def test_check_through_another_address_is_an_outage(cluster: Cluster) -> None:
     cluster.run(WEB)
     cluster.run("paceline service check add web http://192.0.2.1/")
     assert "web is DOWN" in fail_check(cluster, "http://192.0.2.1/")
+
+
+def test_undo_skips_what_an_agent_has_changed_since(cluster: Cluster) -> None:
+    cluster.run("paceline resource create mine ocf:pacemaker:Dummy")
+    cluster.run("crm_attribute --node node1 --name master-db --update 990")
+    cluster.run("paceline config undo")
+    document = cluster.run("paceline cluster cib")
+    assert ('id="mine"' in document, "master-db" in document) == (False, True)
+
+
+def test_wrong_option_is_named_as_it_was_typed(cluster: Cluster) -> None:
+    assert "option '--ip' is not" in cluster.refused("paceline service add web --ip 192.0.2.1")
+
+
+def test_place_in_a_group_is_not_ignored_after_the_keyword(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run("paceline resource create x ocf:pacemaker:Dummy group web --before web-server")
+    assert "web-ip x web-server" in cluster.run("paceline resource group list")
+
+
+def test_outage_in_maintenance_is_blamed_on_it(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run("paceline property set maintenance-mode=true")
+    first = json.loads(fail_check(cluster, "http://192.168.222.30:80/"))["concerns"][0]
+    assert (first["impact"], first["code"]) == ("web is DOWN", "maintenance-mode")
+
+
+def test_overview_calls_a_move_a_move_and_leaves_out_the_bookkeeping(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    cluster.run("paceline service move web node2")
+    cluster.run("crm_attribute --node node1 --name master-db --update 990")
+    cluster.replicas.rest()
+    newest = json.loads(cluster.run("paceline overview --json"))["happenings"][0]
+    assert "move of web requested" in newest["what"]

@@ -27,6 +27,7 @@ class Site:
     def __init__(self, cluster, nodes):
         self.cluster, self.nodes = cluster, nodes
         self.broken, self.cut_off, self.unplugged = {}, set(), set()
+        self.not_ready = set()
         self._memories = defaultdict(Memory)
 
     @property
@@ -69,6 +70,7 @@ class Site:
         (checked,) = read_checked(configuration)
         snapshot = Snapshot(configuration=configuration, status=status)
         evidence = evidence_of(snapshot, checked, [set(self.cluster.nodes_of("web"))])
+        evidence = dataclasses.replace(evidence, is_ready=node not in self.not_ready)
         if node in self.unplugged:
             evidence = dataclasses.replace(evidence, dead_interfaces=DEAD)
         self._memories[node], mark = decide(self._memories[node], evidence, world.clock.now_ms)
@@ -114,6 +116,20 @@ def test_node_that_is_cut_off_never_gets_the_service(how):
         site.broken = {"node1": "HTTP status 503"}
         site.wait(30)
         assert site.path == ["node1"]
+
+
+def test_node_that_is_not_ready_gets_the_service_only_as_the_last_resort():
+    with running(nodes=3) as site:
+        site.not_ready = {"node1", "node2"}
+        site.wait(5)
+        assert site.path == ["node1"]
+        site.broken = {"node1": "HTTP status 503"}
+        site.wait(30)
+        assert site.path == ["node1", "node3"]
+        site.broken["node3"] = "HTTP status 503"
+        site.not_ready = {"node2"}
+        site.wait(60)
+        assert site.holder == "node2"
 
 
 def test_each_node_is_tried_once_when_the_backend_is_down():

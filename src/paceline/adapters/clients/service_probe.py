@@ -39,7 +39,8 @@ def probe(target: Target, timeout_ms: int) -> str:
         with link:
             link.settimeout(timeout_s)
             if target.scheme == "https":
-                with _tls().wrap_socket(link, server_hostname=target.host) as secured:
+                name = target.name or target.host
+                with _tls().wrap_socket(link, server_hostname=name) as secured:
                     return _ask_http(secured, target, deadline)
             if target.scheme == "http":
                 return _ask_http(link, target, deadline)
@@ -75,7 +76,7 @@ def _receive(link: socket.socket, size: int, deadline: float) -> bytes:
 
 
 def _ask_http(link: socket.socket, target: Target, deadline: float) -> str:
-    host = f"[{target.host}]" if ":" in target.host else target.host
+    host = target.name or (f"[{target.host}]" if ":" in target.host else target.host)
     host += f":{target.port}" * (target.port not in (80, 443))
     head = f"Host: {host}\r\nUser-Agent: paceline-check\r\nConnection: close\r\n\r\n"
     link.sendall(f"GET {target.path} HTTP/1.1\r\n{head}".encode())

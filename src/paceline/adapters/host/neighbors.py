@@ -26,15 +26,15 @@ class Neighbors:
         self._run_ip = run_ip
         self._was_local: set[Address] = set()
 
-    def addresses(self) -> tuple[str, ...]:
-        """Return the global addresses of the enabled interfaces, with their prefix lengths."""
-        return tuple(
-            f"{found['local']}/{found['prefixlen']}"
+    def addresses(self) -> dict[str, str]:
+        """Return the enabled interface of each global address, which has its prefix length."""
+        return {
+            f"{found['local']}/{found['prefixlen']}": str(row.get("ifname", ""))
             for row in self._rows("address", "show", "up")
             if isinstance(infos := row.get("addr_info"), list)
             for found in infos
             if isinstance(found, dict) and found.get("scope") == "global"
-        )
+        }
 
     def find_hardware(self, address: Address) -> str:
         """Return the hardware address of the host that answers for an address; "" if none does."""

@@ -12,6 +12,7 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import assert_never
 
+from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
 from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.systemctl import SEARCH_PATH
@@ -37,6 +38,7 @@ from paceline.ports.host_calls import (
 )
 
 ASK_MS_MAX = 20_000
+SITES_MAX, SITE_MS_MAX = 10, 2_000
 _FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
 _BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
@@ -57,7 +59,7 @@ class LocalSystem:
 
     def inspect(self, request: InspectHost) -> HostInspected:
         """Look at what is named. Raises InvalidRequestError."""
-        paths = (*request.paths, *request.files, *request.disks)
+        paths = (*request.paths, *request.files, *request.disks, *request.certificates)
         if (
             max(len(request.programs), len(request.units), len(paths), len(request.neighbors))
             > ITEMS_MAX
@@ -65,13 +67,17 @@ class LocalSystem:
             raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
         for path in paths:
             _check_path(path)
+        interfaces = self.neighbors.addresses() if request.with_network else {}
         return HostInspected(
             family=_family(),
             programs={name: found for name in request.programs if (found := self._which(name))},
             units=self._units(request.units),
             paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
             disks={path: self._disk(path) for path in request.disks if _is_disk(path)},
-            addresses=self.neighbors.addresses() if request.with_network else (),
+            addresses=tuple(interfaces),
+            interfaces=interfaces,
+            certificates={path: ms for path in request.certificates if (ms := _expiry_ms(path))},
+            sites=_ask_sites(request.sites) if request.sites else (),
             listeners=self._listeners() if request.with_network else (),
             neighbors={
                 each: found for each in request.neighbors if (found := self._neighbor(each))
@@ -198,9 +204,31 @@ def parse_listeners(text: str) -> tuple[Listener, ...]:
                     address="*" if address in ("0.0.0.0", "::") else address,
                     port=int(port),
                     program=program[1] if program else "",
+                    version={"0.0.0.0": 4, "::": 6}.get(address, 0),
                 )
             )
     return tuple(dict.fromkeys(found))
+
+
+def _expiry_ms(path: str) -> int:
+    with contextlib.suppress(OSError):
+        if os.path.isfile(path):
+            with open(path, "rb") as file:
+                return expiry_ms(file.read(TEXT_BYTES_MAX))
+    return 0
+
+
+def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
+    from paceline.adapters.clients.service_probe import probe  # TLS is slow to load
+    from paceline.model.service_checks import parse_target
+
+    if len(sites) > SITES_MAX:
+        raise refusal("too-many", f"more than {SITES_MAX} sites in one request")
+    try:
+        targets = [parse_target(url, name) for url, name in sites]
+    except ValueError as error:
+        raise refusal("bad-request", str(error)) from error
+    return tuple(probe(each, SITE_MS_MAX) for each in targets)
 
 
 def _family() -> str:

@@ -24,6 +24,7 @@ from paceline.model.check_result import RESULT_PREFIX
 from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plain_text import as_plain_record
+from paceline.model.readiness import READINESS_PREFIX
 from paceline.model.service_failover import AVOID_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 
@@ -93,6 +94,8 @@ class StatusView:
         if attribute.startswith(RESULT_PREFIX):
             resource = attribute.removeprefix(RESULT_PREFIX)
             return resource in self._denied_checks or self._is_denied(resource)
+        if attribute.startswith(READINESS_PREFIX):
+            return self._is_denied(attribute.removeprefix(READINESS_PREFIX))
         if attribute.startswith(AVOID_PREFIX):
             return self._is_denied(attribute.removeprefix(AVOID_PREFIX))
         if resource := resource_of(attribute):
@@ -142,6 +145,11 @@ class StatusView:
                 for each in status.checks
                 if each.resource not in self._denied_checks
                 and self._shows_resource(NodeName(each.node), each.resource)
+            ),
+            readiness=tuple(
+                each
+                for each in status.readiness
+                if self._shows_resource(NodeName(each.node), each.resource)
             ),
             repetitions=tuple(
                 # The cause may name any attribute or resource.

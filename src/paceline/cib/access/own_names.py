@@ -26,7 +26,8 @@ from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.model import postgresql
 from paceline.model.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
-from paceline.model.service_checks import parse_target
+from paceline.model.readiness import READINESS_PREFIX, Readiness
+from paceline.model.service_checks import parse_host_name, parse_target
 from paceline.model.service_failover import AVOID_PREFIX
 from paceline.model.stored_json import parse_stored
 
@@ -96,6 +97,7 @@ FEATURES = (
         is_free_to_remove=True,
         names=(
             OwnName(Place.META, service_meta.CHECK, LINE, parse_target),
+            OwnName(Place.META, service_meta.CHECK_HOST, WORD, parse_host_name),
             OwnName(Place.META, service_meta.CHECK_INTERVAL, WORD, services.parse_check_duration),
             OwnName(Place.META, service_meta.CHECK_TIMEOUT, WORD, services.parse_check_duration),
         ),
@@ -142,13 +144,17 @@ FEATURES = (
         names=(OwnName(Place.NODE, PATCH_PROGRESS, LINE),),
     ),
     Feature(
-        write="change the node attribute `paceline-report` or `paceline-check-*`",
+        write="change the node attribute `paceline-report`, `paceline-check-*` or "
+        "`paceline-ready-*`",
         effect="forges or hides what a node reports, and the commands that root is advised to run",
         need=Need.EVERYTHING,
         names=(
             OwnName(Place.NODE, REPORT_ATTRIBUTE, RECORD, partial(parse_stored, kind=NodeReport)),
             OwnName(
                 Place.NODE, f"{RESULT_PREFIX}*", RECORD, partial(parse_stored, kind=CheckResult)
+            ),
+            OwnName(
+                Place.NODE, f"{READINESS_PREFIX}*", RECORD, partial(parse_stored, kind=Readiness)
             ),
         ),
     ),

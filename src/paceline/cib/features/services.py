@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 
 from paceline.cib.options.service_meta import (
     CHECK,
+    CHECK_HOST,
     CHECK_INTERVAL,
     CHECK_TIMEOUT,
     KIND,
@@ -127,7 +128,7 @@ def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
         meta = own_meta(resource) if resource.meta else {}
         if url := meta.get(CHECK):
             interval, timeout = meta.get(CHECK_INTERVAL, ""), meta.get(CHECK_TIMEOUT, "")
-            check = make_check(resource.id, url, interval, timeout)
+            check = make_check(resource.id, url, interval, timeout, meta.get(CHECK_HOST, ""))
             found[str(resource.id)] = replace(check, moves_service=resource.id in rules)
     return found
 
@@ -162,8 +163,20 @@ def why_check_cannot_move(configuration: Configuration, resource: str) -> str:
     return ""
 
 
-def find_moved_url(configuration: Configuration, check: ServiceCheck) -> str:
-    """Return the check's URL with the present address, if its service's virtual IP was changed."""
+def present_answers(configuration: Configuration, service: Service) -> dict[str, str]:
+    """Return a service's options, with the address that it has now: `pcs` may have changed it."""
+    answers = dict(service.answers)
+    for each in primitives_in(configuration.resources):
+        values = {name: value for one in each.parameters for name, value in one.pairs}
+        address = values.get("ip", "") if each.id == f"{service.name}-ip" else ""
+        if address and address.lower() != answers.get("address", "").partition("/")[0].lower():
+            prefix = values.get("cidr_netmask", "")
+            answers["address"] = f"{address}/{prefix}" if prefix.isdecimal() else address
+    return answers
+
+
+def asks_former_address(configuration: Configuration, check: ServiceCheck) -> bool:
+    """Say whether the virtual IP of a check's service was changed, and the check was not."""
     host = parse_target(check.url).host
     addresses = {
         each.id: value.lower()
@@ -178,19 +191,20 @@ def find_moved_url(configuration: Configuration, check: ServiceCheck) -> str:
         present = addresses.get(ResourceId(f"{service.name}-ip"))
         is_moved = host == first and host not in addresses.values()
         if service.resources[0] == check.resource and present and is_moved:
-            old, new = (f"[{each}]" if ":" in each else each for each in (host, present))
-            start = check.url.lower().index(old)
-            return check.url[:start] + new + check.url[start + len(old) :]
-    return ""
+            return True
+    return False
 
 
-def make_check(resource: str, url: str, interval: str = "", timeout: str = "") -> ServiceCheck:
+def make_check(
+    resource: str, url: str, interval: str = "", timeout: str = "", host: str = ""
+) -> ServiceCheck:
     """Return a check with these settings; its `fault` says which is invalid."""
     try:
-        parse_target(url)
+        parse_target(url, host)
         return ServiceCheck(
             resource=resource,
             url=url,
+            host=host,
             interval_ms=parse_check_duration(interval, "interval") if interval else INTERVAL_MS,
             timeout_ms=parse_check_duration(timeout, "timeout") if timeout else TIMEOUT_MS,
         )
@@ -217,12 +231,13 @@ class Checked:
     check: ServiceCheck
     parts: tuple[str, ...]
     is_promotable: bool
-    may_move: bool
-    """It is to move the resource, and does not ask a former address."""
 
 
 def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
-    """Return the valid checks of resources that are not disabled."""
+    """Return the valid checks of resources that are not disabled.
+
+    One that asks its service's former address would report an outage that no client has.
+    """
     checks, found = read_checks(configuration), []
     for top in configuration.resources if checks else ():
         family = tuple(with_inner((top,)))
@@ -230,16 +245,15 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
             around = [each for each in family if resource in with_inner((each,))]
             metas = [own_meta(each) for each in (*around, *with_inner((resource,)))]
             is_disabled = any(meta.get("target-role", "").lower() == "stopped" for meta in metas)
-            if not is_disabled and not checks[resource.id].fault:
+            check = checks[resource.id]
+            if (
+                not is_disabled
+                and not check.fault
+                and not asks_former_address(configuration, check)
+            ):
                 is_promotable = isinstance(top, Clone) and (
                     top.is_master_element or is_true(own_meta(top).get("promotable"))
                 )
                 parts = tuple(each.id for each in primitives_in((resource,)))
-                check = checks[resource.id]
-                may_move = check.moves_service and not find_moved_url(configuration, check)
-                found.append(
-                    Checked(
-                        check=check, parts=parts, is_promotable=is_promotable, may_move=may_move
-                    )
-                )
+                found.append(Checked(check=check, parts=parts, is_promotable=is_promotable))
     return tuple(found)

@@ -9,9 +9,15 @@ from paceline.cib.validate import new_errors
 from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
 from paceline.commands.config.proposal import OPTIONS, Proposal, carry_out, deleted_resources
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
+from paceline.history.changes import change_between
+from paceline.model import postgresql
+from paceline.model.config_change import ConfigChange
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
+
+SKIPPED_MAX = 50
+_AGENTS_OWN = tuple(f"-{each}" for each in (postgresql.ELECTION, postgresql.REJOINED))
 
 
 def undo(request: Request, ports: Ports) -> Outcome:
@@ -23,7 +29,9 @@ def undo(request: Request, ports: Ports) -> Outcome:
 def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposal:
     epochs = Epochs(ports, read.document)
     root = live = epochs.live.root
-    whole = {one for each in wanted or [epoch_of(live)] for one in epochs.of_same_command(each)}
+    whole = {
+        one for each in wanted or [_last_by_a_user(epochs)] for one in epochs.of_same_command(each)
+    }
     for epoch in sorted(whole, reverse=True):
         after, before = epochs.find(epoch), epochs.find(epoch - 1)
         if after is None or before is None:
@@ -50,6 +58,22 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
         deleted=deleted_resources(live, root),
         if_unchanged=no_effect if len(whole) > 1 else "",
     )
+
+
+def _last_by_a_user(epochs: Epochs) -> int:
+    """Return the newest epoch that changed more than what agents keep in node attributes."""
+    newest = epoch_of(epochs.live.root)
+    for epoch in range(newest, max(0, newest - SKIPPED_MAX), -1):
+        after, before = epochs.find(epoch), epochs.find(epoch - 1)
+        if after is None or before is None or not _is_by_agent(change_between(before, after)):
+            return epoch
+    return newest
+
+
+def _is_by_agent(change: ConfigChange) -> bool:
+    names = [value.path.rpartition(" ")[2] for thing in change.things for value in thing.values]
+    is_of_nodes = bool(names) and all(thing.kind == "node" for thing in change.things)
+    return is_of_nodes and all(x.startswith("master-") or x.endswith(_AGENTS_OWN) for x in names)
 
 
 def _members(root: Element) -> set[str | None]:

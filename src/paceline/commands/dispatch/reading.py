@@ -6,6 +6,7 @@ those of all commands, which load slowly. The answer is the same.
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from paceline.commands.dispatch.routing import Route, find_route
 from paceline.commands.dispatch.table import all_commands, commands_in, find_module
@@ -35,7 +36,7 @@ def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
         return guess, None
     if found := _read_for(route, argv):
         return found
-    parsed = parse_words(argv, all_options())
+    parsed = replace(parse_words(argv, all_options()), typed=tuple(guess.options))
     return _read_for(_route(parsed), argv) or (parsed, _route(parsed))
 
 

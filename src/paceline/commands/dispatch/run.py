@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from paceline import PCS_RELEASE, __version__
+from paceline.cib.options.service_meta import SERVICE
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.dispatch.rehearsal_ports import without_effects
 from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, with_program
@@ -34,7 +35,7 @@ from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
 from paceline.model.rights import Right
 from paceline.model.safe_output import safe_output
-from paceline.ports.cib_store import CibStore
+from paceline.ports.cib_store import CibSnapshot, CibStore
 from paceline.ports.waits import SILENT, Waits
 
 
@@ -164,12 +165,17 @@ def _asks_of_area(words: Sequence[str]) -> bool:
     return words[1:2] == ("help",) and words[0] in AREAS
 
 
-def _check_options(command: Command, given: Mapping[str, str]) -> None:
+def _check_options(command: Command, parsed: ParsedWords) -> None:
     """Raise UsageError if an option does not belong to the command."""
-    allowed = set(own_options(command))
+    allowed, given = set(own_options(command)), parsed.options
+    shortened = [each for each in parsed.typed if each not in given]
     if "f" in given:  # These are implied only for a running cluster.
         allowed -= {"wait", "force"}.difference(command.options)
-    alien = sorted(_spell(name) for name in given if name not in allowed)
+    alien = sorted(
+        _spell(next(filter(name.startswith, shortened), name))
+        for name in given
+        if name not in allowed
+    )
     if alien:
         shown = ", ".join(f"'{spelling}'" for spelling in alien)
         noun = "option" if len(alien) == 1 else "options"
@@ -208,7 +214,7 @@ def _run_command(
     outcome = Outcome()
     last_words: list[str] = []
     try:
-        _check_options(route.command, given)
+        _check_options(route.command, parsed)
         ports = make_ports(_places(route.command, request, session))
         ports = replace(
             ports,
@@ -277,7 +283,7 @@ def _rehearse(
         parsed, route = read_words(words)
         if route is None or route.command.is_in_place or {"f", "corosync_conf"} & {*parsed.options}:
             raise UsageError("this command cannot be played on a copy of the configuration")
-        _check_options(route.command, parsed.options)
+        _check_options(route.command, parsed)
         findings.is_forced = "force" in parsed.options
         request = replace(
             outer,
@@ -324,12 +330,29 @@ def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
     if not ports.cib.is_live:
         return _handle(command, request, ports)
     warn = partial(request.findings.warn, "design-mistake")
-    watched = DesignWarning(ports.cib, lambda: ports.agents, ports.open_peers, warn)
+    services = partial(_look_after_services, request, ports)
+    watched = DesignWarning(ports.cib, lambda: ports.agents, ports.open_peers, warn, services)
     try:
         with_warnings = replace(ports, cib=watched, preview_warnings=watched.preview)
         return _handle(command, request, with_warnings)
     finally:
         watched.finish()
+
+
+def _look_after_services(
+    request: Request, ports: Ports, before: CibSnapshot, after: bytes
+) -> list[str]:
+    """`service add` and `update` prepare and examine the nodes themselves."""
+    if SERVICE.encode() not in after or request.words[0] == "service":
+        return []
+    from paceline.commands.request.service_changes import move_warnings, restore_files  # slow
+
+    try:
+        if not request.has("dry-run"):
+            restore_files(request, ports, before.document, after)
+        return move_warnings(request, ports, before, after)
+    except InvalidRequestError:  # A damaged configuration may be replaced.
+        return []
 
 
 def _handle(command: Command, request: Request, ports: Ports) -> Outcome:

@@ -22,8 +22,7 @@ def read_conf_text(ports: Ports) -> str:
         raise refusal(
             NO_CLUSTER,
             f"Unable to read Corosync configuration '{path}': No such file or directory",
-            advice="  this node is not in a cluster; to create one:  pcs host auth NODE NODE; pcs "
-            "cluster setup NAME NODE NODE",
+            advice="  this node is not in a cluster; to create one:  paceline init NODE NODE",
         ) from problem
     except OSError as problem:
         raise refusal(

@@ -23,8 +23,10 @@ class DesignWarning:
         load_agents: Callable[[], "AgentLibrary"],
         open_peers: Callable[[], "Peers"],
         warn: Callable[[str], None],
+        before_push: Callable[[CibSnapshot, bytes], list[str]] = lambda _before, _after: [],
     ) -> None:
-        """Wrap `store`."""
+        """Wrap `store`. `before_push` returns more warnings, also in a dry run."""
+        self._before_push = before_push
         self._store, self._warn = store, warn
         self._load_agents, self._open_peers = load_agents, open_peers
         self._last: CibSnapshot | None = None
@@ -45,11 +47,12 @@ class DesignWarning:
         """Replace the configuration; raises what the store raises."""
         from paceline.commands.request.design import warnings_for_change
 
+        more = self._before_push(self._last, document) if self._last is not None else []
         outcome = self._store.push(document, based_on=based_on, is_forced=is_forced)
         if self._last is not None:
             self._changed = (self._changed[0] if self._changed else self._last, document)
             found = warnings_for_change(self._last, document, self._load_agents, self._open_peers)
-            for text in found:
+            for text in (*found, *more):
                 self._warn(text)
         return outcome
 
@@ -59,7 +62,7 @@ class DesignWarning:
         from paceline.commands.request.fencing_warning import fencing_warnings
 
         design = warnings_for_change(before, after, self._load_agents, self._open_peers)
-        return [*design, *fencing_warnings(before, after)]
+        return [*design, *fencing_warnings(before, after), *self._before_push(before, after)]
 
     def finish(self) -> None:
         """Warn of lost fencing. A command may disable a device in one step and replace it later."""

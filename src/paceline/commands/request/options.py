@@ -73,6 +73,8 @@ class ParsedWords:
     words: tuple[str, ...]
     options: dict[str, str]
     bare_negatives: tuple[str, ...]
+    typed: tuple[str, ...] = ()
+    """The options' names before any was completed as that of another command."""
 
 
 def parse_words(

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.edit import edit_cib, forecast_of
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.masked_command import masked_command
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
@@ -106,9 +106,21 @@ class Steps:
             self._warn(result)
         return result
 
-    def read(self, *words: str) -> StepResult:
-        """Run a command that changes nothing, also in a dry run. Nothing is printed."""
-        return self._call(words, _StepTerminal(request=self._request, is_shown=False), None)
+    def read(self, *words: str, document: bytes | None = None) -> StepResult:
+        """Run a command that leaves the CIB as it is, also in a dry run. Nothing is printed.
+
+        With `document`, the command sees that configuration instead of the cluster's.
+        """
+        cib = None if document is None else CibInMemory(document)
+        return self._call(words, _StepTerminal(request=self._request, is_shown=False), cib)
+
+    def forecast(self) -> list[str]:
+        """Return what the cluster would do after the changes of a dry run."""
+        from paceline.foresight.dry_run import forecast_lines  # the scheduler loads slowly
+
+        read = self._ports.cib.read()
+        root = parse_cib(self._dry_document or read.document)
+        return list(forecast_lines(forecast_of(self._ports, read, [root])))
 
     def configure(self, commands: Sequence[Sequence[str]], *, warns: bool = True) -> None:
         """Print commands that edit the CIB, and apply all of them as one change, or none.

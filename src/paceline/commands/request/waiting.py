@@ -249,12 +249,23 @@ def _is_as_configured(states: States) -> bool:
     return any(not state.is_disabled for state in states) == bool(places_of(states))
 
 
+def _is_bundle(states: States) -> bool:
+    """A bundle may have more replicas than there are nodes."""
+    return any(each.agent_type in ("docker", "podman") for each in states)
+
+
 def _tell_where_it_runs(request: Request, resource_id: str, states: States) -> None:
     if not states:
         return
     message = where_it_runs(resource_id, states)
     if _is_as_configured(states):
         request.findings.inform("where-it-runs", message)
+        # As in pcs, a group counts as running if any of its members does.
+        running = {base_name(each.id) for each in states if places_of((each,))}
+        first = next((x for x in states if running and base_name(x.id) not in running), None)
+        if first is not None and not first.is_disabled and not _is_bundle(states):
+            why = f"To see why:  {request.program} why {base_name(first.id)}"
+            request.findings.warn("not-running", f"its member '{first.id}' is not running. {why}")
     else:
         advice = f"  to see why:  {request.program} why {resource_id}"
         request.findings.error("not-as-configured", message, advice=advice)

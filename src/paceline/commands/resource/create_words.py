@@ -101,16 +101,14 @@ def _tell_what_changes(
 def _read_group(request: Request, words: list[str]) -> list[str]:
     """Return a group's id and the place in it, from words or options. Raises UsageError."""
     named = request.value("group")
+    place = [word for each in PLACES if (name := request.value(each)) for word in (each, name)]
     if named is None:
         if not words:
             raise UsageError("You have to specify exactly one group after 'group'")
-        return _read_future_group(words)
+        return _read_future_group([*words, *place])
     if words:
         raise UsageError
-    for place in PLACES:
-        if neighbour := request.value(place):
-            return [named, place, neighbour]
-    return [named]
+    return [named, *place]
 
 
 def _read_future(kind: str, words: list[str]) -> list[str]:

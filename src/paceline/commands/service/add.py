@@ -3,17 +3,12 @@
 from dataclasses import replace
 from functools import partial
 
-from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
 from paceline.cib.features.services import (
     check_unambiguous,
-    failover_rule,
+    present_answers,
     read_services,
-    record_of,
-    why_check_cannot_move,
 )
-from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
 from paceline.cib.names import check_id_form
-from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
@@ -21,12 +16,15 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
+from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NODES, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preflight import check_nodes
-from paceline.commands.service.recipe import Job, Plan, Recipe, Words, ban
+from paceline.commands.service.preparing import disable_units, prepare_nodes
+from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
+from paceline.commands.service.settings import bans, correct_check, failover, group_settings, record
 from paceline.commands.service.state import (
     has_given_up,
     retry_failed_starts,
@@ -40,25 +38,26 @@ from paceline.commands.service.take_over import (
     take_over,
     was_serving,
 )
+from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.services import Service
-from paceline.ports.host_calls import InspectHost, RunProgram
-
-GROUP_STICKINESS = 100
-"""The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""
 
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     """Add a service, or finish adding it."""
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
+    if not job.is_configured:
+        job = with_interfaces(job, addresses_in(job.answers))
     plan = recipe.plan(job)
     found: Found = {}
     if job.is_configured:
         request.findings.stop_if_errors()
         request.progress(f"Service '{job.name}' is already configured.")
-        _prepare_new_nodes(job, plan)
+        offer_ports(job, plan)
+        prepare_nodes(job, plan)
+        disable_units(job, plan)
         retry_failed_starts(job, plan.resources)
     else:
         found = _set_up(recipe, job, plan)
@@ -73,8 +72,9 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
         raise
     if plan.finish is not None:
         plan.finish()
-    if plan.check:
-        lines.append(wait_for_check(job, plan.resources[0]))
+    if not job.is_configured:
+        correct_check(job, plan)
+    lines += [wait_for_check(job, plan.resources[0]), examine_standbys(job)]
     return Outcome(text="\n".join(filter(None, (*lines, *plan.notes))))
 
 
@@ -100,6 +100,7 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
             advice=f"  Choose another: {request.program} service add {recipe.kind} NAME ...",
         )
     if service is not None:
+        service = replace(service, answers=present_answers(configuration, service))
         _check_same(recipe, request, service)
     if answers is None or service is not None:
         answers = read_answers(request, options, nodes, service.answers if service else {})
@@ -117,8 +118,8 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
         raise refusal(
             "service-exists",
             f"service '{service.name}' already exists, with {', '.join(differences)}",
-            advice=f"  Give the new service another name, or remove this one first: "
-            f"{request.program} service remove {service.name}",
+            advice=f"  To change it: {request.program} service update {service.name} ...\n"
+            "  To add a second one: give it another name",
         )
 
 
@@ -127,17 +128,16 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     job.request.findings.stop_if_errors()
     commands = (
         *plan.commands,
-        *_bans(job, plan),
-        *_stickiness(job, plan),
-        *_failover(job, plan),
-        _record(recipe, job, plan),
+        *bans(job, plan),
+        *group_settings(job, plan),
+        *failover(job, plan),
+        record(recipe, job, plan, Check(plan.check, plan.check_host) if plan.check else None),
     )
     job.steps.check_configure(commands)
     found = agree_on_units(job, hosts)
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
-    for node, change in plan.changes:
-        job.hosts.change(node, change)
+    prepare_nodes(job, plan)
     take_over(job, found)
     if plan.prepare is not None:
         plan.prepare()
@@ -162,51 +162,6 @@ def _undo(
         advice=f"  To see the agents' output: {job.request.program} history\n"
         "  To try again after the fix: repeat this command",
     )
-
-
-def _prepare_new_nodes(job: Job, plan: Plan) -> None:
-    """Prepare nodes that joined later. Units are not stopped: the cluster may be running them."""
-    offer_ports(job, plan)
-    for node, change in plan.changes:
-        job.hosts.change(node, change)
-    for node, host in job.inspect(InspectHost(units=plan.units)).items() if plan.units else ():
-        if enabled := [name for name, unit in host.units.items() if unit.is_enabled]:
-            job.hosts.change(node, RunProgram(argv=("systemctl", "disable", *enabled)))
-
-
-def _bans(job: Job, plan: Plan) -> list[Words]:
-    """Keep the service off the other nodes."""
-    root = read_cib(job.ports)
-    remote = (each.name for each in (*remote_nodes(root), *guest_nodes(root)))
-    others = [node for node in (*cluster_names(job.ports), *remote) if node not in job.nodes]
-    return [ban(resource, node) for node in others for resource in plan.resources]
-
-
-def _stickiness(job: Job, plan: Plan) -> list[Words]:
-    """Keep the service's group where it runs: each move is an outage. The user's default wins."""
-    if not _is_group(job, plan) or has_default_stickiness(read_configuration(read_cib(job.ports))):
-        return []
-    return [("resource", "meta", job.name, f"{STICKINESS}={GROUP_STICKINESS}")]
-
-
-def _failover(job: Job, plan: Plan) -> list[Words]:
-    """Let the check move the service's group."""
-    if not plan.check or plan.resources[0] != job.name or not _is_group(job, plan):
-        return []
-    is_refused = why_check_cannot_move(read_configuration(read_cib(job.ports)), job.name)
-    return [] if is_refused else [failover_rule(job.name)]
-
-
-def _is_group(job: Job, plan: Plan) -> bool:
-    return any(words[-2:] == ("group", job.name) for words in plan.commands)
-
-
-def _record(recipe: Recipe, job: Job, plan: Plan) -> Words:
-    names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
-    answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
-    service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
-    check = (f"{CHECK}={plan.check}",) if plan.check else ()
-    return ("resource", "meta", plan.resources[0], *record_of(service), *check)
 
 
 def _command(recipe: Recipe) -> Command:

@@ -1,16 +1,21 @@
 """A recipe's options: how they are declared on the command line, asked for and checked."""
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from functools import partial
 from ipaddress import ip_interface
 
 from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value
-from paceline.commands.service.recipe import Option, OptionType
+from paceline.commands.service.recipe import Option, OptionType, addresses_in
+from paceline.model.errors import refusal
 
 PORT_MAX = 65_535
+NONE = "none"
 NODES = Option(
-    name="nodes", help="Nodes that may run the service, separated by commas (default: all)"
+    name="nodes",
+    is_advanced=True,
+    help="Nodes that may run the service, separated by commas (default: all)",
 )
 
 
@@ -34,6 +39,8 @@ def read_answers(
         name = option.name
         if option.type is OptionType.FLAG and request.has(name):
             answers[name] = "yes"
+        elif option.type is OptionType.ADDRESSES and request.value(name) == NONE:
+            answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
             check = partial(find_problem, option, nodes)
             answers[name] = ask_value(
@@ -41,13 +48,24 @@ def read_answers(
             )
         else:
             answers[name] = saved.get(name, option.default)
+    _check_addresses(answers)
     return answers
+
+
+def _check_addresses(answers: Mapping[str, str]) -> None:
+    if answers.get("more-addresses") and not answers.get("address"):
+        raise refusal("invalid-answer", "--more-addresses needs --address")
+    for address, count in Counter(ip_interface(x).ip for x in addresses_in(answers)).items():
+        if count > 1:
+            raise refusal("invalid-answer", f"the address {address} is given twice")
 
 
 def find_problem(option: Option, nodes: Sequence[str], value: str) -> str:
     """Return why a value is invalid, or ""."""
     if option.type is OptionType.ADDRESS:
         return _find_address_problem(value)
+    if option.type is OptionType.ADDRESSES:
+        return next(filter(None, map(_find_address_problem, value.split(","))), "")
     if option.type is OptionType.PORT:
         is_number = value.isascii() and value.isdecimal() and len(value) <= len(str(PORT_MAX))
         is_port = is_number and 0 < int(value) <= PORT_MAX

@@ -10,7 +10,7 @@ from paceline.cib.features.services import (
     why_check_cannot_move,
     with_inner,
 )
-from paceline.cib.options.service_meta import CHECK, CHECK_INTERVAL, CHECK_TIMEOUT
+from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_INTERVAL, CHECK_TIMEOUT
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import (
     Alias,
@@ -37,9 +37,10 @@ def add_check(request: Request, ports: Ports) -> Outcome:
     resource = _find_resource(read_configuration(read_cib(ports)), request.arguments[0])
     url = request.arguments[1]
     interval, timeout = request.value("interval") or "", request.value("timeout") or ""
-    if fault := make_check(resource, url, interval, timeout).fault:
+    host = request.value("host") or ""
+    if fault := make_check(resource, url, interval, timeout, host).fault:
         raise refusal("invalid-check", f"invalid check: {fault}")
-    return _apply(request, ports, _settings(resource, url, interval, timeout))
+    return _apply(request, ports, _settings(resource, url, interval, timeout, host))
 
 
 def remove_check(request: Request, ports: Ports) -> Outcome:
@@ -50,9 +51,7 @@ def remove_check(request: Request, ports: Ports) -> Outcome:
     resource = _find_resource(configuration, request.arguments[0])
     if resource not in read_checks(configuration):
         return Outcome(text=f"'{resource}' has no end-to-end check.")
-    return _apply(
-        request, ports, _settings(resource, "", "", ""), *_rule_removal(configuration, resource)
-    )
+    return _apply(request, ports, _settings(resource), *_rule_removal(configuration, resource))
 
 
 def switch_failover(request: Request, ports: Ports) -> Outcome:
@@ -87,9 +86,11 @@ def _find_resource(configuration: Configuration, name: str) -> str:
     return name
 
 
-def _settings(resource: str, url: str, interval: str, timeout: str) -> Words:
-    pairs = (f"{CHECK}={url}", f"{CHECK_INTERVAL}={interval}", f"{CHECK_TIMEOUT}={timeout}")
-    return ("resource", "meta", resource, *pairs)
+def _settings(
+    resource: str, url: str = "", interval: str = "", timeout: str = "", host: str = ""
+) -> Words:
+    values = {CHECK: url, CHECK_INTERVAL: interval, CHECK_TIMEOUT: timeout, CHECK_HOST: host}
+    return ("resource", "meta", resource, *(f"{name}={value}" for name, value in values.items()))
 
 
 def _apply(request: Request, ports: Ports, *commands: Words) -> Outcome:
@@ -105,11 +106,12 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<service or resource> <url>",
-        options=("interval=<duration>", "timeout=<duration>"),
+        options=("interval=<duration>", "timeout=<duration>", "host=<name>"),
         help="Have another node check a service as a client would, or replace that check.",
         details="The URL is http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or "
         "postgresql://ADDRESS[:PORT]. By default it is checked every 2 seconds, and may take 5 "
-        "seconds to answer. The result appears in the status, alerts, metrics and history. It "
+        "seconds to answer. --host names the site, for a web server that serves by name. The "
+        "result appears in the status, alerts, metrics and history. It "
         "moves the service only after 'service check failover' has allowed that.",
     ),
     Command(

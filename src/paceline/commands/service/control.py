@@ -2,8 +2,14 @@
 
 from collections.abc import Callable
 
-from paceline.cib.features.services import check_unambiguous, read_checks, read_services
+from paceline.cib.features.services import (
+    check_unambiguous,
+    find_failover_rules,
+    read_checks,
+    read_services,
+)
 from paceline.cib.parse.document import read_configuration
+from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
@@ -11,7 +17,9 @@ from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.service.lookup import unknown_service
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import find_resources
+from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
+from paceline.model.readiness import find_obstacles
 from paceline.model.rights import Right
 from paceline.model.service_failover import AVOID_PREFIX, BONUS, Mark, marks_of
 from paceline.model.services import Service
@@ -60,8 +68,11 @@ def move(request: Request, ports: Ports) -> Outcome:
     if any(each.is_promotable for each in find_resources(view.resources, main)):
         advice = f"  To move its primary: {request.program} service switchover {service.name}"
         raise refusal("service-replicated", f"'{service.name}' is replicated", advice=advice)
-    marks = marks_of(status_of(read, ports.now_ms()).nodes, main)
+    target = target or _choose_ready(request, ports, service)
+    marks = marks_of(status_of(ports.cib.read(), ports.now_ms()).nodes, main)
     for node in (each for each in target if marks.get(each)):
+        if marks[node] == Mark.NOT_READY:
+            continue  # `resource move` outweighs the mark, and warns.
         if marks[node] not in (Mark.FAILED, Mark.FAILED_EARLIER):
             message = f"{node} cannot reach the network of '{service.name}' ({marks[node]})"
             raise refusal("node-cut-off", message, advice=f"  See: {request.program} overview")
@@ -71,6 +82,17 @@ def move(request: Request, ports: Ports) -> Outcome:
         if not answer.is_ok:
             raise refusal(answer.code, f"{node} is still avoided: {answer.message}")
     return _run(request, ports, service, "resource", "move", main, *target)
+
+
+def _choose_ready(request: Request, ports: Ports, service: Service) -> tuple[str, ...]:
+    """Return a node that is ready, if there is a choice and no rule of a check steers it."""
+    read, main = ports.cib.read(), service.resources[0]
+    examined = find_obstacles(status_of(read, ports.now_ms()).readiness, main)
+    if len(examined) < 3 or main in find_failover_rules(read_configuration(read.document)):
+        return ()
+    Steps(request, ports).read("service", "verify", service.name)
+    outlook = read_failovers(ports, ports.cib.read(), [service]).get(service.name)
+    return (outlook.node,) if outlook and outlook.state == YES else ()
 
 
 def _find(request: Request, ports: Ports, more: int = 0) -> Service:

@@ -9,7 +9,7 @@ from posixpath import normpath
 
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
-from paceline.commands.service.preflight import configured_primitives, parameter_of
+from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job, Option, OptionType, Words, report_missing
 from paceline.model.errors import refusal
 from paceline.ports.host_calls import (
@@ -27,11 +27,20 @@ _BLKID_NOTHING_FOUND = 2
 _MKFS_PACKAGES = {"ext4": "e2fsprogs", "xfs": "xfsprogs"}
 OPTIONS = (
     Option(
-        name="device", help="Shared disk, preferably as /dev/disk/by-id/...", type=OptionType.PATH
+        name="device",
+        label="Shared disk",
+        help="Shared disk, preferably as /dev/disk/by-id/...",
+        type=OptionType.PATH,
     ),
-    Option(name="drbd", help="DRBD resource to use instead of a shared disk"),
+    Option(
+        name="drbd",
+        label="DRBD resource",
+        is_advanced=True,
+        help="DRBD resource to use instead of a shared disk",
+    ),
     Option(
         name="format",
+        label="Format a blank disk as",
         help="Create this file system if the disk is blank. A disk with data is never formatted",
         type=OptionType.CHOICE,
         choices=tuple(_MKFS_PACKAGES),
@@ -92,6 +101,19 @@ def check_disk(job: Job, directory: str) -> Disk:
         owner=host.paths[disk.directory].owner if disk.directory in host.paths else "root",
         unmade=tuple(node for node, each in hosts.items() if disk.directory not in each.paths),
     )
+
+
+def examine_disk(job: Job, node: str) -> None:
+    """Record why a node could not mount the disk of a configured service. It is not read."""
+    device, drbd = job.answers["device"], job.answers["drbd"]
+    if device and not job.hosts.inspect((node,), InspectHost(paths=(device,)))[node].paths:
+        advice = f"To list the disks, run on {node}: ls -l /dev/disk/by-id"
+        job.error("no-disk", f"the disk {device} is missing on {node}", advice)
+    if drbd:
+        state = job.hosts.query(node, RunProgram(argv=("drbdadm", "dstate", drbd))).out.strip()
+        if not state.startswith("UpToDate"):
+            message = f"DRBD resource '{drbd}' is {state or 'down'} on {node}, not UpToDate"
+            job.error("drbd-not-ready", message, f"To see why, run on {node}: drbdadm status")
 
 
 def _check_shared(job: Job, disk: Disk, hosts: Mapping[str, HostInspected]) -> dict[str, DiskState]:

@@ -2,7 +2,12 @@
 
 from collections.abc import Mapping
 
-from paceline.cib.features.services import check_unambiguous, read_services
+from paceline.cib.features.services import (
+    check_unambiguous,
+    present_answers,
+    primitives_in,
+    read_services,
+)
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.peers.members import cluster_names
@@ -10,6 +15,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import Steps
 from paceline.commands.service.recipe import Job
+from paceline.model.configuration import Primitive
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.services import Service
 
@@ -45,10 +51,22 @@ def find_job(request: Request, ports: Ports, name: str) -> tuple[Job, Service]:
     if name not in services:
         raise unknown_service(request, name)
     service = services[name]
-    return make_job(request, ports, name, service.answers, is_configured=True), service
+    answers = present_answers(configuration, service)
+    return make_job(request, ports, name, answers, is_configured=True), service
 
 
 def unknown_service(request: Request, name: str) -> InvalidRequestError:
     """Return the error for a name that no service has."""
     advice = f"  To list the services: {request.program} service list"
     return refusal("service-unknown", f"service '{name}' does not exist", advice=advice)
+
+
+def configured_primitives(job: Job) -> list[Primitive]:
+    """Return all primitives of the cluster."""
+    return primitives_in(read_configuration(read_cib(job.ports)).resources)
+
+
+def parameter_of(primitive: Primitive, name: str) -> str:
+    """Return a parameter's first value, or ""."""
+    pairs = (pair for each in primitive.parameters for pair in each.pairs)
+    return next((value for key, value in pairs if key == name), "")

@@ -10,13 +10,14 @@ from collections.abc import Sequence
 from ipaddress import ip_interface
 
 from paceline.commands.service import disk as disks
-from paceline.commands.service.cleanup import inspect_for_cleanup
+from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
     Job,
     Option,
     OptionType,
+    OwnFile,
     Plan,
     Recipe,
     address_of,
@@ -27,14 +28,7 @@ from paceline.commands.service.recipe import (
 from paceline.model.agent_name import AgentName
 from paceline.model.errors import refusal
 from paceline.ports.agents import AgentMetadataError
-from paceline.ports.host_calls import (
-    HostInspected,
-    InspectHost,
-    MakeDirectory,
-    RemoveFile,
-    RunProgram,
-    WriteFile,
-)
+from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 PORT = 2049
 STATE_FOLDER = "nfsinfo"
@@ -51,12 +45,6 @@ _MONITOR = ("monitor", "interval=10s", "timeout=60s")
 _TIMEOUTS = ("op", "start", "timeout=120s", "stop", "timeout=120s", *_MONITOR)
 """The agent advises 20 s to stop or check many daemons, which a busy node exceeds. A stop that
 times out gets the node fenced, and a monitor that does restarts the server."""
-_RELOAD = RunProgram(argv=("systemctl", "daemon-reload"))
-_TIE_TRACKER = (
-    MakeDirectory(path=_DROP_IN.rpartition("/")[0]),
-    WriteFile(path=_DROP_IN, text=_DROP_IN_TEXT),
-    _RELOAD,
-)
 
 
 def plan(job: Job) -> Plan:
@@ -69,7 +57,7 @@ def plan(job: Job) -> Plan:
         InspectHost(
             programs=("exportfs", "rpc.nfsd"),
             files=_EXPORTS,
-            paths=(_DROP_IN, _PIPEFS),
+            paths=(_PIPEFS,),
             units=("nfsdcld",),
             with_network=True,
         )
@@ -118,12 +106,8 @@ def plan(job: Job) -> Plan:
         detected={"clients": clients, "directory": disk.directory},
         ports=(PORT,),
         units=("nfs-server",),
-        changes=tuple(
-            (node, step)
-            for node in tracking
-            if not (job.is_configured and _DROP_IN in hosts[node].paths)
-            for step in _TIE_TRACKER
-        ),
+        files=tuple(OwnFile(node, _DROP_IN, _DROP_IN_TEXT) for node in tracking),
+        examine=lambda node: disks.examine_disk(job, node),
         prepare=prepare,
         notes=(f"To mount it on a client in {clients}: mount -t nfs4 {host}:/ /mnt",),
     )
@@ -181,10 +165,7 @@ def _scope(job: Job) -> tuple[str, ...]:
 
 def after_remove(job: Job) -> Sequence[str]:
     """Remove the drop-in."""
-    for node, host in inspect_for_cleanup(job, (_DROP_IN,)).items():
-        if host.paths:
-            job.hosts.change(node, RemoveFile(path=_DROP_IN))
-            job.hosts.change(node, _RELOAD)
+    remove_files(job, (_DROP_IN,))
     return disks.kept_data(job)
 
 
@@ -196,16 +177,31 @@ RECIPE = Recipe(
         *disks.OPTIONS,
         Option(
             name="directory",
+            label="Mount point",
+            is_advanced=True,
             help="Mount point of the disk (default: /srv/NAME)",
             type=OptionType.PATH,
         ),
-        Option(name="export", help="Directory on the disk to export", default="export"),
+        Option(
+            name="export",
+            label="Exported directory",
+            is_advanced=True,
+            help="Directory on the disk to export",
+            default="export",
+        ),
         Option(
             name="clients",
+            label="Allowed clients",
             help="Hosts that may mount it, as in exports(5) (default: the virtual IP's network)",
         ),
-        Option(name="export-options", help="Options from exports(5)", default="rw,sync"),
+        Option(
+            name="export-options",
+            is_advanced=True,
+            help="Options from exports(5)",
+            default="rw,sync",
+        ),
     ),
     plan=plan,
+    changeable=("address", "nodes"),
     after_remove=after_remove,
 )

@@ -1,15 +1,14 @@
-"""Checks that every recipe shares: the virtual IP, ports, and software that is already in use."""
+"""Checks that every recipe shares: the cluster, the agents, and ports or units that are in use."""
 
-from collections.abc import Collection, Mapping
-from ipaddress import ip_address, ip_interface
+from collections.abc import Collection
 
-from paceline.cib.features.services import primitives_in
+from paceline.cib.features.services import read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.edit import read_cib
-from paceline.commands.service.recipe import Job, Plan, address_of, report_missing
+from paceline.commands.service.lookup import configured_primitives
+from paceline.commands.service.recipe import Job, Plan, address_of, addresses_in, report_missing
 from paceline.display.problems import advice_text
-from paceline.model.configuration import Primitive
 from paceline.model.problem import flattened
 from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.problems.finder import find_problems
@@ -23,6 +22,14 @@ def check_nodes(job: Job, plan: Plan) -> dict[str, HostInspected]:
     """Record all that would keep the plan from working, and return what was seen of the nodes."""
     refuse_if_managed(job, plan.units)
     _check_cluster(job)
+    hosts = check_software(job, plan)
+    for node, host in hosts.items():
+        check_unused_ports(job, plan, node, host)
+    return hosts
+
+
+def check_software(job: Job, plan: Plan) -> dict[str, HostInspected]:
+    """Record the agents that are missing, and return the nodes' units and networks."""
     agents = _agent_paths(plan)
     hosts = job.inspect(InspectHost(programs=tuple(agents), units=plan.units, with_network=True))
     for node, host in hosts.items():
@@ -30,9 +37,6 @@ def check_nodes(job: Job, plan: Plan) -> dict[str, HostInspected]:
             if path not in host.programs:
                 packages = dict.fromkeys(("debian", "redhat", "suse"), package)
                 report_missing(job, node, host, f"the agent {agent}", **packages)
-        _check_ports(job, plan, node, host)
-    if job.answers["address"]:
-        _check_address(job, hosts)
     return hosts
 
 
@@ -49,20 +53,20 @@ def refuse_if_managed(job: Job, types: Collection[str]) -> None:
             job.error(
                 "already-managed",
                 f"the cluster already manages {name}, as resource '{primitive.id}'",
-                f"To see it: pcs resource config {primitive.id}",
+                _advice_for_second(job, primitive.id),
             )
             job.request.findings.stop_if_errors()
 
 
-def configured_primitives(job: Job) -> list[Primitive]:
-    """Return all primitives of the cluster."""
-    return primitives_in(read_configuration(read_cib(job.ports)).resources)
-
-
-def parameter_of(primitive: Primitive, name: str) -> str:
-    """Return a parameter's first value, or ""."""
-    pairs = (pair for each in primitive.parameters for pair in each.pairs)
-    return next((value for key, value in pairs if key == name), "")
+def _advice_for_second(job: Job, resource: str) -> str:
+    services = read_services(read_configuration(read_cib(job.ports))).values()
+    for each in (x for x in services if x.kind == "web" and resource == f"{x.name}-server"):
+        addresses = ",".join((*addresses_in(each.answers)[1:], job.answers["address"]))
+        return (
+            f"One server has all sites. To give it this address too: {job.request.program} "
+            f"service update {each.name} --more-addresses {addresses}"
+        )
+    return f"To see it: pcs resource config {resource}"
 
 
 def _check_cluster(job: Job) -> None:
@@ -84,7 +88,8 @@ def _agent_paths(plan: Plan) -> dict[str, tuple[str, str]]:
     return found
 
 
-def _check_ports(job: Job, plan: Plan, node: str, host: HostInspected) -> None:
+def check_unused_ports(job: Job, plan: Plan, node: str, host: HostInspected) -> None:
+    """Record the plan's ports that another program has on a node."""
     has_running_unit = any(unit.is_active for unit in host.units.values())
     others = [
         each
@@ -113,45 +118,3 @@ def _check_ports(job: Job, plan: Plan, node: str, host: HostInspected) -> None:
 def _is_elsewhere(listening: str, virtual_ip: str) -> bool:
     """Say whether a socket is bound to one other address, so that the virtual IP's port is free."""
     return listening not in ("*", "0.0.0.0", "::", virtual_ip)
-
-
-def _check_address(job: Job, hosts: Mapping[str, HostInspected]) -> None:
-    address, advice = ip_address(address_of(job)), "Choose another --address."
-    for primitive in configured_primitives(job):
-        if primitive.agent.agent_type.startswith("IPaddr") and parameter_of(
-            primitive, "ip"
-        ).lower() == str(address):
-            job.error(
-                "address-in-use", f"{address} is already used by resource '{primitive.id}'", advice
-            )
-            return
-    problems = [
-        problem
-        for node, host in hosts.items()
-        if (problem := _find_network_problem(job.answers["address"], node, host))
-    ]
-    for problem in dict.fromkeys(problems):
-        job.error("bad-address", problem, advice)
-    if problems:
-        return
-    node = job.nodes[0]
-    seen = job.hosts.inspect((node,), InspectHost(neighbors=(str(address),)))[node]
-    if hardware := seen.neighbors.get(str(address)):
-        message = f"{address} is already in use: {node} gets an answer from the host {hardware}"
-        job.error("address-in-use", message, advice)
-
-
-def _find_network_problem(text: str, node: str, host: HostInspected) -> str:
-    wanted, own = ip_interface(text), [ip_interface(each) for each in host.addresses]
-    if any(each.ip == wanted.ip for each in own):
-        return f"{wanted.ip} is already an address of {node}"
-    networks = [each.network for each in own if wanted.ip in each.network]
-    if not networks:
-        known = ", ".join(dict.fromkeys(str(each.network) for each in own)) or "none"
-        return f"{node} has no interface in the network of {wanted.ip} (its networks: {known})"
-    network = networks[0]
-    if wanted.network.prefixlen < network.prefixlen:
-        return f"the network of {wanted.ip} is {network}, so use {wanted.ip}/{network.prefixlen}"
-    if network.num_addresses > 2 and wanted.ip in (network[0], network[-1]):
-        return f"{wanted.ip} is the network or broadcast address of {network}"
-    return ""

@@ -6,18 +6,21 @@ docs/internals/recipes.md shows how to add one.
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from typing import NamedTuple
 
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
 from paceline.model.json import Json
+from paceline.model.readiness import Setup
 from paceline.model.services import Service
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost
 
 Words = tuple[str, ...]
 """A pcs command without `pcs`."""
+UNIT_MONITOR = ("op", "monitor", "interval=10s", "timeout=100s")
 
 
 class OptionType(StrEnum):
@@ -29,6 +32,8 @@ class OptionType(StrEnum):
     CHOICE = "choice"
     ADDRESS = "address"
     """An IP address with an optional prefix length."""
+    ADDRESSES = "addresses"
+    """Several of those, separated by commas."""
     PATH = "path"
     PORT = "port"
     NODE = "node"
@@ -44,16 +49,43 @@ class Option:
     is_required: bool = False
     default: str = ""
     choices: tuple[str, ...] = ()
+    label: str = ""
+    """What a form calls it; by default its name."""
+    is_advanced: bool = False
+    """Most people do not need it, so a form folds it away."""
     is_saved: bool = True
     """It describes the service. Otherwise it only permits a step, as `--format` does."""
 
 
 ADDRESS = Option(
     name="address",
+    label="Virtual IP address",
     help="Virtual IP address, such as 192.168.222.30/24",
     type=OptionType.ADDRESS,
     is_required=True,
 )
+MORE_ADDRESSES = Option(
+    name="more-addresses",
+    label="Further addresses",
+    is_advanced=True,
+    help="Further virtual IP addresses, separated by commas",
+    type=OptionType.ADDRESSES,
+)
+
+
+class OwnFile(NamedTuple):
+    """A file that Paceline keeps on a node for a service. It is written again if it is missing."""
+
+    node: str
+    path: str
+    text: str
+
+
+class Check(NamedTuple):
+    """The URL of an end-to-end check, and the name of the site if it needs one."""
+
+    url: str
+    host: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,6 +104,12 @@ class Job:
     ports: Ports
     steps: Steps
     hosts: Hosts
+    interfaces: Mapping[str, tuple[str, int]] = field(default_factory=dict)
+    """For each new address, the interface and prefix length that all nodes have in common."""
+
+    def on(self, *nodes: str) -> "Job":
+        """Return the same job for only these nodes."""
+        return replace(self, nodes=nodes)
 
     def inspect(self, wanted: InspectHost) -> dict[str, HostInspected]:
         """Look at all nodes of the service. Raises InvalidRequestError."""
@@ -89,12 +127,14 @@ class Plan:
     1. On every node, `ports` (TCP) must be free or held by one of `programs` (process names)
        while one of `units` runs. The answer `address` must be unused and in a node's network.
     2. `units` that are enabled or running are disabled and stopped, if the user agrees.
-    3. `changes` are made, each on its node, and then `prepare` runs. Both are repeated after an
-       interruption, so they must skip what is done.
+    3. `files` are written, `changes` are made, each on its node, and then `prepare` runs. The
+       last two are repeated after an interruption, so they must skip what is done.
     4. `commands` are applied as one change, with the record of the service and its check.
-    5. Once all `resources` run, `finish` runs.
+    5. Once all `resources` run, `finish` runs, and `find_check` may correct the check.
 
     For a configured service, `changes` are made again, for new nodes, and `finish` runs.
+    `service update` applies the difference between two plans. `service verify` plans for one
+    node and calls `examine`; the errors of both say why that node is not ready.
 
     `resources` are the top-level ids that `commands` create, main one first. `check` is the
     end-to-end check, such as `http://192.168.222.30:80/`, `tcp://...` or `postgresql://...`.
@@ -103,14 +143,19 @@ class Plan:
     resources: tuple[str, ...]
     commands: tuple[Words, ...]
     check: str = ""
+    check_host: str = ""
+    find_check: Callable[[str], Check | None] | None = None
+    """Ask the server, on the node where it now runs, which check it answers."""
     detected: Mapping[str, str] = field(default_factory=dict)
     """Answers that the recipe found out by itself. They are recorded like given ones."""
     ports: tuple[int, ...] = ()
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()
+    files: tuple[OwnFile, ...] = ()
     changes: tuple[tuple[str, HostChange], ...] = ()
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None
+    examine: Callable[[str], Setup | None] | None = None
     notes: tuple[str, ...] = ()
     """Lines for the end of the output: how to use the service."""
 
@@ -136,6 +181,8 @@ class Recipe:
     help: str
     options: tuple[Option, ...]
     plan: Callable[[Job], Plan]
+    changeable: tuple[str, ...] = ()
+    """The options that `service update` can change."""
     default_name: Callable[[Mapping[str, str]], str] | None = None
     """The service's name from the answers; without it, the kind."""
     has_fixed_nodes: bool = False
@@ -155,12 +202,28 @@ def endpoint(job: Job, scheme: str, port: int | str) -> str:
     return f"{scheme}://{f'[{address}]' if ':' in address else address}:{port}"
 
 
+def addresses_in(answers: Mapping[str, str]) -> list[str]:
+    """Return all virtual IPs, the main one first."""
+    listed = (answers.get("address", ""), *answers.get("more-addresses", "").split(","))
+    return [each for each in listed if each]
+
+
 def create_address(job: Job, *more: str) -> Words:
-    """Return the command that creates the virtual IP as `NAME-ip`."""
-    address, _, prefix = job.answers["address"].partition("/")
-    netmask = (f"cidr_netmask={prefix}",) if prefix else ()
-    agent = "ocf:heartbeat:IPaddr2"
-    return ("resource", "create", f"{job.name}-ip", agent, f"ip={address}", *netmask, *more)
+    """Return the command that creates the main virtual IP as `NAME-ip`."""
+    return create_addresses(job, *more)[0]
+
+
+def create_addresses(job: Job, *more: str) -> list[Words]:
+    """Return the commands that create `NAME-ip`, and `NAME-ip-ADDRESS` for each further one."""
+    commands: list[Words] = []
+    for text in addresses_in(job.answers):
+        address, _, prefix = text.partition("/")
+        nic, length = job.interfaces.get(text, ("", 0))
+        values = {"ip": address, "cidr_netmask": prefix or length, "nic": nic}
+        name = f"{job.name}-ip" + (f"-{address.replace(':', '-')}" if commands else "")
+        pairs = (f"{key}={value}" for key, value in values.items() if value)
+        commands.append(("resource", "create", name, "ocf:heartbeat:IPaddr2", *pairs, *more))
+    return commands
 
 
 def ban(resource: str, node: str) -> Words:

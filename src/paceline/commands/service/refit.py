@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from paceline.cib.features.services import check_unambiguous, read_services
+from paceline.cib.features.services import check_unambiguous, present_answers, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
@@ -11,12 +11,12 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
+from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.recipe import Job, ban, ban_id
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.reports import Severity
 from paceline.model.services import Service
-from paceline.ports.host_calls import InspectHost, RunProgram
 
 
 def refit_services(request: Request, ports: Ports, node: str) -> None:
@@ -59,17 +59,15 @@ def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
     for each in read_services(configuration).values():
         check_unambiguous(configuration, each.name)
         if each.kind in RECIPES:
-            yield each, make_job(request, ports, each.name, each.answers, is_configured=True)
+            answers = present_answers(configuration, each)
+            yield each, make_job(request, ports, each.name, answers, is_configured=True)
 
 
 def _refit(service: Service, job: Job, node: str) -> None:
-    job = replace(job, nodes=(node,))  # The others may be down.
+    job = job.on(node)  # The others may be down.
     plan = RECIPES[service.kind].plan(job)
     job.request.findings.stop_if_errors()
     if plan.ports:
         offer_ports(job, plan)
-    for _, change in plan.changes:
-        job.hosts.change(node, change)
-    found = job.inspect(InspectHost(units=plan.units))[node].units
-    if units := [name for name, each in found.items() if each.is_enabled or each.is_active]:
-        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
+    prepare_nodes(job, plan)
+    disable_units(job, plan, stops=True)

@@ -1,9 +1,16 @@
 """`service list`, `service show` and `service kinds`."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
-from paceline.cib.features.services import primitives_in, read_checks, read_services, with_inner
+from paceline.cib.features.services import (
+    present_answers,
+    primitives_in,
+    read_checks,
+    read_services,
+    with_inner,
+)
+from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -22,6 +29,7 @@ from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
 from paceline.display.services import check_text, is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
+from paceline.foresight.failover import Failover
 from paceline.model.check_result import CheckResult
 from paceline.model.json import Json
 from paceline.model.plan import Agent
@@ -43,6 +51,7 @@ class Shown:
     primitives: tuple[tuple[str, str], ...]
     check: ServiceCheck | None
     results: Sequence[CheckResult]
+    failover: Failover | None = None
 
     @property
     def check_state(self) -> str:
@@ -56,8 +65,11 @@ class Shown:
 
 
 def _read(ports: Ports) -> dict[str, Shown]:
-    cluster = cluster_of(ports.cib.read(), ports.now_ms())
-    return read_shown(cluster, view_of(cluster, updated_ms=ports.now_ms()), ())
+    read = ports.cib.read()
+    cluster = cluster_of(read, ports.now_ms())
+    found = read_shown(cluster, view_of(cluster, updated_ms=ports.now_ms()), ())
+    failovers = read_failovers(ports, read, [each.service for each in found.values()])
+    return {name: replace(each, failover=failovers.get(name)) for name, each in found.items()}
 
 
 def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict[str, Shown]:
@@ -74,7 +86,7 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
         own = (each for each in configured if each.id in service.resources)
         check = checks.get(main)
         found[name] = Shown(
-            service=service,
+            service=replace(service, answers=present_answers(configuration, service)),
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
             nodes=nodes,
             states=tuple(s for r in service.resources for s in find_resources(view.resources, r)),
@@ -109,6 +121,9 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "nodes": list(shown.nodes),
         "resources": list(service.resources),
         "options": dict(service.answers),
+        "failover": {**shown.failover._asdict(), "text": shown.failover.text}
+        if shown.failover
+        else None,
         "check": {
             **asdict(check),
             "url": check.shown_url,
@@ -137,7 +152,8 @@ def list_services(request: Request, ports: Ports) -> Outcome:
          each.check_state, each.check.shown_url if each.check else "")
         for each in found
     ]  # fmt: skip
-    return Outcome(text="\n".join(columns(rows)))
+    outlooks = [f"{each.service.name} {each.failover.text}." for each in found if each.failover]
+    return Outcome(text="\n".join((*columns(rows), *[""] * bool(outlooks), *outlooks)))
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -157,9 +173,11 @@ def show(request: Request, ports: Ports) -> Outcome:
     if shown.state == "down":
         state += f" (to see why: {request.program} why {service.resources[0]})"
     lines = [f"Service: {service.name} ({service.kind or 'made by hand'})", f"State: {state}"]
+    if shown.failover:
+        lines.append(f"Failover: it {shown.failover.text}")
     lines += _check_lines(shown, ports.now_ms())
     if service.answers:
-        lines.append("Added with:")
+        lines.append("Options:")
         lines += [f"  --{name} {value}" for name, value in service.answers.items()]
     lines += ["Resources:", *(f"  {name} ({agent})" for name, agent in shown.primitives)]
     return Outcome(text="\n".join((*lines, *(details.lines if details else ()))))
@@ -170,7 +188,7 @@ def _check_lines(shown: Shown, now_ms: int) -> list[str]:
     if check is None or check.fault:
         return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]
     acts = "moves the service if it fails" if check.moves_service else "only observes"
-    every = f"every {length_text(check.interval_ms)}"
+    every = f"every {length_text(check.interval_ms)}{f', as {check.host}' * bool(check.host)}"
     lines = [f"End-to-end check: {shown.check_state} ({every}), {acts}"]
     lines += [
         f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"
@@ -195,7 +213,11 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
         {
             "kind": each.kind,
             "help": each.help,
-            "options": [asdict(one) for one in (*each.options, NODES)],
+            "options": [
+                {**asdict(one), "label": one.label or one.name.replace("-", " ").capitalize()}
+                for one in (*each.options, NODES)
+            ],
+            "changeable": list(each.changeable),
         }
         for each in RECIPES.values()
     ]

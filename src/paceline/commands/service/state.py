@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 
+from paceline.cib.features.services import read_checks
+from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
@@ -12,7 +14,7 @@ from paceline.display.status.view import find_resources, primitives
 from paceline.model.errors import refusal
 from paceline.model.identifiers import base_name
 from paceline.model.problem import ServiceState
-from paceline.model.service_checks import verdict_of
+from paceline.model.service_checks import results_of, verdict_of
 from paceline.problems.finder import find_problems
 
 CHECK_WAIT_MS_MAX = 15_000
@@ -44,7 +46,7 @@ def has_given_up(job: Job, resources: Sequence[str]) -> bool:
     return not is_busy and any(base_name(each.id) in failed for each in parts)
 
 
-def wait_until_running(job: Job, resources: Sequence[str]) -> str:
+def wait_until_running(job: Job, resources: Sequence[str], advice: str = "") -> str:
     """Wait for the resources, and say where they run. Raises InvalidRequestError if they do not."""
     request, ports = job.request, job.ports
 
@@ -76,18 +78,20 @@ def wait_until_running(job: Job, resources: Sequence[str]) -> str:
         + causes,
         advice=f"  To see the details and the fix: {request.program} overview\n"
         "  To try again after the fix: repeat this command\n"
-        f"  To undo it: {request.program} service remove {job.name}",
+        + (advice or f"  To undo it: {request.program} service remove {job.name}"),
     )
 
 
 def wait_for_check(job: Job, resource: str) -> str:
     """Wait until the check passes and return a line about it, or warn that it does not."""
     ports, program = job.ports, job.request.program
+    check = read_checks(read_configuration(ports.cib.read().document)).get(resource)
+    if check is None:
+        return ""
     deadline_ms = ports.monotonic_ms() + CHECK_WAIT_MS_MAX
     with job.request.waits.saying("The end-to-end check has not passed yet."):
         while True:
-            results = status_of(ports.cib.read(), ports.now_ms()).checks
-            verdict = verdict_of([each for each in results if each.resource == resource])
+            verdict = verdict_of(results_of(status_of(ports.cib.read(), ports.now_ms()), check))
             if verdict is not None and not verdict.problem:
                 return f"End-to-end check: {check_text(verdict)}."
             if ports.monotonic_ms() >= deadline_ms:

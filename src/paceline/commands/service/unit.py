@@ -9,15 +9,19 @@ from shlex import quote
 from paceline.commands.service import disk as disks
 from paceline.commands.service.recipe import (
     ADDRESS,
+    MORE_ADDRESSES,
+    UNIT_MONITOR,
     Job,
     Option,
     OptionType,
     Plan,
     Recipe,
-    create_address,
+    create_addresses,
     endpoint,
 )
+from paceline.commands.service.setups import read_setup, read_unit
 from paceline.model.errors import refusal
+from paceline.model.readiness import Setup
 from paceline.ports.host_calls import InspectHost
 
 _CLUSTER_UNITS = re.compile(
@@ -55,7 +59,7 @@ def plan(job: Job) -> Plan:
         if not answers["directory"]:
             raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
         disk = disks.check_disk(job, answers["directory"])
-    monitor = ("op", "monitor", "interval=10s", "timeout=100s")
+    more = (*UNIT_MONITOR, *group)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
     sockets = (each for each in triggers if each.endswith(".socket"))
@@ -67,19 +71,25 @@ def plan(job: Job) -> Plan:
         resources=disks.disk_resources(job, disk),
         commands=(
             *(disks.disk_commands(job, disk) if disk else ()),
-            *((create_address(job, *group),) if address else ()),
+            *create_addresses(job, *group),
             *(
-                ("resource", "create", f"{job.name}-socket{n}", f"systemd:{each}", *monitor, *group)
+                ("resource", "create", f"{job.name}-socket{n}", f"systemd:{each}", *more)
                 for n, each in enumerate(sockets, start=1)
             ),
-            ("resource", "create", f"{job.name}-unit", f"systemd:{unit}", *monitor, *group),
+            ("resource", "create", f"{job.name}-unit", f"systemd:{unit}", *more),
         ),
         check=endpoint(job, "tcp", port) if address and port else "",
         ports=(int(port),) if port else (),
         units=(*triggers, unit),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
+        examine=partial(_examine, job, unit),
         notes=() if address and port else (no_check,),
     )
+
+
+def _examine(job: Job, unit: str, node: str) -> Setup:
+    disks.examine_disk(job, node)
+    return read_setup(job, node, read_unit(job, node, unit))
 
 
 def default_name(answers: Mapping[str, str]) -> str:
@@ -99,15 +109,24 @@ RECIPE = Recipe(
     kind="unit",
     help="Run a systemd unit, optionally with a virtual IP and a file system.",
     options=(
-        Option(name="unit", help="Name of the systemd unit", is_required=True),
+        Option(
+            name="unit", label="Systemd unit", help="Name of the systemd unit", is_required=True
+        ),
         replace(ADDRESS, is_required=False),
+        MORE_ADDRESSES,
         Option(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
         ),
         *disks.OPTIONS,
-        Option(name="directory", help="Mount point of the disk", type=OptionType.PATH),
+        Option(
+            name="directory",
+            label="Mount point",
+            help="Mount point of the disk",
+            type=OptionType.PATH,
+        ),
     ),
     plan=plan,
+    changeable=("address", "more-addresses", "port", "nodes"),
     default_name=default_name,
     after_remove=after_remove,
 )

@@ -1,130 +1,129 @@
 """The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP.
 
-The agents' status page gets a virtual host of its own on a loopback address that nothing else
-uses. So the site's redirects and proxies cannot hide it, and no client can reach it.
+The server runs as its systemd unit, so that log rotation and reloads keep working. Without one,
+its OCF agent runs it (`web_status_page`).
 """
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from functools import partial
+from glob import escape
+from ipaddress import ip_interface
 
 from paceline.commands.request.questions import ask_value
-from paceline.commands.service.cleanup import inspect_for_cleanup
+from paceline.commands.service import web_servers as servers
+from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
+    MORE_ADDRESSES,
+    UNIT_MONITOR,
+    Check,
     Job,
     Option,
     OptionType,
+    OwnFile,
     Plan,
     Recipe,
     address_of,
-    create_address,
+    create_addresses,
     endpoint,
     report_missing,
 )
-from paceline.ports.host_calls import (
-    HostChange,
-    HostInspected,
-    InspectHost,
-    MakeDirectory,
-    RemoveFile,
-    RunProgram,
-    WriteFile,
+from paceline.commands.service.setups import (
+    PATHS_MAX,
+    mount_points,
+    read_setup,
+    read_unit,
+    without_comments,
 )
+from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
+from paceline.commands.service.web_status_page import (
+    STATUS_FILE,
+    agent_of,
+    status_page,
+    status_port,
+)
+from paceline.model.readiness import Setup
+from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
-STATUS_HOST, STATUS_FILE = "127.0.0.2", "paceline-status.conf"
-HTTP_PORT, HTTPS_PORT = 80, 443
-_HEADER = "# Written by 'paceline service add web'. The cluster monitors this status page.\n"
+NAMES_MAX = 3
+"""How many of the sites' names are tried for the check."""
 _PACKAGES = {
     "apache": {"debian": "apache2", "redhat": "httpd", "suse": "apache2"},
     "nginx": dict.fromkeys(("debian", "redhat", "suse"), "nginx"),
     "haproxy": dict.fromkeys(("debian", "redhat", "suse"), "haproxy"),
 }
-_WILDCARDS = ("", "*", "0.0.0.0", "::")
-_LISTEN = re.compile(
-    r"(?:^|[{;])[ \t]*(?:listen|bind)[ \t]+(?:(\S*):)?(\d+)(?![\w.-])", re.I | re.M
-)
 _PROGRAMS = ("apache2ctl", "apache2", "httpd", "nginx", "haproxy")
+_SYSTEMD = "/run/systemd/system"
+_DROP_IN = "/etc/systemd/system/{}.service.d/paceline.conf"
+_QUICK_STOP = """\
+# Written by 'paceline service add web'. A failover waits until a hung server has been killed.
+[Service]
+TimeoutStopSec=3
+"""
 
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Layout:
-    """Where a distribution keeps a server. `folder` has the files that `config` includes."""
-
-    server: str
-    unit: str
-    config: str
-    test: tuple[str, ...]
-    """The arguments with which its program checks the configuration."""
-    programs: tuple[str, ...]
-    folder: str = ""
-    more: tuple[str, ...] = ()
-
-    @property
-    def files(self) -> tuple[str, ...]:
-        """The files that may say where it listens."""
-        return (self.config, *self.more, *((f"{self.folder}/*.conf",) if self.folder else ()))
-
-
-LAYOUTS = (
-    Layout(
-        server="apache", unit="apache2", config="/etc/apache2/apache2.conf",
-        programs=("apache2ctl",), test=("-t",), folder="/etc/apache2/conf-enabled",
-        more=("/etc/apache2/ports.conf", "/etc/apache2/sites-enabled/*.conf"),
-    ),
-    Layout(
-        server="apache", unit="httpd", config="/etc/httpd/conf/httpd.conf",
-        programs=("httpd", "apache2"), test=("-t", "-f", "/etc/httpd/conf/httpd.conf"),
-        folder="/etc/httpd/conf.d",
-    ),
-    Layout(
-        server="nginx", unit="nginx", config="/etc/nginx/nginx.conf", programs=("nginx",),
-        test=("-t",), folder="/etc/nginx/conf.d", more=("/etc/nginx/sites-enabled/*",),
-    ),
-    Layout(
-        server="haproxy", unit="haproxy", config="/etc/haproxy/haproxy.cfg", programs=("haproxy",),
-        test=("-c", "-f", "/etc/haproxy/haproxy.cfg"), more=("/etc/haproxy/conf.d/*.cfg",),
-    ),
-)  # fmt: skip
+Texts = Mapping[str, str]
+"""A server's configuration files by path, without Paceline's own."""
 
 
 def plan(job: Job) -> Plan:
-    """Plan a group of the virtual IP and the server."""
+    """Plan a group of the virtual IPs and the server."""
     layout = _choose_layout(job)
     refuse_if_managed(job, (layout.server, layout.unit))
     hosts = job.inspect(
-        InspectHost(programs=(*layout.programs, "wget", "curl"), files=layout.files)
+        InspectHost(
+            programs=(*layout.programs, "wget", "curl"),
+            paths=(_SYSTEMD,),
+            units=(layout.unit,),
+            with_network=True,
+        )
     )
-    texts = {node: _text_of(host) for node, host in hosts.items()}
-    port = _choose_port(job, layout, texts)
-    status_port = HTTP_PORT if port == HTTPS_PORT else port
-    changes: list[tuple[str, HostChange]] = []
-    for node, host in hosts.items():
-        _check_node(job, layout, node, host)
-        if not layout.folder:
-            continue
-        path = f"{layout.folder}/{STATUS_FILE}"
-        text = _status_page(layout, status_port, _listens(texts[node]))
-        if path not in host.paths or host.paths[path].text != text:
-            if not any(each.startswith(f"{layout.folder}/") for each in host.paths):
-                changes.append((node, MakeDirectory(path=layout.folder)))
-            changes.append((node, WriteFile(path=path, text=text)))
-    is_tcp = layout.server == "haproxy" and any(
-        re.search(r"mode\s+tcp", t) or not re.search(r"mode\s+http", t) for t in texts.values()
+    is_unit = _is_run_as_unit(job, layout, hosts)
+    texts = {node: _test_configuration(job, layout, node, host) for node, host in hosts.items()}
+    whole = {node: without_comments("\n".join(each.values())) for node, each in texts.items()}
+    listens = {node: servers.read_listens(layout.server, text) for node, text in whole.items()}
+    port, text = _choose_port(job, layout, hosts, listens), whole[job.nodes[0]]
+    is_tls = port == HTTPS_PORT or any(
+        x.is_tls for x in listens[job.nodes[0]] if x.socket.port == port
     )
-    scheme = "tcp" if is_tcp else "https" if port == HTTPS_PORT else "http"
+    if is_unit:
+        agent: tuple[str, ...] = (f"systemd:{layout.unit}", *UNIT_MONITOR)
+        nodes = hosts if layout.server == "apache" else ()
+        files = [OwnFile(node, _DROP_IN.format(layout.unit), _QUICK_STOP) for node in nodes]
+    else:
+        own_port, path = status_port(port, is_tls=is_tls), f"{layout.folder}/{STATUS_FILE}"
+        agent = agent_of(layout, own_port)
+        files = [OwnFile(x, path, status_page(layout, own_port, listens[x])) for x in hosts]
+    is_tcp = layout.server == "haproxy" and (
+        re.search(r"mode\s+tcp", text) or not re.search(r"mode\s+http", text)
+    )
+    guess = Check(endpoint(job, "tcp", port))
+    if not is_tcp:
+        guess = Check(f"{endpoint(job, 'https' if is_tls else 'http', port)}/")
+    ask = partial(_ask_server, job, port, servers.read_site_names(text)[:NAMES_MAX])
+    running = None if job.is_configured or is_tcp else _find_running(job, layout, hosts, port)
+    check = (ask(*running) if running else None) or guess
     group = ("group", job.name)
-    server = ("resource", "create", f"{job.name}-server", *_agent(layout, status_port), *group)
     return Plan(
         resources=(job.name,),
-        commands=(create_address(job, *group), server),
-        check=endpoint(job, scheme, port) + ("" if is_tcp else "/"),
-        detected={"server": layout.server, "port": str(port)},
+        commands=(
+            *create_addresses(job, *group),
+            ("resource", "create", f"{job.name}-server", *agent, *group),
+        ),
+        check=check.url,
+        check_host=check.host,
+        find_check=None if is_tcp else lambda node: ask(node, address_of(job)),
+        detected={
+            "server": layout.server,
+            "port": str(port),
+            "run-as": "unit" if is_unit else "agent",
+        },
         ports=(port,),
-        programs=("apache2", "httpd") if layout.server == "apache" else layout.programs,
+        programs=layout.processes,
         units=(layout.unit,),
-        changes=tuple(changes),
+        files=tuple(files),
+        examine=lambda node: _examine(job, layout, node, hosts[node], texts[node]),
         notes=("Keep the server's configuration and content the same on all nodes.",),
     )
 
@@ -172,97 +171,138 @@ def _choose_layout(job: Job) -> Layout:
     return layout
 
 
-def _text_of(host: HostInspected) -> str:
-    """Return the server's configuration without comments and without the status page."""
-    texts = (state.text for path, state in host.paths.items() if not path.endswith(STATUS_FILE))
-    return re.sub(r"#.*", "", "\n".join(texts))
+def _is_run_as_unit(job: Job, layout: Layout, hosts: Mapping[str, HostInspected]) -> bool:
+    """Services from before 0.4.0 have no such answer, and keep their agent."""
+    lacking = [
+        node
+        for node, host in hosts.items()
+        if _SYSTEMD not in host.paths or not host.units[layout.unit].is_installed
+    ]
+    run_as = job.answers["run-as"]
+    if not layout.folder:
+        if run_as == "agent":
+            job.error("invalid-answer", f"--run-as: {layout.server} runs only as its unit")
+        return True
+    if run_as == "unit" or not (run_as or lacking or job.is_configured):
+        for node in lacking:
+            job.error("not-installed", f"the unit {layout.unit} is missing or masked on {node}")
+        return True
+    for node, host in hosts.items():
+        if not host.programs.keys() & {"wget", "curl"}:
+            what = "curl, which the agent needs to read the status page,"
+            report_missing(job, node, host, what, debian="curl", redhat="curl", suse="curl")
+    return False
 
 
-def _listens(text: str) -> list[tuple[str, int]]:
-    return [(host.strip("[]"), int(port)) for host, port in _LISTEN.findall(text)]
+def _program(layout: Layout, host: HostInspected) -> str:
+    return next(each for each in layout.programs if each in host.programs)
 
 
-def _choose_port(job: Job, layout: Layout, texts: Mapping[str, str]) -> int:
+def _test_configuration(job: Job, layout: Layout, node: str, host: HostInspected) -> Texts:
+    """Have the server test its configuration, and return the files."""
+    done = job.hosts.query(node, RunProgram(argv=(_program(layout, host), *layout.test)))
+    # nginx also tries to bind, and a standby has neither the virtual IP nor the service's disk.
+    excuses = ("Cannot assign requested address", *mount_points(job))
+    if done.status and not any(each in done.err for each in excuses):
+        lines = [x for x in (done.err or done.out).splitlines() if "AH00558" not in x]
+        job.error(
+            "invalid-server-config",
+            f"the configuration of {layout.server} on {node} is invalid:"
+            + "".join(f"\n  {line}" for line in lines[-5:]),
+            "Correct it there.",
+        )
+    included = tuple(map(escape, servers.read_included(done.out)[:PATHS_MAX]))
+    paths = job.hosts.inspect((node,), InspectHost(files=included or layout.files))[node].paths
+    return {path: state.text for path, state in paths.items() if not path.endswith(STATUS_FILE)}
+
+
+def _choose_port(
+    job: Job,
+    layout: Layout,
+    hosts: Mapping[str, HostInspected],
+    listens: Mapping[str, Sequence[servers.Listen]],
+) -> int:
     """Return the port that clients use. The server must listen on it at the virtual IP."""
-    listens = {node: _listens(text) for node, text in texts.items()}
-    ports = {
-        node: [port for host, port in found if host in (*_WILDCARDS, address_of(job))]
-        for node, found in listens.items()
-    }
+    ports = {}
+    for node, host in hosts.items():
+        running = [each for each in host.listeners if each.program in layout.processes]
+        configured = [each.socket for each in listens[node]]
+        # The text may ask for a port under a condition that does not hold.
+        sockets = (
+            *running,
+            *(x for x in configured if not running or job.is_configured or x.address != "*"),
+        )
+        ports[node] = [x.port for x in sockets if servers.is_reached_at(x, address_of(job))]
     first = ports[job.nodes[0]]
     usual = next((each for each in (HTTP_PORT, HTTPS_PORT, *first) if each in first), HTTP_PORT)
     port = int(job.answers["port"] or usual)
-    for node, found in ports.items():
-        if port in found:
-            continue
+    for node in (node for node, found in ports.items() if port not in found):
         message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
-        if job.answers["port"]:  # The directive may be in a file that was not read.
-            job.request.findings.warn(
-                "not-listening", f"{message}, as far as {layout.config} shows"
-            )
+        if job.answers["port"]:  # The directive may have a form that was not understood.
+            job.request.findings.warn("not-listening", f"{message}, as far as can be seen")
         else:
-            advice = (
-                f"Add that to {layout.config}. If another file has it, name the port with --port."
-            )
+            advice = f"Add that to {layout.config}, or name the port with --port."
             job.error("not-listening", message, advice)
     return port
 
 
-def _check_node(job: Job, layout: Layout, node: str, host: HostInspected) -> None:
-    if layout.folder and not host.programs.keys() & {"wget", "curl"}:
-        what = "curl, which the agent needs to read the status page,"
-        report_missing(job, node, host, what, debian="curl", redhat="curl", suse="curl")
-    program = next(each for each in layout.programs if each in host.programs)
-    done = job.hosts.query(node, RunProgram(argv=(program, *layout.test)))
-    # nginx also tries to bind, and the virtual IP is not there yet.
-    if done.status and "Cannot assign requested address" not in done.err:
-        said = "".join(f"\n  {line}" for line in (done.err or done.out).splitlines()[-5:])
-        job.error(
-            "invalid-server-config",
-            f"the configuration of {layout.server} on {node} is invalid:{said}",
-        )
-
-
-def _status_page(layout: Layout, port: int, listens: Sequence[tuple[str, int]]) -> str:
-    place = f"{STATUS_HOST}:{port}"
-    if layout.server == "nginx":
-        return (
-            f"{_HEADER}server {{\n    listen {place};\n    access_log off;\n"
-            "    location /nginx_status { stub_status; }\n}\n"
-        )
-    # Apache refuses a Listen that overlaps another.
-    is_heard = not listens or any(each == port and host in _WILDCARDS for host, each in listens)
-    return (
-        f"{_HEADER}{'' if is_heard else f'Listen {place}{chr(10)}'}"
-        f"<VirtualHost {place}>\n"
-        "    ServerName paceline-status.invalid\n"
-        "    <Location /server-status>\n"
-        "        SetHandler server-status\n"
-        "        Require local\n"
-        "    </Location>\n"
-        "</VirtualHost>\n"
+def _find_running(
+    job: Job, layout: Layout, hosts: Mapping[str, HostInspected], port: int
+) -> tuple[str, str] | None:
+    """Return a node on which the server is running, and its own address beside the virtual IP."""
+    wanted = ip_interface(job.answers["address"]).ip
+    return next(
+        (
+            (node, str(own.ip))
+            for node, host in hosts.items()
+            for own in map(ip_interface, host.addresses)
+            for each in host.listeners
+            if wanted in own.network and each.port == port and each.program in layout.processes
+        ),
+        None,
     )
 
 
-def _agent(layout: Layout, port: int) -> tuple[str, ...]:
-    config, site = f"configfile={layout.config}", f"http://{STATUS_HOST}:{port}"
-    if layout.server == "apache":
-        return ("ocf:heartbeat:apache", config, f"statusurl={site}/server-status")
-    if layout.server == "nginx":
-        monitor = ("op", "monitor", "interval=10s", "timeout=30s", "OCF_CHECK_LEVEL=10")
-        return ("ocf:heartbeat:nginx", config, f"status10url={site}/nginx_status", *monitor)
-    return ("systemd:haproxy", "op", "monitor", "interval=10s", "timeout=100s")
+def _ask_server(job: Job, port: int, names: Sequence[str], node: str, address: str) -> Check | None:
+    """Return the check that a running server answers; None if it answers none.
+
+    TLS comes first, because a TLS port answers plain HTTP too, with an error page.
+    """
+    host = f"[{address}]" if ":" in address else address
+    for scheme in ("https", "http"):
+        sites = tuple((f"{scheme}://{host}:{port}/", name) for name in ("", *names))
+        problems = job.hosts.inspect((node,), InspectHost(sites=sites))[node].sites
+        answered = [
+            (bool(problem), name)
+            for problem, (_, name) in zip(problems, sites, strict=False)
+            if not problem or problem.startswith("HTTP status")
+        ]
+        if answered:
+            _, name = min(answered, key=lambda each: each[0])
+            return Check(f"{endpoint(job, scheme, port)}/", name)
+    return None
+
+
+def _examine(job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts) -> Setup:
+    shown = job.hosts.query(node, RunProgram(argv=(_program(layout, host), "-v")))
+    text = without_comments("\n".join(texts.values()))
+    unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
+    return read_setup(
+        job,
+        node,
+        {**texts, **unit},
+        version=servers.read_version(layout.server, shown.out + shown.err),
+        folders=servers.read_folders(text),
+        certificates=servers.read_certificates(text),
+    )
 
 
 def after_remove(job: Job) -> Sequence[str]:
-    """Remove the status page."""
+    """Remove the status page or the drop-in."""
     server = job.answers["server"]
-    paths = tuple(
-        f"{each.folder}/{STATUS_FILE}" for each in LAYOUTS if each.server == server and each.folder
-    )
-    for node, host in inspect_for_cleanup(job, paths).items():
-        for path in host.paths:
-            job.hosts.change(node, RemoveFile(path=path))
+    layouts = [each for each in LAYOUTS if each.server == server and each.folder]
+    pages = (f"{each.folder}/{STATUS_FILE}" for each in layouts)
+    remove_files(job, (*pages, *(_DROP_IN.format(each.unit) for each in layouts)))
     return (f"The configuration and content of {server} were kept. It does not start at boot.",)
 
 
@@ -271,8 +311,10 @@ RECIPE = Recipe(
     help="Run Apache, nginx or haproxy with a virtual IP.",
     options=(
         ADDRESS,
+        MORE_ADDRESSES,
         Option(
             name="server",
+            label="Web server",
             help="Web server (default: the one that is installed)",
             type=OptionType.CHOICE,
             choices=tuple(_PACKAGES),
@@ -282,7 +324,16 @@ RECIPE = Recipe(
             help="Port for clients (default: from the server's configuration)",
             type=OptionType.PORT,
         ),
+        Option(
+            name="run-as",
+            label="Run as",
+            is_advanced=True,
+            help="Run the server as its systemd unit, or with its OCF agent (default: the unit)",
+            type=OptionType.CHOICE,
+            choices=("unit", "agent"),
+        ),
     ),
     plan=plan,
+    changeable=("address", "more-addresses", "port", "nodes"),
     after_remove=after_remove,
 )

@@ -4,7 +4,13 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from paceline.display.history import episode_words, outage_text, step_text, telling_steps
+from paceline.display.history import (
+    episode_words,
+    is_bookkeeping,
+    outage_text,
+    step_text,
+    telling_steps,
+)
 from paceline.display.overview.details import ROWS_MAX, filled
 from paceline.display.overview.records import (
     Detail,
@@ -39,7 +45,7 @@ def happening_of(name: str, episode: Episode) -> Happening:
 
 def with_past(overview: Overview, episodes: Sequence[Episode]) -> Overview:
     """Return the overview with this node's last episodes, which come newest last."""
-    newest = episodes[::-1][:HAPPENINGS_MAX]
+    newest = [each for each in reversed(episodes) if not is_bookkeeping(each)][:HAPPENINGS_MAX]
     return replace(overview, happenings=tuple(happening_of(str(e.number), e) for e in newest))
 
 

@@ -120,6 +120,14 @@ class History(Struct, frozen=True):
     happenings: tuple[Happening, ...]
 
 
+class Outlook(Struct, frozen=True, kw_only=True):
+    """Whether a service would survive the loss of its node, as a sentence."""
+
+    service: str
+    level: Level
+    text: str
+
+
 class Overview(Struct, frozen=True, kw_only=True):
     """The first look, as `node` sees it. Concerns come worst first, happenings newest first.
 
@@ -136,6 +144,7 @@ class Overview(Struct, frozen=True, kw_only=True):
     inactive: tuple[Item, ...] = ()
     happenings: tuple[Happening, ...] = ()
     is_read_only: bool = False
+    failovers: tuple[Outlook, ...] = ()
 
     @property
     def roots(self) -> list[Concern]:

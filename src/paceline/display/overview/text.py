@@ -99,6 +99,7 @@ def overview_lines(overview: Overview, shown: Shown, width: int, now_ms: int) ->
         list(_explained(first, width)) if first else [],
         *(list(_concern(each, width, now_ms)) for each in overview.roots if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
+        [line for x in overview.failovers for line in _signed(x.text, x.level, width)],
         list((_by_node if shown.is_by_node else _by_resource)(overview.columns, shown, width)),
     ]
     if shown.has_inactive and overview.inactive:

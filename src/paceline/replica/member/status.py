@@ -1,16 +1,17 @@
 """What the state says as a `ClusterStatus`: for the scheduler, for displays, for files."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation
-from paceline.model.check_result import CheckResult, results_in, runs_checks
+from paceline.model.check_result import results_in, runs_checks
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plan import ActionKind
+from paceline.model.readiness import readiness_in
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -33,6 +34,7 @@ from paceline.replica.member.settings import Settings
 
 FLIGHTS_SHOWN_MAX = 10
 
+T = TypeVar("T")
 RowsOf = Callable[[NodeName], tuple[HistoryEntry, ...]]
 
 
@@ -114,15 +116,18 @@ def read_status(
         behind=behind,
         refusals=state.refusals.value,
         repetitions=repetitions,
-        checks=tuple(result for node in members for result in _check_results(state, node)),
+        checks=tuple(x for node in members for x in _published(state, node, results_in)),
+        readiness=tuple(x for node in members for x in _published(state, node, readiness_in)),
     )
 
 
-def _check_results(state: State, node: NodeStatus) -> list[CheckResult]:
-    """Return a member's results, unless nothing there keeps them up to date."""
+def _published(
+    state: State, node: NodeStatus, read: Callable[[Iterable[tuple[str, str]]], list[T]]
+) -> list[T]:
+    """Return what a member's API service has found, unless nothing there keeps it up to date."""
     # They are public attributes while a member of an earlier release is present.
     attributes = (*(state.private_attributes.get(node.name) or ()), *node.attributes)
-    results = results_in(attributes) if node.is_online and not node.is_silent else []
+    results = read(attributes) if node.is_online and not node.is_silent else []
     return results if results and runs_checks(attributes) else []
 
 

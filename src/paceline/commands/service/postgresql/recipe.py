@@ -54,11 +54,28 @@ def plan(job: Job) -> Plan:
         detected={"bin-dir": found.bin_dir, "data-dir": found.data_dir},
         prepare=lambda: _store_password(job),
         finish=lambda: _start_standbys(job),
+        examine=lambda node: _examine(job, node),
         notes=(
             f"Clients connect to {address_of(job)}, port {port}. To create a user for them, run on"
             f" the primary: runuser -u postgres -- createuser -p {port} --pwprompt NAME",
         ),
     )
+
+
+def _examine(job: Job, node: str) -> None:
+    found = read_replication(job)
+    member = found.members.get(node)
+    if (
+        found.primary
+        and member is not None
+        and member.role == "standby"
+        and not member.is_streaming
+    ):
+        job.error(
+            "not-streaming",
+            f"the standby on {node} does not stream from the primary",
+            f"To see why: paceline service show {job.name}",
+        )
 
 
 def _check_cluster(job: Job) -> None:
@@ -187,40 +204,70 @@ RECIPE = Recipe(
         ADDRESS,
         Option(
             name="synchronous",
+            label="Synchronous replication",
             help="Acknowledge a commit only once a majority of the nodes has it",
             type=OptionType.FLAG,
         ),
         Option(
             name="rejoin",
+            label="Rebuild a failed primary",
             help="Rebuild a failed primary as a standby automatically, or with 'service rejoin'",
             type=OptionType.CHOICE,
             choices=("manual", "auto"),
             default="manual",
         ),
-        Option(name="from", help="Node with an existing database to use", type=OptionType.NODE),
+        Option(
+            name="from",
+            label="Use the existing database on",
+            help="Node with an existing database to use",
+            type=OptionType.NODE,
+        ),
         Option(
             name="replace-data",
-            help="With --from: move the other nodes' data directories aside",
+            label="Replace the other nodes' data",
+            is_advanced=True,
+            help="For an existing database: move the other nodes' data directories aside",
             type=OptionType.FLAG,
             is_saved=False,
         ),
-        Option(name="data-dir", help="Data directory on all nodes", type=OptionType.PATH),
         Option(
-            name="config-dir",
-            help="With --from: directory of the existing postgresql.conf",
+            name="data-dir",
+            label="Data directory",
+            is_advanced=True,
+            help="Data directory on all nodes",
             type=OptionType.PATH,
         ),
-        Option(name="bin-dir", help="Directory of PostgreSQL's programs", type=OptionType.PATH),
-        Option(name="port", help="TCP port", type=OptionType.PORT, default="5432"),
-        Option(name="clients", help="Network that may log in with a password"),
+        Option(
+            name="config-dir",
+            label="Configuration directory",
+            is_advanced=True,
+            help="For an existing database: directory of its postgresql.conf",
+            type=OptionType.PATH,
+        ),
+        Option(
+            name="bin-dir",
+            label="Program directory",
+            is_advanced=True,
+            help="Directory of PostgreSQL's programs",
+            type=OptionType.PATH,
+        ),
+        Option(
+            name="port", is_advanced=True, help="TCP port", type=OptionType.PORT, default="5432"
+        ),
+        Option(
+            name="clients", label="Allowed clients", help="Network that may log in with a password"
+        ),
         Option(
             name="without-fencing",
+            label="Run without fencing",
+            is_advanced=True,
             help="Go on although fencing is disabled, which can lose commits",
             type=OptionType.FLAG,
             is_saved=False,
         ),
     ),
     plan=plan,
+    changeable=("address",),
     has_fixed_nodes=True,
     details=lambda job, _service: describe(job.name, read_replication(job)),
     after_remove=_remove_attributes,

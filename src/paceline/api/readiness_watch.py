@@ -1,0 +1,103 @@
+"""Have this node examined for its services: regularly, and soon after the cluster has changed.
+
+All else is done by the commands `service verify` and `service repair`.
+"""
+
+import logging
+import threading
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from functools import partial
+
+import msgspec
+
+from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.node_paths import CIB_NAME, node_paths
+from paceline.api.watched_work import WatchedWork
+from paceline.cib.options.service_meta import SERVICE
+from paceline.model.errors import UnreachableError
+from paceline.model.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
+from paceline.model.status import ClusterStatus
+from paceline.ports.daemon import Daemon
+from paceline.runtime.overview_client import AS_JSON, Run, run_in_service, watch
+
+LOG = logging.getLogger("paceline.api")
+
+LOOK_S = 2.0
+PAUSE_S_MIN = 8.0
+"""Between two examinations, however often the cluster changes."""
+ANSWER_S_MAX = 60.0
+"""After this long, as on a file system that hangs, the last results no longer count."""
+
+
+class _Verified(msgspec.Struct):
+    results: list[Readiness]
+
+
+def start_readiness_watch(environment: Mapping[str, str]) -> None:
+    """Keep examining, in a thread that ends with the process."""
+    work = WatchedWork(node_paths(environment).state / CIB_NAME, (SERVICE.encode(),))
+    run = partial(run_in_service, environment, "")
+    watcher = ReadinessWatch(DaemonClient(environment), run)
+    threading.Thread(target=watcher.run, args=(work,), name="readiness", daemon=True).start()
+
+
+class ReadinessWatch:
+    """Decides when to examine, and withdraws results that could not be renewed."""
+
+    def __init__(self, daemon: Daemon, run: Run) -> None:
+        """`run` runs a command as root."""
+        self._daemon, self._run = daemon, run
+        self._last_error = ""
+
+    def run(self, work: WatchedWork) -> None:
+        """Watch for ever. After the last service has gone, its results are removed."""
+        seen = examined = ""
+        examined_s, had_work = -PAUSE_S_MIN, False
+        while True:
+            time.sleep(LOOK_S)
+            has_work = work.exists()
+            before, seen = seen, watch(self._daemon, "", 0) if has_work or had_work else ""
+            waited_s = time.monotonic() - examined_s
+            has_settled = seen == before != examined and waited_s >= PAUSE_S_MIN
+            if seen and (has_settled or waited_s >= INTERVAL_MS / 1000):
+                examined, examined_s, had_work = seen, time.monotonic(), has_work
+                self._examine_in_time()
+
+    def _examine_in_time(self) -> None:
+        thread = threading.Thread(target=self.examine, name="examine", daemon=True)
+        thread.start()
+        thread.join(ANSWER_S_MAX)
+        if thread.is_alive():
+            self._withdraw(f"it has not ended after {ANSWER_S_MAX:g} s")
+            thread.join()
+
+    def examine(self) -> None:
+        """Examine this node once, and write Paceline's own files again if they are missing."""
+        obstacles = (obstacle for each in self._verify() for obstacle in each.obstacles)
+        if any(each.code == FILE_MISSING for each in obstacles):
+            said = self._run(("service", "repair", "--local"))
+            LOG.warning("a service's file was missing: %s", " | ".join(said.lines))
+            self._verify()
+
+    def _verify(self) -> list[Readiness]:
+        said = self._run(("service", "verify", "--local", AS_JSON))
+        try:
+            results = msgspec.json.decode("".join(said.out), type=_Verified).results
+        except msgspec.DecodeError:
+            self._withdraw(" | ".join(said.lines))
+            return []
+        self._last_error = ""
+        return results
+
+    def _withdraw(self, why: str) -> None:
+        with suppress(UnreachableError, msgspec.ValidationError):
+            status = msgspec.convert(self._daemon.state("status").status, ClusterStatus)
+            own = [each.resource for each in status.readiness if each.node == status.local_node]
+            if own:
+                names = (READINESS_PREFIX + each for each in own)
+                self._daemon.set_attributes(dict.fromkeys(names), private=True)
+            if self._last_error != why:
+                LOG.warning("this node could not be examined for its services: %s", why)
+            self._last_error = why

@@ -1,0 +1,79 @@
+"""The virtual IPs of a service: whether the nodes can have them, and on which interface."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from ipaddress import ip_interface
+
+from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.recipe import Job
+from paceline.ports.host_calls import HostInspected, InspectHost
+
+
+def with_interfaces(job: Job, addresses: Sequence[str]) -> Job:
+    """Check these new addresses, and return the job with the interface of each.
+
+    Without `nic` and `cidr_netmask`, IPaddr2 reports a successful stop on a disabled interface, and
+    leaves the address there. Two nodes have it once that interface is enabled again.
+    """
+    hosts = job.inspect(InspectHost(with_network=True)) if addresses else {}
+    found = {}
+    for address in (each for each in addresses if _is_usable(job, each, hosts)):
+        places = {find_interface(address, host) for host in hosts.values()}
+        if len(names := sorted({name for name, _ in places})) == 1:
+            found[address] = min(places)
+        elif all(names):
+            job.request.findings.warn(
+                "interfaces-differ",
+                f"the nodes' interfaces for {address} have different names ({', '.join(names)}). "
+                "If you disable one with 'ip link', remove the address before you enable it again.",
+            )
+    return replace(job, interfaces=found)
+
+
+def find_interface(address: str, host: HostInspected) -> tuple[str, int]:
+    """Return the name and the prefix length of the interface in an address's network."""
+    wanted = ip_interface(address).ip
+    own = ((ip_interface(text).network, name) for text, name in host.interfaces.items())
+    found = [(name, net.prefixlen) for net, name in own if wanted in net and net.num_addresses > 1]
+    return max(found, key=lambda each: each[1], default=("", 0))
+
+
+def _is_usable(job: Job, text: str, hosts: Mapping[str, HostInspected]) -> bool:
+    address, advice = str(ip_interface(text).ip), "Choose another address."
+    for each in configured_primitives(job):
+        if (
+            each.agent.agent_type.startswith("IPaddr")
+            and parameter_of(each, "ip").lower() == address
+        ):
+            job.error(
+                "address-in-use", f"{address} is already used by resource '{each.id}'", advice
+            )
+            return False
+    problems = [x for node, host in hosts.items() if (x := find_network_problem(text, node, host))]
+    for problem in dict.fromkeys(problems):
+        job.error("bad-address", problem, advice)
+    if problems:
+        return False
+    node = job.nodes[0]
+    seen = job.hosts.inspect((node,), InspectHost(neighbors=(address,)))[node]
+    if hardware := seen.neighbors.get(address):
+        message = f"{address} is already in use: {node} gets an answer from the host {hardware}"
+        job.error("address-in-use", message, advice)
+    return not hardware
+
+
+def find_network_problem(text: str, node: str, host: HostInspected) -> str:
+    """Return why a node that does not run the service could not take an address, or ""."""
+    wanted, own = ip_interface(text), [ip_interface(each) for each in host.addresses]
+    if any(each.ip == wanted.ip for each in own):
+        return f"{wanted.ip} is already an address of {node}"
+    networks = [each.network for each in own if wanted.ip in each.network]
+    if not networks:
+        known = ", ".join(dict.fromkeys(str(each.network) for each in own)) or "none"
+        return f"{node} has no interface in the network of {wanted.ip} (its networks: {known})"
+    network = networks[0]
+    if wanted.network.prefixlen < network.prefixlen:
+        return f"the network of {wanted.ip} is {network}, so use {wanted.ip}/{network.prefixlen}"
+    if network.num_addresses > 2 and wanted.ip in (network[0], network[-1]):
+        return f"{wanted.ip} is the network or broadcast address of {network}"
+    return ""

@@ -1,0 +1,235 @@
+"""`service update`: change a service's addresses, port, nodes or check, everywhere and at once.
+
+The recipe plans the service as it was recorded and as it shall be, and only the difference is
+applied. So what the user has changed with `pcs` is kept.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from itertools import takewhile
+from urllib.parse import urlsplit
+
+import msgspec
+
+from paceline.cib.features.services import make_check, read_checks
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.waiting import check_wait
+from paceline.commands.service.addresses import find_network_problem, with_interfaces
+from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.examining import for_one_node
+from paceline.commands.service.firewall import offer_ports
+from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.lookup import configured_primitives, find_job, make_job, parameter_of
+from paceline.commands.service.preflight import check_nodes, check_unused_ports
+from paceline.commands.service.preparing import prepare_nodes
+from paceline.commands.service.recipe import (
+    ADDRESS,
+    MORE_ADDRESSES,
+    Check,
+    Job,
+    Plan,
+    Recipe,
+    Words,
+    addresses_in,
+)
+from paceline.commands.service.settings import bans, correct_check, failover, record
+from paceline.commands.service.state import wait_for_check, wait_until_running
+from paceline.commands.service.take_over import Found, agree_on_units, take_over
+from paceline.commands.service.verify import examine_standbys
+from paceline.display.services import is_disabled, serving_nodes
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
+from paceline.model.service_checks import parse_target
+from paceline.model.services import Service
+from paceline.ports.host_calls import InspectHost
+
+_OPTIONS = {
+    declared.partition("=")[0]: declared
+    for declared in (
+        declaration(ADDRESS),
+        declaration(MORE_ADDRESSES),
+        "port=<port>",
+        declaration(NODES),
+    )
+}
+_ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
+
+
+def update(request: Request, ports: Ports) -> Outcome:
+    """Change a service. Without options, make its parts agree with its present address."""
+    if len(request.arguments) != 1:
+        raise UsageError()
+    check_wait(request, ports)
+    before, service = find_job(request, ports, request.arguments[0])
+    recipe = _find_recipe(request, service)
+    answers = read_answers(request, (*recipe.options, NODES), cluster_names(ports), before.answers)
+    job = make_job(request, ports, service.name, answers, is_configured=True)
+    had = {each.partition("/")[0] for each in addresses_in(before.answers)}
+    job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
+    recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
+    old = recipe.plan(for_one_node(recorded, job.nodes[0]).on(*job.nodes))
+    plan = replace(recipe.plan(job), resources=service.resources)
+    is_port_new = answers.get("port", "") != before.answers["port"]
+    added = _check_changes(job, plan, before, is_port_new=is_port_new)
+    commands = (
+        *_resource_changes(job, old, plan),
+        *(bans(job, plan) if request.has("nodes") else ()),
+        *(() if old.check else failover(job, plan)),
+        record(recipe, job, plan, _choose_check(job, plan, old, had, is_port_new=is_port_new)),
+    )
+    job.steps.check_configure(commands)
+    found = (
+        agree_on_units(job, job.on(*added).inspect(InspectHost(units=plan.units))) if added else {}
+    )
+    _apply(job, plan, commands, found, offers_ports=is_port_new or bool(added))
+    if job.steps.is_dry_run:
+        return Outcome(text="\n".join((*job.steps.forecast(), DRY_RUN_NOTICE)))
+    return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))
+
+
+def _find_recipe(request: Request, service: Service) -> Recipe:
+    recipe = RECIPES.get(service.kind)
+    if recipe is None:
+        raise refusal("unknown-kind", f"this release does not know the kind '{service.kind}'")
+    for name in filter(request.has, _OPTIONS):
+        if name not in recipe.changeable or (name == "nodes" and service.answers.get("drbd")):
+            raise refusal(
+                "not-changeable",
+                f"--{name} of service '{service.name}' cannot be changed",
+                advice="  Remove the service, which keeps its data, and add it again.",
+            )
+    return recipe
+
+
+def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> list[str]:
+    """Return the nodes that are new to the service. Raises InvalidRequestError."""
+    added = [node for node in job.nodes if node not in before.nodes]
+    for node, host in check_nodes(job.on(*added), plan).items() if added else ():
+        for problem in (find_network_problem(x, node, host) for x in addresses_in(job.answers)):
+            if problem:
+                job.error("bad-address", problem)
+    wanted = InspectHost(units=plan.units, with_network=True)
+    for node, host in job.inspect(wanted).items() if is_port_new else ():
+        others = tuple(each for each in host.listeners if each.program not in plan.programs)
+        if node not in added:
+            check_unused_ports(job, plan, node, msgspec.structs.replace(host, listeners=others))
+    job.request.findings.stop_if_errors()
+    return added
+
+
+def _created(plan: Plan) -> dict[str, Words]:
+    return {words[2]: words for words in plan.commands if words[:2] == ("resource", "create")}
+
+
+def _parameters(words: Words) -> dict[str, str]:
+    pairs = (word.partition("=") for word in takewhile(lambda word: "=" in word, words[4:]))
+    return {name: value for name, _, value in pairs}
+
+
+def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
+    present = {str(each.id): each for each in configured_primitives(job)}
+    were, wanted = _created(old), _created(new)
+    following = dict(zip(wanted, list(wanted)[1:], strict=False))
+    # From the last to the first, so that a new member of the group has its successor.
+    for name, words in reversed(wanted.items()):
+        if name not in present and name not in were:
+            yield (*words, *(("before", following[name]) if name in following else ()))
+        elif name in present:
+            earlier, later = _parameters(were.get(name, words)), _parameters(words)
+            names = [x for x in {**earlier, **later} if earlier.get(x) != later.get(x)]
+            if words[3].endswith(":IPaddr2"):
+                is_moved = later["ip"].lower() != parameter_of(present[name], "ip").lower()
+                names = [x for x in _ADDRESS_PARAMETERS if is_moved or x in later]
+            values = {each: later.get(each, "") for each in names}
+            if pairs := _differing(values, {x: parameter_of(present[name], x) for x in names}):
+                yield ("resource", "update", name, *pairs)
+    for name in were:
+        if name in present and name not in wanted:
+            yield ("resource", "delete", name)
+
+
+def _differing(wanted: Mapping[str, str], present: Mapping[str, str]) -> list[str]:
+    return [f"{name}={value}" for name, value in wanted.items() if value != present[name]]
+
+
+def _choose_check(
+    job: Job, plan: Plan, old: Plan, had: set[str], *, is_port_new: bool
+) -> Check | None:
+    """Return the new check; None keeps it. One that asks the virtual IP follows it."""
+    main = plan.resources[0]
+    present = read_checks(read_configuration(read_cib(job.ports))).get(main)
+    if (url := job.request.value("check")) is not None:
+        host = present.host if present and url.startswith("http") else ""
+        if fault := make_check(main, url, host=host).fault:
+            raise refusal("invalid-check", f"invalid check: {fault}")
+        return Check(url, host)
+    if present is None:
+        return Check(plan.check) if plan.check and not old.check else None
+    former = {*had, *([parse_target(old.check).host] if old.check else ())}
+    if present.fault or not plan.check or parse_target(present.url).host not in former:
+        return None
+    parts, planned = urlsplit(present.url), urlsplit(plan.check)
+    netloc = planned.netloc
+    if not is_port_new:
+        netloc = netloc.rpartition(":")[0] + (f":{parts.port}" if parts.port else "")
+    scheme = planned.scheme if is_port_new and parts.scheme.startswith("http") else parts.scheme
+    return Check(parts._replace(scheme=scheme, netloc=netloc).geturl(), present.host)
+
+
+def _apply(
+    job: Job, plan: Plan, commands: tuple[Words, ...], found: Found, *, offers_ports: bool
+) -> None:
+    if offers_ports or job.request.has("open-ports"):
+        offer_ports(job, plan)
+    prepare_nodes(job, plan)
+    take_over(job, found)
+    job.steps.configure(commands)
+
+
+def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
+    """Wait until the service serves clients again, and yield lines about it."""
+    ports, main = job.ports, plan.resources[0]
+    if is_disabled(view_of_snapshot(ports.cib.read(), ports.now_ms()), main):
+        yield f"Service '{job.name}' was updated. It stays stopped."
+        return
+    running = wait_until_running(job, plan.resources, advice=_advice(job))
+    if is_port_new:
+        nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), plan.resources)
+        hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
+        if not any(each.port in plan.ports for host in hosts.values() for each in host.listeners):
+            job.steps.run("service", "restart", job.name)
+        if not job.request.has("check"):
+            correct_check(job, plan)
+    yield running
+    yield wait_for_check(job, main)
+    yield examine_standbys(job)
+
+
+def _advice(job: Job) -> str:
+    return f"  To undo the change: {job.request.program} config undo"
+
+
+COMMANDS = (
+    Command(
+        words="service update",
+        handler=update,
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="<name>",
+        options=(
+            *_OPTIONS.values(), "check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait",
+            "dry-run",
+        ),
+        help="Change the addresses, port, nodes or end-to-end check of a service.",
+        details="All that depends on the change follows in the same step, such as the check and "
+        "the address that a database's standbys connect to. --more-addresses replaces the list of "
+        "further addresses; 'none' removes them. Before --port, change the server's own "
+        "configuration on all nodes. --take-over and --open-ports are as for 'service add'. "
+        "Without options, the other parts follow an address that was changed with pcs.",
+    ),
+)  # fmt: skip

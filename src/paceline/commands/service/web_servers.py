@@ -1,0 +1,149 @@
+"""Where Apache, nginx and haproxy keep their configuration, and what it says. Pure.
+
+The text is read only as far as a server that is not running cannot be asked. Sources: Apache's
+`Listen`, nginx's `listen` and haproxy's `bind` in their manuals.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from paceline.ports.host_calls import Listener
+
+HTTP_PORT, HTTPS_PORT = 80, 443
+_LISTEN = re.compile(r"(?:^|[{;])[ \t]*(?:listen|bind)[ \t]+([^;\n]+)", re.I | re.M)
+_PLACE = re.compile(r"(?:(?:ipv|tcp)([46]?)@)?(?:(.*):)?(\d{1,5})(?:-(\d{1,5}))?")
+_BARE_ADDRESS = re.compile(r"[\d.]{7,}|\[[\da-f:]+\]|\*", re.I)
+_INCLUDED = re.compile(r"^(?:# configuration file (/.+):|\s+\((?:\*|\d+)\) (/.+))$", re.M)
+_VERSION = re.compile(r"\d+(\.\d+)+")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Layout:
+    """Where a distribution keeps a server. `folder` has the files that `config` includes."""
+
+    server: str
+    unit: str
+    config: str
+    test: tuple[str, ...]
+    """The arguments with which its program checks the configuration, and names its files."""
+    programs: tuple[str, ...]
+    folder: str = ""
+    more: tuple[str, ...] = ()
+
+    @property
+    def files(self) -> tuple[str, ...]:
+        """The files that may say where it listens."""
+        return (self.config, *self.more, *((f"{self.folder}/*.conf",) if self.folder else ()))
+
+    @property
+    def processes(self) -> tuple[str, ...]:
+        """The names under which it runs."""
+        return ("apache2", "httpd") if self.server == "apache" else self.programs
+
+
+_APACHE_TEST = ("-t", "-D", "DUMP_INCLUDES")
+LAYOUTS = (
+    Layout(
+        server="apache", unit="apache2", config="/etc/apache2/apache2.conf",
+        programs=("apache2ctl",), test=_APACHE_TEST, folder="/etc/apache2/conf-enabled",
+        more=("/etc/apache2/ports.conf", "/etc/apache2/sites-enabled/*.conf"),
+    ),
+    Layout(
+        server="apache", unit="httpd", config="/etc/httpd/conf/httpd.conf",
+        programs=("httpd", "apache2"), test=(*_APACHE_TEST, "-f", "/etc/httpd/conf/httpd.conf"),
+        folder="/etc/httpd/conf.d",
+    ),
+    Layout(
+        server="nginx", unit="nginx", config="/etc/nginx/nginx.conf", programs=("nginx",),
+        test=("-T",), folder="/etc/nginx/conf.d", more=("/etc/nginx/sites-enabled/*",),
+    ),
+    Layout(
+        server="haproxy", unit="haproxy", config="/etc/haproxy/haproxy.cfg", programs=("haproxy",),
+        test=("-c", "-f", "/etc/haproxy/haproxy.cfg"), more=("/etc/haproxy/conf.d/*.cfg",),
+    ),
+)  # fmt: skip
+
+
+class Listen(NamedTuple):
+    """A socket that the configuration asks for."""
+
+    socket: Listener
+    is_tls: bool
+
+
+def is_reached_at(socket: Listener, address: str) -> bool:
+    """Say whether a socket takes connections to this address."""
+    is_any = socket.address == "*" and socket.version in (0, 6 if ":" in address else 4)
+    return is_any or socket.address == address
+
+
+def read_listens(server: str, text: str) -> list[Listen]:
+    """Return the TCP sockets of a configuration that has no comments."""
+    return [each for words in _LISTEN.findall(text) for each in _listens(server, *words.split())]
+
+
+def _listens(server: str, places: str = "", *options: str) -> Iterator[Listen]:
+    for place in places.strip("\"'").split(","):
+        is_bare = server == "nginx" and _BARE_ADDRESS.fullmatch(place)
+        if found := _PLACE.fullmatch(f"{place}:{HTTP_PORT}" if is_bare else place):
+            host = (found[2] or "").strip("[]").lower()
+            is_any = host in ("", "*", "0.0.0.0", "::")
+            socket = Listener(
+                address="*" if is_any else host,
+                port=int(found[3]),
+                version=_version(server, host, found[1], options) if is_any else 0,
+            )
+            yield Listen(socket, bool({"ssl", "https"} & {*options}))
+
+
+def _version(server: str, host: str, prefix: str | None, options: tuple[str, ...]) -> int:
+    """Return the IP version of a wildcard; 0 for both."""
+    if host == "::" or prefix == "6":
+        is_single = "v6only" in options or (server == "nginx" and "ipv6only=off" not in options)
+        return 6 if is_single else 0
+    return 0 if server == "apache" and host != "0.0.0.0" else 4
+
+
+def _values(directives: str, text: str) -> list[str]:
+    pattern = rf"(?:^|[{{;])[ \t]*(?:{directives})[ \t]+([^;\n]+)"
+    lines = re.findall(pattern, text, re.I | re.M)
+    return [word.strip("\"'") for line in lines for word in re.findall(r'"[^"]*"|\S+', line)]
+
+
+def _is_plain_path(word: str) -> bool:
+    return word.startswith("/") and not re.search(r"[$%]", word)
+
+
+def read_site_names(text: str) -> list[str]:
+    """Return the names of the sites, without patterns."""
+    names = (re.sub(r":\d+$", "", each) for each in _values("server_name|ServerName", text))
+    is_name = re.compile(r"[a-z\d][a-z\d-]{0,62}(\.[a-z\d-]{1,63}){0,9}", re.I).fullmatch
+    return list(dict.fromkeys(filter(is_name, names)))
+
+
+def read_folders(text: str) -> list[str]:
+    """Return the folders from which content is served."""
+    return [
+        each.rstrip("/") or "/"
+        for each in _values("root|DocumentRoot", text)
+        if _is_plain_path(each)
+    ]
+
+
+def read_certificates(text: str) -> list[str]:
+    """Return the files of the sites' certificates."""
+    named = _values("ssl_certificate|SSLCertificateFile", text) + re.findall(r"\scrt +(\S+)", text)
+    return list(filter(_is_plain_path, named))
+
+
+def read_included(output: str) -> list[str]:
+    """Return the files that a server has named while it tested its configuration."""
+    return [nginx or apache for nginx, apache in _INCLUDED.findall(output)]
+
+
+def read_version(server: str, output: str) -> str:
+    """Return the version in what a server prints for `-v`."""
+    found = _VERSION.search(output)
+    return f"{server} {found[0]}" if found else ""

@@ -1,0 +1,104 @@
+"""Say for each service whether it would survive the loss of its node, and where it would go."""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from paceline.cib.features.services import primitives_in, with_inner
+from paceline.display.services import serving_nodes
+from paceline.display.status.view import StatusView, view_of
+from paceline.foresight.course import Course
+from paceline.foresight.events import Events, OperationResult, apply_events
+from paceline.foresight.known_failures import RC_ERROR
+from paceline.model.history import Timings
+from paceline.model.identifiers import NodeName
+from paceline.model.readiness import find_obstacles
+from paceline.model.service_failover import Mark, marks_of
+from paceline.model.services import Service
+from paceline.model.snapshot import Snapshot
+from paceline.model.votes import Votes
+
+YES, NO, UNKNOWN = "yes", "no", "unknown"
+
+
+class Failover(NamedTuple):
+    """`state` is yes, no or unknown. `node` is where the service would go, if that is known."""
+
+    state: str
+    node: str = ""
+    why: str = ""
+
+    @property
+    def text(self) -> str:
+        """The rest of a sentence that begins with the service's name."""
+        if self.state == YES:
+            return f"can fail over to {self.node}"
+        return f"{'cannot' if self.state == NO else 'may be unable to'} fail over: {self.why}"
+
+
+def foresee_failovers(
+    now: Snapshot, view: StatusView, services: Sequence[Service], votes: Votes
+) -> dict[str, Failover]:
+    """Return the outlook of each service that runs on exactly one node, by its name."""
+    places = {each.name: serving_nodes(view, each.resources) for each in services}
+    unfit = {each.name: _find_unfit(now, each) for each in services}
+    failing = [start for each in services for start in _starts(now, each, unfit[each.name])]
+    found = {}
+    for holder in sorted({nodes[0] for nodes in places.values() if len(nodes) == 1}):
+        has_quorum = now.status.is_quorate and votes.keeps_quorum((holder,))
+        lose = partial(_after, Events(nodes_failed=(holder,), quorum=has_quorum))
+        course = Course(now, Timings(), votes, failing=failing).follow([lose])
+        then = view_of(course.snapshot, updated_ms=now.status.now_ms)
+        for service in (each for each in services if places[each.name] == (holder,)):
+            others = {node: why for node, why in unfit[service.name].items() if node != holder}
+            if targets := [
+                each for each in serving_nodes(then, service.resources) if each != holder
+            ]:
+                found[service.name] = _arrival(now, service, targets[0])
+            elif holder in course.unfenced:
+                found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
+            elif others:
+                found[service.name] = Failover(NO, why=next(iter(others.values())))
+            else:
+                why = "no other node may run it" if has_quorum else "quorum would be lost"
+                found[service.name] = Failover(NO, why=why)
+    return found
+
+
+def _after(events: Events, now: Snapshot) -> Snapshot:
+    return apply_events(now, events)[0]
+
+
+def _find_unfit(now: Snapshot, service: Service) -> dict[str, str]:
+    """Return why each of some nodes could not serve the clients."""
+    main = service.resources[0]
+    obstacles = find_obstacles(now.status.readiness, main)
+    found = {node: own[0].text for node, own in obstacles.items() if own}
+    for node, mark in marks_of(now.status.nodes, main).items():
+        if mark in (Mark.NO_CARRIER, Mark.CUT_OFF):
+            found[node] = f"{node} cannot reach its network"
+    return found
+
+
+def _starts(now: Snapshot, service: Service, nodes: Mapping[str, str]) -> list[OperationResult]:
+    own = (x for x in with_inner(now.configuration.resources) if x.id in service.resources)
+    return [
+        OperationResult(
+            resource=each.id, task=task, interval_ms=0, node=NodeName(node), rc=RC_ERROR
+        )
+        for each in primitives_in(own)
+        for node in nodes
+        for task in ("start", "promote")
+    ]
+
+
+def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
+    main = service.resources[0]
+    result = next((x for x in now.status.readiness if (x.resource, x.node) == (main, node)), None)
+    if not service.kind:
+        return Failover(UNKNOWN, node, f"{node} is examined only for services of 'service add'")
+    if result is None or result.unchecked:
+        return Failover(UNKNOWN, node, f"{node} has not been examined")
+    if marks_of(now.status.nodes, main).get(node) in (Mark.FAILED, Mark.FAILED_EARLIER):
+        return Failover(UNKNOWN, node, f"its check has recently failed on {node}")
+    return Failover(YES, node)

@@ -1,0 +1,108 @@
+"""Whether a node could run a service now.
+
+Each node examines itself, and keeps the result in a private attribute. Some facts mean something
+only beside another node's: an empty folder is in order if it is empty everywhere. Later releases
+may add fields; unknown ones are ignored.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from enum import StrEnum
+
+from msgspec import Struct
+
+from paceline.model.stored_json import parse_stored
+
+READINESS_PREFIX = "paceline-ready-"
+"""Followed by the id of the service's main resource, this is the attribute's name."""
+INTERVAL_MS = 30_000
+"""How often a node examines itself. It takes a few tenths of a second of processor time."""
+FILE_MISSING = "file-missing"
+
+
+class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Why a node could not run a service: a clause that names the node, and the cure."""
+
+    code: str
+    text: str
+    evidence: tuple[str, ...] = ()
+    advice: str = ""
+    command: str = ""
+
+
+class Firewall(StrEnum):
+    """What a node's packet filter does with connections to a port."""
+
+    OPEN = "open"
+    FILTERED = "filtered"
+    """No rule names the port, and the default is to refuse. A wider rule may still allow it."""
+    BLOCKED = "blocked"
+
+
+class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What should be the same on all nodes of a service.
+
+    By path: the checksum of each configuration file, whether each content folder has anything in
+    it, and when each certificate expires.
+    """
+
+    version: str = ""
+    files: tuple[tuple[str, str], ...] = ()
+    folders: tuple[tuple[str, bool], ...] = ()
+    certificates: tuple[tuple[str, int], ...] = ()
+
+
+class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What was found on one node. `unchecked` says why it could not be examined."""
+
+    resource: str
+    node: str
+    obstacles: tuple[Obstacle, ...] = ()
+    unchecked: str = ""
+    setup: Setup | None = None
+    firewall: tuple[tuple[int, Firewall], ...] = ()
+    """By port."""
+
+
+def readiness_in(attributes: Iterable[tuple[str, str]]) -> list[Readiness]:
+    """Return the results among a node's attributes. Unreadable ones are left out."""
+    found = []
+    for name, value in attributes:
+        if name.startswith(READINESS_PREFIX):
+            with suppress(ValueError):
+                found.append(parse_stored(value, Readiness))
+    return found
+
+
+def find_obstacles(results: Iterable[Readiness], resource: str) -> dict[str, tuple[Obstacle, ...]]:
+    """Return the obstacles of each node that was examined; none means that it is ready."""
+    known = [each for each in results if each.resource == resource and not each.unchecked]
+    return {each.node: (*each.obstacles, *_compared(each, known)) for each in known}
+
+
+def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle]:
+    for port, stance in own.firewall:
+        is_open_elsewhere = any((port, Firewall.OPEN) in each.firewall for each in results)
+        if stance is Firewall.BLOCKED or (stance is Firewall.FILTERED and is_open_elsewhere):
+            verb = "blocks" if stance is Firewall.BLOCKED else "has no rule that allows"
+            yield Obstacle(
+                code="firewall",
+                text=f"the firewall of {own.node} {verb} port {port}",
+                advice=f"Allow port {port}/tcp on {own.node}. To see its rules, run there",
+                command="nft list ruleset",
+            )
+    for folder, has_files in own.setup.folders if own.setup else ():
+        filled = [
+            each.node for each in results if each.setup and (folder, True) in each.setup.folders
+        ]
+        if filled and not has_files:
+            yield Obstacle(
+                code="content-missing",
+                text=f"{folder} is missing or empty on {own.node}",
+                advice=f"Copy it from {filled[0]}",
+            )
+
+
+def find_differences(one: Setup, other: Setup) -> list[str]:
+    """Return the configuration files that differ, or that only one of two nodes has."""
+    return sorted({path for path, _ in set(one.files) ^ set(other.files)})

@@ -1,0 +1,166 @@
+"""Nodes that could not run a service, or that would run it differently."""
+
+from collections.abc import Iterator, Sequence
+
+from paceline.cib.features.services import read_services
+from paceline.display.dates import date_text
+from paceline.display.problems import names_text
+from paceline.display.services import is_disabled, serving_nodes
+from paceline.model.problem import (
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    problem_id,
+    resource,
+)
+from paceline.model.readiness import Obstacle, Readiness, find_differences, find_obstacles
+from paceline.model.services import Service
+from paceline.model.status import NodeKind, NodeStatus
+from paceline.problems.known import Known
+
+CERTIFICATE_WARNING_MS = 14 * 86_400_000
+"""Automatic renewals begin 30 days ahead, so by now one has failed."""
+FIRST_RESULT_MS = 60_000
+"""How long a node that has joined may take to examine itself."""
+
+
+def readiness_problems(known: Known) -> Iterator[Problem]:
+    """Yield what the nodes have found when they examined themselves for each service."""
+    status = known.snapshot.status
+    if not known.is_live or not known.sees_configuration:
+        return
+    for service in read_services(known.snapshot.configuration).values():
+        main = service.resources[0]
+        if is_disabled(known.view, main):
+            continue
+        results = [each for each in status.readiness if each.resource == main]
+        obstacles = find_obstacles(results, main)
+        holders = serving_nodes(known.view, service.resources)
+        for node, found in obstacles.items():
+            if found:
+                yield _not_ready(known, service, node, found, holders)
+        named = service.answers.get("nodes", "").split(",")
+        for member in status.nodes:
+            is_wanted = member.kind is NodeKind.MEMBER and (member.name in named or not any(named))
+            if is_wanted and member.has_joined and member.name not in (*obstacles, *holders):
+                yield _unknown(known, service, member, results)
+        yield from _differences(service, results, holders)
+        yield from _certificates(service, results, holders, known.now_ms)
+
+
+def _at_risk(service: Service) -> tuple[Impact, ...]:
+    return (Impact(service=service.resources[0], state=ServiceState.AT_RISK),)
+
+
+def _verify(service: Service) -> Remedy:
+    return Remedy(text="Then examine the nodes", command=f"paceline service verify {service.name}")
+
+
+def _not_ready(
+    known: Known, service: Service, node: str, found: Sequence[Obstacle], holders: Sequence[str]
+) -> Problem:
+    reports = (each for each in known.snapshot.status.reports if each.node == node)
+    dead = [interface.name for each in reports for interface in each.dead_interfaces]
+    consequence = f"A failover of {service.name} to {node} would not serve the clients."
+    if node in holders:
+        consequence = f"{service.name} runs on {node}, and may fail there now or at its next start."
+    more = "".join(f" Also, {each.text}." for each in found[1:])
+    return Problem(
+        code="not-ready",
+        severity=Severity.WARNING,
+        subject=resource(service.resources[0]),
+        key=node,
+        title=found[0].text,
+        cause=consequence + more,
+        evidence=tuple(line for each in found for line in each.evidence),
+        remedies=(
+            *(Remedy(text=each.advice, command=each.command) for each in found if each.advice),
+            _verify(service),
+        ),
+        affected=_at_risk(service),
+        caused_by=tuple(problem_id("interface-down", node, name) for name in dead),
+    )
+
+
+def _unknown(
+    known: Known, service: Service, node: NodeStatus, results: Sequence[Readiness]
+) -> Problem:
+    why = next((each.unchecked for each in results if each.node == node.name), "")
+    is_new = not why and 0 <= known.now_ms - node.online_since_ms < FIRST_RESULT_MS
+    return Problem(
+        code="readiness-unknown",
+        severity=Severity.BUSY if is_new else Severity.WARNING,
+        subject=resource(service.resources[0]),
+        key=node.name,
+        title=f"it is not {'yet ' * is_new}known whether {node.name} could run {service.name}",
+        cause=f"{why}." if why else f"The API service of {node.name} has not examined it.",
+        remedies=(Remedy(text="Examine it now", command=_verify(service).command),),
+        caused_by=(problem_id("api-down", node.name),),
+    )
+
+
+def _differences(
+    service: Service, results: Sequence[Readiness], holders: Sequence[str]
+) -> Iterator[Problem]:
+    """Compare with the node that serves the clients, or else with the first."""
+    setups = {each.node: each.setup for each in results if each.setup is not None}
+    first = min(setups, key=lambda node: node not in holders, default="")
+    for node, setup in setups.items():
+        paths, versions = (
+            find_differences(setups[first], setup),
+            (setups[first].version, setup.version),
+        )
+        if paths:
+            verb = "differs" if len(paths) == 1 else "differ"
+            title, remedy = (
+                f"{names_text(paths)} {verb}",
+                "Copy the right version to the other node",
+            )
+        elif all(versions) and len(set(versions)) > 1:
+            title, remedy = (
+                f"the server's version differs ({', '.join(versions)})",
+                "Upgrade the older",
+            )
+        else:
+            continue
+        pair = sorted((first, node))
+        yield Problem(
+            code="setup-differs",
+            severity=Severity.WARNING,
+            subject=resource(service.resources[0]),
+            key="-".join(pair),
+            title=f"{title} between {' and '.join(pair)}",
+            cause=f"After a failover, {service.name} may behave differently. Comments and the "
+            "nodes' own names are not compared.",
+            remedies=(Remedy(text=remedy), _verify(service)),
+            affected=_at_risk(service),
+            caused_by=tuple(problem_id("not-ready", service.resources[0], each) for each in pair),
+        )
+
+
+def _certificates(
+    service: Service, results: Sequence[Readiness], holders: Sequence[str], now_ms: int
+) -> Iterator[Problem]:
+    ending = sorted(
+        (ends_ms, path, each.node)
+        for each in results
+        for path, ends_ms in (each.setup.certificates if each.setup else ())
+        if ends_ms - now_ms < CERTIFICATE_WARNING_MS
+    )
+    if not ending:
+        return
+    ends_ms, path, _ = ending[0]
+    nodes = [node for at_ms, name, node in ending if (at_ms, name) == (ends_ms, path)]
+    has_expired = ends_ms <= now_ms
+    yield Problem(
+        code="site-certificate-expiring",
+        severity=Severity.ERROR if has_expired and {*nodes} & {*holders} else Severity.WARNING,
+        subject=resource(service.resources[0]),
+        title=f"the certificate {path} on {names_text(nodes)} "
+        f"{'expired' if has_expired else 'expires'} on {date_text(ends_ms)}",
+        cause="Clients refuse an expired certificate. The end-to-end check does not.",
+        remedies=(Remedy(text="Renew it on all nodes, and reload the server"), _verify(service)),
+        affected=_at_risk(service),
+    )

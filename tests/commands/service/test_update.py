@@ -1,0 +1,116 @@
+"""`service update` changes all that depends on an option, and keeps the user's own changes."""
+
+import json
+from pathlib import Path
+
+import pytest
+from tests.commands.service.hosts_with_servers import RUNNING
+from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
+
+from paceline.ports.host_calls import Listener
+
+UPDATE = "paceline service update web"
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    cluster = Cluster(tmp_path)
+    for system in map(cluster.system, NODES):
+        system.interfaces = {system.addresses[0]: "eth0"}
+    return cluster
+
+
+def shown(cluster):
+    return json.loads(cluster.run("paceline service show web --json"))
+
+
+def members(cluster):
+    lines = cluster.run("paceline resource group list").split()
+    return lines[lines.index("web:") + 1 :]
+
+
+def test_address_changes_with_its_check_in_one_step_that_can_be_undone(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline service check add web http://192.168.222.30/health --interval 7s")
+    cluster.run("paceline resource update web-server testregex=shop")
+    before = cluster.versions
+    assert (
+        "web-ip"
+        in cluster.run(f"{UPDATE} --address 192.168.222.29 --dry-run").partition("Expected")[2]
+    )
+    assert cluster.versions == before
+    cluster.run(f"{UPDATE} --address 192.168.222.29")
+    assert cluster.versions == before + 1
+    check, config = shown(cluster)["check"], cluster.run("paceline resource config web")
+    assert (check["url"], check["interval_ms"]) == ("http://192.168.222.29/health", 7000)
+    assert all(each in config for each in ("ip=192.168.222.29", "nic=eth0", "testregex=shop"))
+    cluster.run("paceline config undo")
+    assert shown(cluster)["check"]["url"] == "http://192.168.222.30/health"
+
+
+def test_address_that_was_changed_by_hand_can_be_changed_back(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline resource update web-ip ip=192.168.222.29")
+    assert shown(cluster)["options"]["address"] == "192.168.222.29/24"
+    assert "update web-ip ip=192.168.222.30" in cluster.run(f"{UPDATE} --address 192.168.222.30/24")
+
+
+def test_further_addresses_come_before_the_server_and_go_again(cluster):
+    cluster.run(f"{WEB} --more-addresses 192.168.222.28")
+    cluster.run(f"{UPDATE} --more-addresses 192.168.222.28,192.168.222.27,192.168.222.26")
+    names = [f"web-ip-192.168.222.{n}" for n in (28, 27, 26)]
+    assert members(cluster) == ["web-ip", *names, "web-server"]
+    cluster.run(f"{UPDATE} --more-addresses none")
+    assert members(cluster) == ["web-ip", "web-server"]
+
+
+def test_port_changes_with_the_status_page_and_the_check(cluster):
+    cluster.run(WEB)
+    for system in map(cluster.system, NODES):
+        system.write("/etc/apache2/ports.conf", "Listen 8080\n")
+    assert "statusurl=http://127.0.0.2:8080/" in cluster.run(f"{UPDATE} --port 8080")
+    assert "127.0.0.2:8080" in cluster.system("node2").paths[STATUS_PAGE].text
+    assert shown(cluster)["check"]["url"] == "http://192.168.222.30:8080/"
+
+
+def test_new_node_is_prepared_and_a_dropped_one_loses_the_service(cluster):
+    cluster.run(f"{WEB} --nodes node1")
+    assert "--take-over" in cluster.refused(f"{UPDATE} --nodes node2 --take-over=no")
+    assert "is running on node2" in cluster.run(f"{UPDATE} --nodes node2")
+    assert STATUS_PAGE in cluster.system("node2").paths
+    assert cluster.system("node2").units["apache2"] != RUNNING
+
+
+def test_unit_gets_an_address_and_a_check_that_moves_it(cluster):
+    cluster.run("paceline service add unit web --unit redis-server")
+    cluster.run(f"{UPDATE} --address 192.168.222.40/24 --port 6379")
+    assert members(cluster) == ["web-ip", "web-unit"]
+    check = shown(cluster)["check"]
+    assert (check["url"], check["moves_service"]) == ("tcp://192.168.222.40:6379", True)
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [
+        ("--address 192.168.222.32", "is already an address of node2"),
+        ("--address 10.9.9.9", "has no interface in the network"),
+        ("--more-addresses 192.168.222.30", "is given twice"),
+        ("--port 25", "port 25 is already in use on node2"),
+        ("--check ftp://192.168.222.30", "invalid check"),
+        ("--nodes node9", "not one of the nodes"),
+    ],
+)
+def test_bad_update_changes_nothing(cluster, options, error):
+    cluster.run(WEB)
+    cluster.system("node2").listeners = (Listener(address="*", port=25, program="exim"),)
+    assert error in cluster.refused(f"{UPDATE} {options}")
+
+
+def test_interface_is_named_only_if_all_nodes_have_it(cluster):
+    system = cluster.system("node2")
+    system.interfaces = {system.addresses[0]: "ens3"}
+    said = cluster.run(WEB)
+    assert "have different names (ens3, eth0)" in said
+    assert "nic=" not in said
+    cluster.run("paceline resource update web-ip nic=eth0")
+    assert "needs the interface eth0" in cluster.run("paceline service verify", 1)

@@ -1,0 +1,148 @@
+"""Whether a standby could take a service: `service verify`, its problems, and planned moves."""
+
+import json
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.service.hosts_with_servers import DISK, RUNNING
+from tests.commands.service.test_add import NFS, NODES, STATUS_PAGE, WEB, Cluster
+
+from paceline.model.readiness import READINESS_PREFIX
+from paceline.ports.host_calls import HostChanged, Listener, PathKind, PathState
+
+SITE = "/etc/apache2/sites-enabled/site.conf"
+DAY_MS = 86_400_000
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    cluster = Cluster(tmp_path)
+    for name in NODES:
+        system = cluster.system(name)
+        system.write(SITE, f"ServerName {name}\nDocumentRoot /srv/www\nSSLCertificateFile /a.pem\n")
+        system.paths["/srv/www"] = PathState(kind=PathKind.DIRECTORY)
+    assert "Service 'web' can fail over to node2." in cluster.run(WEB)
+    return cluster
+
+
+def overview(cluster):
+    return json.loads(cluster.replicas.pcs("overview --json")[1])
+
+
+def titles(cluster):
+    concerns = overview(cluster)["concerns"]
+    return {x["code"]: x["title"] for x in concerns if x["subject"]["name"] == "web"}
+
+
+def answer(system, program, **result):
+    system.programs.add(program)
+    system.run = lambda each: HostChanged(**result) if each.argv[0] == program else HostChanged()
+
+
+BLOCKED = "chain in {\ntype filter hook input priority 0;\ntcp dport 80 drop\n}"
+TROUBLES = {
+    "is invalid": lambda x: answer(x, "apache2ctl", status=1, err="Invalid command 'Lisen'"),
+    "apache is not installed on node2": lambda x: x.programs.discard("apache2ctl"),
+    "/srv/www is missing or empty on node2": lambda x: x.paths.pop("/srv/www"),
+    f"{STATUS_PAGE} is missing on node2": lambda x: x.paths.pop(STATUS_PAGE),
+    "apache2 is running outside the cluster": lambda x: x.units.update(apache2=RUNNING),
+    "the firewall of node2 blocks port 80": lambda x: answer(x, "nft", out=BLOCKED),
+    "node2 has no interface in the network": lambda x: setattr(x, "addresses", ()),
+    "192.168.222.30 is already an address of node2": lambda x: setattr(
+        x, "addresses", (*x.addresses, "192.168.222.30/24")
+    ),
+    "port 80 is already in use on node2": lambda x: setattr(
+        x, "listeners", (Listener(address="*", port=80, program="caddy"),)
+    ),
+}
+
+
+@pytest.mark.parametrize("text", TROUBLES)
+def test_broken_standby_is_found_before_an_outage(cluster, text):
+    assert titles(cluster) == {}
+    TROUBLES[text](cluster.system("node2"))
+    assert text in cluster.run("paceline service verify web", 1)
+    assert text in titles(cluster)["not-ready"]
+    listed = cluster.run("paceline service list")
+    assert "web cannot fail over: " in listed
+    assert text in listed
+
+
+def test_planned_move_examines_the_nodes_first_and_warns(cluster):
+    cluster.system("node2").paths.pop("/srv/www")
+    for line in ("node standby node1 --dry-run", "service move web"):
+        said = cluster.run(f"paceline {line}")
+        assert "moves to node2, which is not ready: /srv/www is missing" in said
+
+
+def test_patch_run_does_not_begin_without_a_ready_node(cluster):
+    cluster.system("node2").paths.pop("/srv/www")
+    said = cluster.run("paceline cluster patch --yes -- apt-get", 1)
+    assert "no other node is ready for web: /srv/www is missing" in said
+
+
+def test_node_that_was_not_examined_is_unknown_and_not_green(cluster):
+    assert cluster.set_attributes(
+        {f"{READINESS_PREFIX}web": None}, node="node2", private=True
+    ).is_ok
+    assert "readiness-unknown" in titles(cluster)
+    assert "web may be unable to fail over" in cluster.run("paceline service list")
+    cluster.network.silent.add("node2")
+    assert "node2: unknown" in cluster.run("paceline service verify", 1)
+    assert "readiness-unknown" in titles(cluster)
+
+
+def test_ready_standby_that_may_not_run_the_service_is_no_failover(cluster):
+    cluster.run("paceline constraint location web avoids node2")
+    assert "web cannot fail over: no other node may run it" in cluster.run("paceline service list")
+    assert overview(cluster)["failovers"][0]["level"] == "warning"
+
+
+def test_different_configuration_is_reported_but_not_comments_or_node_names(cluster):
+    system = cluster.system("node2")
+    system.write(SITE, f"# mine\n{system.paths[SITE].text}")
+    cluster.run("paceline service verify")
+    assert titles(cluster) == {}
+    system.write(SITE, f"Timeout 5\n{system.paths[SITE].text}")
+    assert f"{SITE} is not as on node1" in cluster.run("paceline service verify")
+    assert titles(cluster) == {"setup-differs": f"{SITE} differs between node1 and node2"}
+
+
+@pytest.mark.parametrize(("days", "verb"), [(-1, "expired"), (3, "expires"), (60, "")])
+def test_certificate_is_reported_before_it_expires(cluster, days, verb):
+    cluster.system("node1").certificates = {"/a.pem": cluster.replicas.wall_ms + days * DAY_MS}
+    cluster.run("paceline service verify")
+    found = titles(cluster).get("site-certificate-expiring", "")
+    assert f"/a.pem on node1 {verb} on" in found if verb else not found
+
+
+def test_content_on_a_disk_of_the_cluster_is_not_missed_on_the_standby(cluster):
+    mount = "device=/dev/vdb directory=/srv fstype=ext4"
+    cluster.run(f"paceline resource create files ocf:heartbeat:Filesystem {mount}")
+    cluster.system("node2").paths.pop("/srv/www")
+    cluster.run("paceline service verify")
+
+
+def test_missing_disk_is_found(cluster):
+    cluster.system("node1").paths[DISK] = PathState(kind=PathKind.BLOCK_DEVICE)
+    cluster.run(f"{NFS} --format xfs")
+    assert f"the disk {DISK} is missing on node2" in cluster.run("paceline service verify nfs", 1)
+
+
+def test_repair_writes_a_missing_file_and_keeps_an_edited_one(cluster):
+    cluster.system("node2").paths.pop(STATUS_PAGE)
+    edited = replace(cluster.system("node1").paths[STATUS_PAGE], text="# mine")
+    cluster.system("node1").paths[STATUS_PAGE] = edited
+    cluster.run("paceline service repair")
+    assert "server-status" in cluster.system("node2").paths[STATUS_PAGE].text
+    assert cluster.system("node1").paths[STATUS_PAGE] == edited
+
+
+@pytest.mark.parametrize("way", ["config undo", "cluster cib-push saved.xml --config"])
+def test_service_that_comes_back_gets_its_files(cluster, way):
+    cluster.run("paceline cluster cib > saved.xml")
+    cluster.run("paceline service remove web")
+    assert STATUS_PAGE not in cluster.system("node2").paths
+    cluster.run(f"paceline {way}")
+    assert all(STATUS_PAGE in cluster.system(name).paths for name in NODES)

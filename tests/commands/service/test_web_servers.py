@@ -1,0 +1,94 @@
+"""How the recipe `web` runs a server, and finds out where and how it listens."""
+
+import json
+from pathlib import Path
+
+import pytest
+from tests.commands.service.hosts_with_servers import RUNNING
+from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
+
+from paceline.commands.service.web_servers import is_reached_at, read_listens
+from paceline.ports.host_calls import Listener, PathKind, PathState
+
+V4, V6 = "192.0.2.1", "fd00::1"
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("server", "text", "at_v4", "at_v6"),
+    [
+        ("apache", "Listen 80\nListen 0.0.0.0:81\nListen [::]:82 https", [80, 81, 82], [80, 82]),
+        ("nginx", "server { listen 80; listen [::]:81; }", [80], [81]),
+        ("nginx", "listen [::]:80 ipv6only=off;\nlisten unix:/run/a.sock;", [80], [80]),
+        ("nginx", f"listen {V4}; listen 127.0.0.1:81;", [80], []),
+        ("haproxy", "bind *:80,*:443\nbind ipv4@:81", [80, 443, 81], []),
+        ("haproxy", "listen stats\n bind :::80 v4v6\n bind :::81 v6only", [80], [80, 81]),
+    ],
+)
+def test_configuration_says_which_ports_an_address_has(server, text, at_v4, at_v6):
+    sockets = [each.socket for each in read_listens(server, text)]
+    found = [[x.port for x in sockets if is_reached_at(x, address)] for address in (V4, V6)]
+    assert found == [at_v4, at_v6]
+
+
+def with_nginx(cluster, text, port, answer_site):
+    for system in map(cluster.system, NODES):
+        system.programs.add("nginx")
+        system.write("/etc/nginx/nginx.conf", text)
+        system.units = {"nginx": RUNNING}
+        system.listeners = (Listener(address="*", port=port, program="nginx", version=4),)
+        system.answer_site = answer_site
+
+
+def check_of(cluster):
+    cluster.run(f"{WEB} --server nginx")
+    check = json.loads(cluster.run("paceline service show web --json"))["check"]
+    return check["url"], check["host"]
+
+
+def test_tls_is_found_by_asking_the_server_whatever_its_port(cluster):
+    with_nginx(cluster, "include x;", 8443, lambda url, _: "HTTP status 503" * ("https" in url))
+    assert check_of(cluster) == ("https://192.168.222.30:8443/", "")
+
+
+def test_site_that_is_served_only_by_name_is_checked_by_it(cluster):
+    def answer(url, name):
+        return "the TLS handshake failed" if "https" in url else "" if name else "closed"
+
+    with_nginx(cluster, "listen 80; server_name _ *.test shop.test;", 80, answer)
+    assert check_of(cluster) == ("http://192.168.222.30:80/", "shop.test")
+
+
+def test_ipv6_address_is_refused_for_a_server_that_listens_only_on_ipv4(cluster):
+    with_nginx(cluster, "listen 80;", 80, None)
+    for number, system in enumerate(map(cluster.system, NODES), start=1):
+        system.addresses = (f"fd00::{number}/64",)
+    line = "paceline service add web --server nginx --address fd00::30/64"
+    assert "does not listen on fd00::30" in cluster.refused(line)
+
+
+def with_systemd(cluster):
+    for system in map(cluster.system, NODES):
+        system.paths["/run/systemd/system"] = PathState(kind=PathKind.DIRECTORY)
+
+
+def test_server_runs_as_its_unit_where_there_is_systemd(cluster):
+    with_systemd(cluster)
+    assert "web-server systemd:apache2" in cluster.run(WEB)
+    assert not any(path == STATUS_PAGE for path in cluster.system("node1").paths)
+    cluster.run("paceline service remove web")
+    assert not any("paceline" in path for path in cluster.system("node1").paths)
+
+
+def test_service_of_an_earlier_release_keeps_its_agent(cluster):
+    cluster.run(WEB)
+    options = "address=192.168.222.30/24 server=apache port=80"
+    cluster.run(f"paceline resource meta web 'paceline-service-options={options}'")
+    with_systemd(cluster)
+    cluster.run("paceline service update web --address 192.168.222.29")
+    assert "web-server (ocf:heartbeat:apache)" in cluster.run("paceline service show web")
+    assert not any("service.d" in path for path in cluster.system("node1").paths)
