@@ -5,6 +5,7 @@ from collections.abc import Sequence
 import pytest
 from msgspec.structs import replace
 
+from paceline.cib.fencing.ability import find_unfenceable
 from paceline.cib.parse.document import read_configuration
 from paceline.display.problems import headline
 from paceline.display.status.view import view_of
@@ -12,6 +13,7 @@ from paceline.model.node_report import (
     COROSYNC_KEY,
     REMOTE_KEY,
     DeadInterface,
+    DeviceFault,
     Disk,
     Link,
     NodeReport,
@@ -230,3 +232,20 @@ def test_fencing_is_shown_for_a_day_unless_a_test(age_ms: int, client: str, ids:
         completed_ms=NOW_MS - age_ms,
     )
     assert [each.id for each in problems_of([{}, {}], fencing=(record,))] == ids
+
+
+@pytest.mark.parametrize(
+    ("is_off", "code"), [(False, "fence-device-unreachable"), (True, "plug-off")]
+)
+def test_device_that_fails_from_the_node_that_needs_it_is_a_problem(is_off, code) -> None:
+    fault = DeviceFault(device="power", target="n1", is_off=is_off, reason="no route")
+    assert [each.code for each in problems_of([{}, {"device_faults": (fault,)}])] == [code]
+
+
+@pytest.mark.parametrize(("nodes", "can_fence"), [(2, False), (3, True)])
+def test_node_is_unfenceable_once_no_other_can_use_its_device(nodes, can_fence) -> None:
+    report = NodeReport(node="n2", device_faults=(DeviceFault(device="power", target="n1"),))
+    members = tuple(map(member, range(1, nodes + 1)))
+    status = ClusterStatus(now_ms=NOW_MS, is_quorate=True, nodes=members, reports=(report,))
+    found = find_unfenceable(read_configuration(CIB.format("").encode()), status, "n1", ())
+    assert (found is None) == can_fence

@@ -50,6 +50,7 @@ from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import check_configuration, check_watchdog_timeout
+from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
 from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.loop import StallMeter, make_loop
@@ -249,6 +250,7 @@ class Daemon:
                     now_ms=self._clock.wall_ms(),
                 )
 
+            devices = DeviceChecks(executor.check_device, self._clock.wall_ms)
             own = SelfCheck(
                 identity.node,
                 folders,
@@ -256,6 +258,7 @@ class Daemon:
                 os.environ,
                 executor.shortage,
                 planner.last_error,
+                devices.faults,
             )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
             upgrade = Upgrade(
@@ -278,6 +281,7 @@ class Daemon:
                 check=check,
                 trial=planner.find_plan_error,
                 reporter=reporter,
+                devices=devices,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -489,6 +493,7 @@ class Daemon:
         check: Checker,
         trial: PlanTrial,
         reporter: Reporter,
+        devices: DeviceChecks,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -522,6 +527,7 @@ class Daemon:
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
+            asyncio.ensure_future(devices.run(driver)),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]
         if self._start_state:

@@ -30,6 +30,7 @@ from paceline.model.node_report import (
     COROSYNC_KEY,
     REMOTE_KEY,
     DeadInterface,
+    DeviceFault,
     Link,
     NodeReport,
     SharedFile,
@@ -110,9 +111,11 @@ class SelfCheck:
         environment: Mapping[str, str],
         shortage: Callable[[], str] = str,
         plan_error: Callable[[], str] = str,
+        device_faults: Callable[[], tuple[DeviceFault, ...]] = tuple,
     ) -> None:
         """Look at nothing yet. The functions return the report's fields of the same names."""
         self._shortage, self._plan_error = shortage, plan_error
+        self._device_faults = device_faults
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -148,6 +151,7 @@ class SelfCheck:
             self._setup,
             shortage=self._shortage(),
             plan_error=self._plan_error(),
+            device_faults=self._device_faults()[:NAMES_MAX],
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]

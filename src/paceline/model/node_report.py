@@ -86,6 +86,16 @@ class SharedFile(Struct, frozen=True, kw_only=True, omit_defaults=True):
     since_ms: int = 0
 
 
+class DeviceFault(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A fence device that this node cannot ask about a member, or that calls it powered off."""
+
+    device: str
+    target: str
+    is_off: bool = False
+    reason: str = ""
+    since_ms: int = 0
+
+
 class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What one member found on its own host. A member of an earlier release has no report."""
 
@@ -111,6 +121,7 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The files with recent changes of this node that another configuration has replaced."""
     clocks_ahead: tuple[tuple[str, int], ...] = ()
     """Members whose clocks are ahead of this node's, with by how many seconds at least."""
+    device_faults: tuple[DeviceFault, ...] = ()
     has_checked_needs: bool = False
     """Whether the next two fields were determined. They follow a change within a few seconds."""
     missing: tuple[str, ...] = ()

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.cib.edit.cluster_options import FENCE_TESTS
-from paceline.cib.fencing.ability import Obstacle, find_unfenceable
+from paceline.cib.fencing.ability import Obstacle, device_faults, find_unfenceable
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices, usable_by
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
@@ -80,6 +80,8 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
         )
     elif view.is_fencing_enabled and known.situation is not None:
         yield from _unfenceable(known)
+    if view.is_fencing_enabled:
+        yield from _device_faults(known)
     if known.is_live:
         yield from _watchdog_and_timers(known)
         yield from _tests(known)
@@ -93,6 +95,8 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
             groups.setdefault(obstacle, []).append(each.name)
     for obstacle, names in groups.items():
         lost = tuple(problem_id(code, n) for n in names for code in ("node-lost", "node-unclean"))
+        faults = device_faults(known.snapshot.status, names[0])
+        plugs = [problem_id("plug-off", names[0], fault.device) for _, fault in faults]
         for name in names:
             is_first = name == names[0]
             who = names_text(names) if is_first else name
@@ -106,10 +110,64 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
                 evidence=obstacle.evidence,
                 remedies=obstacle.remedies,
                 affected=tuple(_at_risk(known, name)),
-                caused_by=(*lost, "opt-in-cluster")
+                caused_by=(*lost, *plugs, "opt-in-cluster")
                 if is_first
                 else (problem_id("unfenceable", names[0]),),
             )
+
+
+def _device_faults(known: Known) -> Iterator[Problem]:
+    """Yield what the members found when they asked the devices about each other."""
+    status = known.snapshot.status
+    if not any(each.device_faults for each in status.reports):
+        return
+    devices = {str(each.id): each for each in read_devices(known.snapshot.configuration)}
+    for name in (each.name for each in status.nodes):
+        for member, fault in device_faults(status, name):
+            device = devices.get(fault.device)
+            if device is not None and fault.is_off:
+                yield _plug_off(known, device, name, fault.since_ms)
+            elif device is not None and name in device.hosts:
+                yield Problem(
+                    code="fence-device-unreachable",
+                    severity=Severity.WARNING,
+                    subject=node(name),
+                    key=f"{device.id}:{member}",
+                    title=f"{member} cannot use {device.id} to fence {name}",
+                    cause=f"The device does not tell {member} the power status of {name}.",
+                    evidence=(fault.reason,),
+                    remedies=_reach_device(member, device.id),
+                    since_ms=fault.since_ms,
+                    caused_by=(
+                        problem_id("unfenceable", name),
+                        problem_id("resource-failed", device.id),
+                    ),
+                )
+
+
+def _reach_device(member: str, device: str) -> tuple[Remedy, ...]:
+    text = f"Check the network from {member} to the device, and its login"
+    return (Remedy(text=text, command=join(("pcs", "stonith", "config", device))),)
+
+
+def _plug_off(known: Known, device: FenceDevice, name: str, since_ms: int) -> Problem:
+    return Problem(
+        code="plug-off",
+        severity=Severity.ERROR,
+        subject=node(name),
+        key=device.id,
+        title=f"{device.id} reports {name} as powered off, but it is running",
+        cause=f"The device controls another machine, or {name} is a guest that has moved to another"
+        f" host. Fencing could report success while {name} keeps running.",
+        remedies=(
+            Remedy(
+                text="Correct its address or plug",
+                command=join(("pcs", "stonith", "config", device.id)),
+            ),
+        ),
+        affected=tuple(_at_risk(known, name)),
+        since_ms=since_ms,
+    )
 
 
 def _at_risk(known: Known, name: str) -> Iterator[Impact]:
@@ -139,6 +197,10 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
             diagnosis = diagnose(known, device)
             why = f"{device}: {diagnosis.cause}"
             return FencingObstacle(why, diagnosis.remedies, diagnosis.evidence, diagnosis.change)
+    for member, fault in device_faults(snapshot.status, target.name):
+        why = f"{fault.device} reports it as powered off"
+        why = why if fault.is_off else f"{fault.device} does not work from {member}"
+        return FencingObstacle(why, _reach_device(member, fault.device), (fault.reason,))
     test = Remedy(
         text="Fix the device, then test it", command=join(("pcs", "stonith", "test", target.name))
     )

@@ -136,6 +136,17 @@ class AgentExecutor:
             lambda: self._runner.fence(operation, answered),
         )
 
+    async def check_device(self, operation: FenceOperation) -> Answer:
+        """Ask a fence device a question, after any fencing that is under way."""
+        answered: asyncio.Future[Answer] = self._loop.create_future()
+
+        def on_answer(answer: Answer) -> None:
+            if not answered.cancelled():
+                answered.set_result(answer)
+
+        self._devices.ask_to_check(lambda: self._runner.fence(operation, on_answer))
+        return await answered
+
     def set_paused(self, is_paused: bool) -> None:
         """Hold back, or release, all operations of resources. Fencing goes on."""
         self._is_paused = is_paused

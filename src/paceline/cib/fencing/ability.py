@@ -10,6 +10,7 @@ from typing import NamedTuple
 from paceline.cib.fencing.devices import levels_for
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import NodeName, base_name
+from paceline.model.node_report import DeviceFault
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -82,7 +83,8 @@ def device_failures(status: ClusterStatus, target: str = "") -> DeviceFailures:
 
     A device does not work from a member where its start or monitor failed and it has not run
     since. If it runs nowhere after such a failure, it counts as failed for all members. A failed
-    attempt to fence `target` counts until a later one succeeds or the device is started again.
+    attempt to fence `target` counts until a later one succeeds or the device is started again. So
+    does a member's report that it cannot ask a device about `target`.
     """
     members = [node.name for node in status.nodes]
     running: dict[tuple[str, str], int] = {}
@@ -105,7 +107,15 @@ def device_failures(status: ClusterStatus, target: str = "") -> DeviceFailures:
     nowhere = {device for device, _ in failed} - {device for device, _ in running}
     failed.update((device, member) for device in nowhere for member in members)
     failed.update(_failed_attempts(status, target, devices, running))
+    failed.update((fault.device, node) for node, fault in device_faults(status, target))
     return frozenset(failed)
+
+
+def device_faults(status: ClusterStatus, target: str) -> list[tuple[str, DeviceFault]]:
+    """Return what the members report of the devices of a node that is online, with who does."""
+    is_online = any(each.name == target and each.has_joined for each in status.nodes)
+    faults = ((report.node, fault) for report in status.reports for fault in report.device_faults)
+    return [(node, fault) for node, fault in faults if fault.target == target and is_online]
 
 
 def _has_failed(row: HistoryEntry) -> bool:

@@ -16,8 +16,8 @@ def show_coverage(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     is_json, now_ms = wants_json(request), ports.now_ms()
     cluster = cluster_of(ports.cib.read(), now_ms)
-    view, local = view_of(cluster, updated_ms=now_ms), cluster.status.local_node
-    found = coverage_of(cluster.configuration, view, kept_fencings(ports), local)
+    view = view_of(cluster, updated_ms=now_ms)
+    found = coverage_of(cluster.configuration, view, kept_fencings(ports), cluster.status)
     if is_json:
         return as_json(to_builtins(found))
     return Outcome(text="\n".join(coverage_lines(found, now_ms)))

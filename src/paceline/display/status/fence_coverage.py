@@ -3,9 +3,11 @@
 from collections.abc import Iterator, Mapping
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.fence_tests import PROBLEM_ATTRIBUTE
+from paceline.cib.fencing.ability import device_faults
 from paceline.cib.fencing.devices import HostCheck, levels_for, read_devices
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
@@ -14,7 +16,7 @@ from paceline.display.status.view import StatusView, places, primitives
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import base_name
 from paceline.model.state import NodeState, ResourceState
-from paceline.model.status import FencingRecord
+from paceline.model.status import ClusterStatus, FencingRecord
 
 
 class Device(Struct, frozen=True, kw_only=True):
@@ -60,16 +62,18 @@ class Coverage(Struct, frozen=True, kw_only=True):
 
 
 def coverage_of(
-    configuration: Configuration, view: StatusView, kept: Mapping[str, int], local_node: str
+    configuration: Configuration, view: StatusView, kept: Mapping[str, int], status: ClusterStatus
 ) -> Coverage:
     """Return the coverage. `kept` has the times of fencings that only the history remembers."""
     nodes = tuple(_targets(configuration, view, kept))
+    faulty = {x.device for each in nodes for _, x in device_faults(status, each.name)}
+    devices = _devices(configuration, view, nodes)
     return Coverage(
-        local_node=local_node,
+        local_node=status.local_node,
         is_enabled=view.is_fencing_enabled,
         has_watchdogs=view.has_watchdogs,
         schedule=view.option(FENCE_TESTS),
-        devices=tuple(_devices(configuration, view, nodes)),
+        devices=tuple(replace(x, state="failed") if x.id in faulty else x for x in devices),
         nodes=nodes,
         history=view.fencing,
     )

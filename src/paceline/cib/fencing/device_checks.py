@@ -1,0 +1,58 @@
+"""Choose what a member asks the fence devices, to learn whether it could fence the others.
+
+A device's monitor runs on one node, which may be the one that the device fences. So it says
+nothing about the way from the node that would need the device.
+"""
+
+from paceline.cib.fencing.devices import HEURISTICS, SELF_FENCING_AGENTS, FenceDevice, levels_for
+from paceline.model.configuration import Configuration
+from paceline.model.identifiers import OperationId
+from paceline.model.operation import FenceOperation
+from paceline.model.status import ClusterStatus, NodeKind, NodeStatus
+
+TARGETS_MAX = 3
+"""Each member is checked by the three before it, so the logins grow only with the nodes."""
+TIMEOUT_MS = 20_000
+"""As for a device's monitor. `pcmk_status_timeout` replaces it."""
+
+
+def choose_device_checks(
+    configuration: Configuration, status: ClusterStatus
+) -> list[FenceOperation]:
+    """Return the local member's questions. None of them switches anything."""
+    members = [
+        x for x in status.nodes if x.kind is NodeKind.MEMBER and x.has_joined and not x.is_unclean
+    ]
+    index = next((i for i, each in enumerate(members) if each.name == status.local_node), None)
+    if index is None or any(each.state == "pending" for each in status.fencing):
+        return []
+    permanent = {
+        node.name: tuple(pair for each in node.attributes for pair in each.pairs)
+        for node in configuration.nodes
+    }
+    found = []
+    for target in (*members[index + 1 :], *members[:index])[:TARGETS_MAX]:
+        attributes = (*permanent.get(target.name, ()), *target.attributes)
+        levels = levels_for(configuration, target.name, attributes, executor=members[index].name)
+        found += [
+            _question(each, target) for each in dict.fromkeys(x for one in levels for x in one)
+        ]
+    return found
+
+
+def _question(device: FenceDevice, target: NodeStatus) -> FenceOperation:
+    has_no_power = (
+        device.is_unfencing
+        or device.agent_type in SELF_FENCING_AGENTS
+        or device.agent_type.startswith(HEURISTICS)
+    )
+    return FenceOperation(
+        operation_id=OperationId(f"check/{device.id}/{target.name}"),
+        device=device.id,
+        agent_type=device.agent_type,
+        task="monitor" if has_no_power else "status",
+        target=target.name,
+        parameters=device.parameters_for(target.name),
+        timeout_ms=TIMEOUT_MS,
+        target_id=target.node_id,
+    )

@@ -1,0 +1,101 @@
+"""Ask the fence devices regularly about the other members, for this node's report."""
+
+import asyncio
+import re
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from paceline.adapters.executor.results import Answer
+from paceline.cib.fencing.device_checks import choose_device_checks
+from paceline.cib.parse.document import read_configuration
+from paceline.daemon.driver import Driver
+from paceline.model.errors import InvalidRequestError
+from paceline.model.node_report import DeviceFault
+from paceline.model.operation import FenceOperation
+from paceline.model.status import ClusterStatus, OperationOutcome
+from paceline.replica.member.fencing.run import STATUS_OFF
+from paceline.replica.member.settings import read_settings
+
+LOOK_S = 15.0
+LOOKS_PER_ROUND = 4
+"""A device that works is asked once a minute, as by its monitor; one that failed, at each look."""
+REASON_LENGTH_MAX = 200
+_DEVICE = re.compile(rb"class=.stonith")
+
+AskDevice = Callable[[FenceOperation], Awaitable[Answer]]
+
+
+class DeviceChecks:
+    """One failed question is no fault, because many devices take only one login at a time."""
+
+    def __init__(self, ask: AskDevice, wall_ms: Callable[[], int]) -> None:
+        """`ask` runs a fence agent."""
+        self._ask, self._wall_ms = ask, wall_ms
+        self._failed: dict[FenceOperation, DeviceFault] = {}
+        self._faults: tuple[DeviceFault, ...] = ()
+
+    def faults(self) -> tuple[DeviceFault, ...]:
+        """Return what has failed twice in a row. Any thread."""
+        return self._faults
+
+    async def run(self, driver: Driver) -> None:
+        """Check until cancelled."""
+        while True:
+            for number in range(LOOKS_PER_ROUND):
+                await asyncio.sleep(LOOK_S)
+                if number == 0 or self._failed:
+                    wanted = await _read_questions(driver)
+                    await self.check([x for x in wanted if number == 0 or x in self._failed])
+
+    async def check(self, questions: list[FenceOperation]) -> None:
+        """Ask these questions, one after the other, and forget the answers to any others."""
+        failed, faults = {}, []
+        for question in questions:
+            if fault := await self._find_fault(question):
+                before = self._failed.get(question)
+                failed[question] = replace(fault, since_ms=before.since_ms) if before else fault
+                faults += [failed[question]] if before else []
+        self._failed, self._faults = failed, tuple(faults)
+
+    async def _find_fault(self, question: FenceOperation) -> DeviceFault | None:
+        answer = await self._ask(question)
+        if answer.outcome is OperationOutcome.NOT_SUPPORTED:
+            question = replace(question, task="monitor")
+            answer = await self._ask(question)
+        is_done = answer.outcome is OperationOutcome.DONE
+        if is_done and answer.rc == 0:
+            return None
+        is_off = is_done and (question.task, answer.rc) == ("status", STATUS_OFF)
+        reason = (
+            "it timed out" if answer.outcome is OperationOutcome.TIMED_OUT else answer.exit_reason
+        )
+        return DeviceFault(
+            device=question.device,
+            target=question.target,
+            is_off=is_off and "off" in answer.output.lower(),
+            reason=_without_time(reason)[:REASON_LENGTH_MAX] or f"exit status {answer.rc}",
+            since_ms=self._wall_ms(),
+        )
+
+
+def _without_time(reason: str) -> str:
+    """Fence agents begin an error with the time, which would make each report a new one."""
+    return reason.partition("ERROR: ")[2] or reason
+
+
+async def _read_questions(driver: Driver) -> list[FenceOperation]:
+    await driver.wait_for_whole()
+    document = driver.replica.configuration
+    if driver.is_leaving or not _DEVICE.search(document):
+        return []
+    return await asyncio.to_thread(_choose, document, driver.replica.status())
+
+
+def _choose(document: bytes, status: ClusterStatus) -> list[FenceOperation]:
+    settings = read_settings(document, status.now_ms)
+    with suppress(InvalidRequestError):
+        if settings.is_fencing_on and not settings.is_in_maintenance:
+            return choose_device_checks(read_configuration(document), status)
+    return []

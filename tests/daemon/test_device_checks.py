@@ -1,0 +1,73 @@
+"""Each member asks the fence devices about the others."""
+
+import asyncio
+
+import pytest
+
+from paceline.adapters.executor.results import Answer
+from paceline.cib.fencing.device_checks import choose_device_checks
+from paceline.cib.parse.document import read_configuration
+from paceline.daemon.device_checks import DeviceChecks
+from paceline.model.status import ClusterStatus, FencingRecord, NodeStatus, OperationOutcome
+
+DONE = OperationOutcome.DONE
+DEVICE = """<primitive id="bmc{0}" class="stonith" type="fence_ipmilan">
+<instance_attributes id="i{0}">
+<nvpair id="h{0}" name="pcmk_host_list" value="n{0}"/></instance_attributes></primitive>"""
+
+
+def questions(count=2, local="n1", constraints="", **more):
+    devices = "".join(DEVICE.format(n) for n in range(1, count + 1))
+    cib = f"""<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/>
+    <resources>{devices}</resources><constraints>{constraints}</constraints></configuration></cib>"""
+    online = {"is_member": True, "is_online": True, "is_expected": True}
+    nodes = tuple(NodeStatus(name=f"n{n}", node_id=n, **online) for n in range(1, count + 1))
+    status = ClusterStatus(now_ms=0, is_quorate=True, local_node=local, nodes=nodes, **more)
+    return choose_device_checks(read_configuration(cib.encode()), status)
+
+
+def test_member_asks_about_the_three_next_ones_and_switches_nothing():
+    asked = [(each.device, each.target, each.task) for each in questions(6, "n5")]
+    assert asked == [(f"bmc{n}", f"n{n}", "status") for n in (6, 1, 2)]
+
+
+def test_nothing_is_asked_of_a_banned_device_or_during_a_fencing():
+    ban = '<rsc_location id="b" rsc="bmc2" node="n1" score="-INFINITY"/>'
+    assert questions(constraints=ban) == []
+    pending = FencingRecord(
+        target="n2", action="reboot", executor="n1", origin="n1", client="", state="pending"
+    )
+    assert questions(fencing=(pending,)) == []
+
+
+def faults_after(*answers):
+    left = list(answers)
+
+    async def ask(_question):
+        return left.pop(0)
+
+    checks = DeviceChecks(ask, lambda: 7)
+    while left:
+        asyncio.run(checks.check(questions()))
+    return [(each.is_off, each.reason) for each in checks.faults()]
+
+
+ON = Answer(outcome=DONE, rc=0)
+OFF = Answer(outcome=DONE, rc=2, output="Status: OFF", exit_reason="Status: OFF")
+FAILED = Answer(outcome=DONE, rc=1, exit_reason="2026-01-01 10:00:00,1 ERROR: Connection timed out")
+NO_STATUS = Answer(outcome=OperationOutcome.NOT_SUPPORTED, rc=3)
+
+
+@pytest.mark.parametrize(
+    ("answers", "faults"),
+    [
+        ((FAILED,), []),
+        ((FAILED, ON, FAILED), []),
+        ((FAILED, FAILED), [(False, "Connection timed out")]),
+        ((FAILED, FAILED, ON), []),
+        ((OFF, OFF), [(True, "Status: OFF")]),
+        ((NO_STATUS, ON, NO_STATUS, ON), []),
+    ],
+)
+def test_only_two_failures_in_a_row_are_reported(answers, faults):
+    assert faults_after(*answers) == faults
