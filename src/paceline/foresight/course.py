@@ -42,6 +42,24 @@ class Round(NamedTuple):
     steps: tuple[Step, ...]
 
 
+class Played(NamedTuple):
+    """The cluster after a plan. With `has_news`, a failure or an attribute makes it plan again."""
+
+    snapshot: Snapshot
+    steps: tuple[Step, ...]
+    has_news: bool
+
+
+def play_plan(
+    snapshot: Snapshot, plan: Plan, failing: Sequence[OperationResult], promotion_score: str = ""
+) -> Played:
+    """Carry a plan out, with what its agents do to node attributes. Every forecast uses this."""
+    world = carry_out(snapshot, plan, failing)
+    after = with_agent_effects(world.snapshot, world.steps, promotion_score)
+    has_news = after != world.snapshot or any(step.lines for step in world.steps)
+    return Played(after, world.steps, has_news or plan.has_more)
+
+
 class Course:
     """A cluster that is followed from its present state. Times are milliseconds since then."""
 
@@ -108,12 +126,11 @@ class Course:
         possible = (a for a in plan.actions if self._is_possible(a, work))
         able = replace(plan, actions=tuple(a for a in possible if scoring.isdisjoint(a.after)))
         start = before if self.unfenced else without_fenced_guests(before, plan)
-        world = carry_out(start, able, self._failing)
-        self.rounds.append(Round(work, plan, world.steps))
-        self._note_steps(world.steps)
-        self.snapshot = with_agent_effects(world.snapshot, world.steps, self._promotion_score)
-        has_news = self.snapshot != world.snapshot or any(step.lines for step in world.steps)
-        return self._note_departures(world.steps) or has_news or plan.has_more
+        after, steps, has_news = play_plan(start, able, self._failing, self._promotion_score)
+        self.rounds.append(Round(work, plan, steps))
+        self._note_steps(steps)
+        self.snapshot = after
+        return self._note_departures(steps) or has_news
 
     def _is_possible(self, action: PlannedAction, work: Work) -> bool:
         if not _is_fencing(action):

@@ -4,11 +4,13 @@ from collections.abc import Collection, Iterator
 from shlex import quote
 from typing import NamedTuple
 
+from paceline.cib.features.services import read_services
+from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, places, primitives, view_of
-from paceline.foresight.outage import expect_outages
+from paceline.foresight.dry_run import forecast
 from paceline.model.booleans import is_true
-from paceline.model.history import Timings
 from paceline.model.plan import ActionKind
+from paceline.model.readiness import find_obstacles
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import NodeState
@@ -28,10 +30,23 @@ def objections_before(now: Snapshot, emptied: Snapshot, node: NodeState) -> Iter
     yield from objections_now(view, node.name)
     if any(action.kind is not ActionKind.PSEUDO for action in schedule(now).actions):
         yield Objection("the cluster has actions in progress: wait for them with `pcs status wait`")
-    for outage in expect_outages(schedule(emptied), now.status, Timings(), away=()):
+    expected = forecast(now, [lambda _: emptied])
+    for outage in expected.outages if expected else ():
         if outage.away_ms is None:
             verb = "be promoted" if outage.is_promotion else "run"
             text = f"{outage.resource} cannot {verb} on any other node than {node.name}"
+            yield Objection(text, is_forceable=True)
+    for service in read_services(now.configuration).values():
+        others = find_obstacles(now.status.readiness, service.resources[0])
+        others.pop(node.name, None)
+        if (
+            serving_nodes(view, service.resources) == (node.name,)
+            and others
+            and all(others.values())
+        ):
+            text = (
+                f"no other node is ready for {service.name}: {next(iter(others.values()))[0].text}"
+            )
             yield Objection(text, is_forceable=True)
 
 

@@ -4,12 +4,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from paceline.display.dates import length_text
-from paceline.foresight.duration import Times, task_of, times_of
-from paceline.model.history import Timings
+from paceline.foresight.duration import Times, task_of
 from paceline.model.identifiers import ActionId
 from paceline.model.plan import ActionKind, Plan, PlannedAction
-from paceline.model.serving import Service, serving_in
-from paceline.model.status import ClusterStatus
+from paceline.model.serving import Service
 
 LINES_MAX = 10
 
@@ -36,33 +34,16 @@ class Turn(NamedTuple):
     unknown: int
 
 
-def expect_outages(
-    plan: Plan, status: ClusterStatus, timings: Timings, *, away: Collection[Service] | None = None
-) -> tuple[ExpectedOutage, ...]:
-    """Return the outages of a plan, the longest first.
-
-    `away` is what has served until now and does not any more. Without it, that is all that the plan
-    stops where it does not serve: it failed, or its node is lost.
-    """
-    serving = serving_in(status)
-    if away is None:
-        rows = (row for node in status.nodes for row in node.history)
-        known = {row.resource for row in rows if row.agent_class != "stonith"}
-        away = {
-            Service(action.resource, is_promotion=action.task == "demote")
-            for action in plan.actions
-            if action.task in ("stop", "demote") and action.resource in known
-        } - serving.keys()
-    return outages_by(plan, times_of(plan, status, timings), serving, away)
-
-
 def outages_by(
     plan: Plan,
     times: Mapping[ActionId, Times],
     serving: Mapping[Service, Collection[str]],
     away: Collection[Service],
 ) -> tuple[ExpectedOutage, ...]:
-    """Return the same as `expect_outages`, for who knows on which nodes each service is."""
+    """Return the outages of one plan, the longest first.
+
+    `away` is what has served until now and does not any more.
+    """
     turns: dict[Service, list[Turn]] = {service: [] for service in away}
     for action in plan.actions:
         for service, turn in turns_of(action, times[action.id]):

@@ -3,11 +3,13 @@
 from itertools import groupby
 from pathlib import Path
 
+import msgspec
 import pytest
 from tests.commands.examples.example_cluster import ExampleCluster
 
 from paceline.commands.cluster.patch import command, cycle
 from paceline.commands.cluster.patch.progress import Phase
+from paceline.model.check_result import RESULT_PREFIX, CheckResult
 
 PATCH = "paceline cluster patch --yes -- update"
 NAMES = ("a", "b", "c")
@@ -103,3 +105,32 @@ def test_password_of_the_command_is_not_printed(cluster: Cluster) -> None:
     said = cluster.run(f"{PATCH.replace('--yes', '--dry-run')} --password=CANARY --token CANARY")
     assert "update --password=******** --token ********" in said
     assert "CANARY" not in said
+
+
+def test_service_that_fails_its_check_on_the_new_node_moves_back(cluster, monkeypatch) -> None:
+    url = "http://192.0.2.10/"
+    cluster.run("paceline resource defaults update resource-stickiness=100")
+    cluster.run(f"paceline service check add a {url}")
+    wait_for_checks = cycle._wait_for_checks
+
+    def fail_meanwhile(*arguments) -> None:
+        result = CheckResult(node="node1", resource="a", url=url, since_ms=1, problem="no route")
+        values = {f"{RESULT_PREFIX}a": msgspec.json.encode(result).decode()}
+        assert cluster.set_attributes(values, node="node1", private=True).is_ok
+        wait_for_checks(*arguments)
+
+    monkeypatch.setattr(cycle, "_wait_for_checks", fail_meanwhile)
+    assert "does not answer clients" in cluster.run(
+        PATCH.replace("--yes", "--yes --nodes node1"), 1
+    )
+    assert "node1" in cluster.run("crm_resource -Q --locate -r a")
+    assert "a patch run has stopped at node1" in cluster.replicas.pcs("overview --json")[1]
+
+
+def test_cluster_is_stopped_before_the_command(cluster: Cluster) -> None:
+    said = cluster.run(PATCH.replace("--yes", "--dry-run"))
+    assert (
+        said.index("cluster stop node2")
+        < said.index("node2: update")
+        < said.index("cluster start node2")
+    )

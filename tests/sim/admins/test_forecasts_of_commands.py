@@ -8,9 +8,16 @@ from functools import partial
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.cib.tree import parse_cib
+from paceline.commands.cluster.patch.order import drained
 from paceline.commands.dispatch.run import Session
+from paceline.display.status.view import view_of
+from paceline.foresight.draining import objections_before
 from paceline.foresight.lost_node import foresee_loss
+from paceline.foresight.survey.faults import FaultKind, all_faults
+from paceline.foresight.survey.play import play
 from paceline.foresight.survey.ring import present_ring
+from paceline.foresight.survey.steady import come_to_rest
 from paceline.model.history import Timings
 from paceline.model.snapshot import Snapshot
 from paceline.sim.admins.shell import Shell
@@ -200,3 +207,28 @@ def test_resources_of_a_node_in_maintenance_are_recovered_after_its_fencing(
     cluster.machine(node).unplugged += 1
     cluster.wait(30)
     assert all(cluster.world.services.nodes_of(name) for name in "abc")
+
+
+def test_all_forecasts_follow_an_attribute_that_an_agent_sets() -> None:
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        cluster.push(
+            "pcs resource create flag ocf:pacemaker:attribute --force",
+            "pcs resource create web ocf:heartbeat:Dummy",
+            "pcs constraint location flag prefers node1=50",
+            "pcs constraint location web rule score=-INFINITY opa-flag ne 1",
+        )
+        cluster.change("attrd_updater -n opa-flag -U 1 -N node1")
+        assert node_of(cluster, "web") == "node1"
+        replica = cluster.machine("node1").daemon.replica
+        configuration = cluster.world.planner.read(replica.configuration)
+        now = Snapshot(configuration=configuration, status=replica.status())
+        emptied = drained(now, parse_cib(replica.configuration), "node1", ())
+        node = view_of(now, updated_ms=0).node("node1")
+        assert list(objections_before(now, emptied, node)) == []
+        steady = come_to_rest(now, present_ring(now), Timings())
+        (crash,) = (
+            x
+            for x in all_faults(steady, {})
+            if x.kind is FaultKind.CRASH and "node1" in (x.subject, *x.nodes)
+        )
+        assert play(steady, (crash,)).effect.lost == ()

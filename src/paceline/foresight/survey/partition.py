@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from paceline.foresight.course import Played, play_plan
 from paceline.foresight.events import (
     RC_NOT_RUNNING,
     Events,
@@ -19,7 +20,7 @@ from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_node
 from paceline.foresight.survey.fencing import Fencing, fence
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Copy, Steady
-from paceline.foresight.world import Step, carry_out, without_fenced_guests
+from paceline.foresight.world import Step, without_fenced_guests
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.scores import INFINITY
@@ -93,11 +94,11 @@ class Partition:
             if _promotes_in_cycle(plan):
                 self.has_order_cycle = True
                 plan = replace(plan, actions=tuple(a for a in plan.actions if a.task not in RISES))
-            steps = self._carry_out(plan)
+            _, steps, has_news = self._carry_out(plan)
             failed = [step.action for step in steps if step.lines]
             self._note_retries(failed)
             is_idle = all(s.action.kind is ActionKind.PSEUDO or s.action.notify for s in steps)
-            if is_idle or not (is_thorough or failed or left != self.left):
+            if is_idle or not (is_thorough or has_news or left != self.left):
                 return
         self.retried = next((Copy(a.resource, a.node) for a in failed if a.task == "start"), None)
 
@@ -163,7 +164,7 @@ class Partition:
         self.snapshot = change_node(self.snapshot, copy.node, fail)
         self.now_ms = max(self.now_ms, monitor.interval_ms // (2 if steady.is_typical else 1))
 
-    def _carry_out(self, plan: Plan) -> tuple[Step, ...]:
+    def _carry_out(self, plan: Plan) -> Played:
         """Do what can be done of a plan: nothing that waits for a fencing which fails."""
         fencings = {
             action.id: self._fence(action)
@@ -173,7 +174,7 @@ class Partition:
         self.unfenced = {each.target: each for each in fencings.values() if not each.is_done}
         able = (a for a in plan.actions if a.id not in fencings or fencings[a.id].is_done)
         before = self.snapshot if self.unfenced else without_fenced_guests(self.snapshot, plan)
-        world = carry_out(before, replace(plan, actions=tuple(able)), self._failing)
+        world = play_plan(before, replace(plan, actions=tuple(able)), self._failing)
         self.snapshot = world.snapshot
         ends: dict[int, int] = {}
         for step in world.steps:
@@ -185,7 +186,7 @@ class Partition:
             else:
                 self._note_turns(step, begins_ms, ends[action.id])
         self.now_ms = max(ends.values(), default=self.now_ms)
-        return world.steps
+        return world
 
     def _fence(self, action: PlannedAction) -> Fencing:
         has_majority = self._steady.ring.has_majority(self.left, has_device=self._has_device)

@@ -10,10 +10,12 @@ from paceline.commands.cluster.patch.cycle import (
     FORCE_HINT,
     Run,
     draining_commands,
+    examine_nodes,
     objections_to,
     patch_node,
     returning_commands,
     serious_problems,
+    stops_cluster,
 )
 from paceline.commands.cluster.patch.holding import (
     RELEASE,
@@ -127,6 +129,7 @@ def _check_all(run: Run, names: Sequence[str]) -> None:
     """Refuse at the start what would stop the run in the middle."""
     request, ports = run.request, run.ports
     wait_until_idle(request, ports, run.wait_ms)
+    examine_nodes(run)
     read = ports.cib.read()
     texts = dict.fromkeys(text for name in names for text in objections_to(run, read, name))
     for text in texts:
@@ -168,9 +171,12 @@ def _show_plan(run: Run, progress: Mapping[str, Progress]) -> None:
             show(f"+ {masked_command(words)}")
         for line in _outage_lines(run.steps.read("node", "standby", node, "--dry-run").out):
             show(f"  {line}")
+        if stops := stops_cluster(run, node):
+            show(f"+ pcs cluster stop {node}")
         show(f"+ {node}: {masked_program(run.command)}")
         if run.reboots:
-            show(f"+ pcs cluster stop {node}\n+ {node}: systemctl reboot")
+            show(f"+ {node}: systemctl reboot")
+        if stops:
             show(f"+ pcs cluster start {node} --wait")
         show(f"+ pcs node unstandby {node}")
     if holding_commands(configuration) or releasing_commands(configuration):
@@ -232,7 +238,7 @@ def _find_next(ports: Ports, progress: Mapping[str, Progress]) -> str | None:
 def _find_heir(run: Run, local: str, progress: Mapping[str, Progress]) -> str | None:
     """Return the node that patches this one, whose reboot or update would end this command.
 
-    Without a reboot, a node that still waits for its own update is no safer than this one.
+    If the cluster keeps running here, a node that waits for its own update is no safer.
     """
     nodes = status_of(run.ports.cib.read(), run.ports.now_ms()).nodes
     members = [each for each in nodes if each.kind is NodeKind.MEMBER]
@@ -240,7 +246,7 @@ def _find_heir(run: Run, local: str, progress: Mapping[str, Progress]) -> str | 
     safe = [e for e in others if e not in progress or progress[e].phase is not Phase.WAITING]
     if run.reboots and not others:
         raise refusal("patch-stopped", f"no other node is online to reboot {local}")
-    return next(iter(safe or (others if run.reboots else ())), None)
+    return next(iter(safe or (others if stops_cluster(run, local) else ())), None)
 
 
 def _hand_over(run: Run, local: str, heir: str) -> Outcome:
@@ -272,7 +278,10 @@ def _cancel(request: Request, ports: Ports, progress: Mapping[str, Progress]) ->
     if steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     _forget(request, ports)
-    left = "".join(f"\nWhen {name} is fit to serve: pcs node unstandby {name}" for name in begun)
+    left = "".join(
+        f"\nWhen {name} is fit to serve: pcs cluster start {name}; pcs node unstandby {name}"
+        for name in begun
+    )
     return Outcome(text=f"The patch run was canceled. A running command is not stopped.{left}")
 
 
@@ -305,8 +314,8 @@ COMMANDS = (
             "cancel",
         ),
         help="Run a command on one drained node after another, and reboot them if asked.",
-        details="For each node: check that the others can take over, put it in standby, run the "
-        "command as root, reboot (--reboot), and wait until the node and the services are healthy. "
+        details="For each node: check that the others can take over, put it in standby, stop the "
+        "cluster there, run the command as root, reboot (--reboot), and wait until all is healthy. "
         "The order moves each service as few times as possible. The run stops at the first "
         "failure; the same command resumes it, on any node. Each wait takes at most an hour (or "
         "--patience). The command gets no input. A single argument with spaces is run by sh. "

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from paceline.cib.features.services import read_checks, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, has_id, parse_cib
 from paceline.commands.cluster.patch.holding import holding_commands, releasing_commands
@@ -26,9 +27,10 @@ from paceline.commands.request.steps import Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.display.dates import length_text
 from paceline.foresight.draining import Objection, objections_before, objections_when_empty
+from paceline.model.configuration import Configuration
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.masked_command import masked_program
-from paceline.model.problem import Severity
+from paceline.model.problem import ServiceState, Severity
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram
@@ -126,8 +128,15 @@ def _standing(run: Run, objections: Sequence[Objection]) -> list[str]:
     ]
 
 
+def examine_nodes(run: Run) -> None:
+    """Find out now which nodes are ready for the services: an update may have broken one."""
+    if read_services(read_configuration(run.ports.cib.read().document)):
+        run.steps.read("service", "verify")
+
+
 def _check_rest(run: Run, node: str) -> None:
     run.request.progress(f"{node}: checking that the other nodes can take over")
+    examine_nodes(run)
     if found := _settled(run, lambda: objections_to(run, run.ports.cib.read(), node)):
         _record(run, node, Phase.WAITING, found)
         raise _stopped(run, node, found)
@@ -182,7 +191,8 @@ def _drain(run: Run, node: str) -> None:
     """If a service does not come up elsewhere, the node is given back to it at once."""
     ports = run.ports
     read = ports.cib.read()
-    served = serving_in(cluster_of(read, ports.now_ms()).status)
+    before = cluster_of(read, ports.now_ms())
+    served, moving = serving_in(before.status), movable_on(before, node)
     holding = holding_commands(read_configuration(read.document))
     run.steps.configure([*holding, *draining_commands(read, ports.now_ms(), node)], warns=False)
 
@@ -192,16 +202,53 @@ def _drain(run: Run, node: str) -> None:
 
     is_idle = wait_until_idle(run.request, ports, run.wait_ms).is_ok
     found = "; ".join(troubles()) if is_idle else "its resources did not move in time"
+    if not found:
+        _wait_for_checks(run, before.configuration, moving)
     if found := found or _settled(run, lambda: _new_problems(run)):
         run.steps.configure(returning_commands(read_cib(ports), node))
+        _move_back(run, node, moving)
         raise PhaseFailedError(f"{found}. The command was not run, and {node} is out of standby")
+
+
+def _wait_for_checks(run: Run, configuration: Configuration, moved: Sequence[str]) -> None:
+    """Give the end-to-end checks time to fail, while the node that served is still untouched."""
+    checks = (each for name, each in read_checks(configuration).items() if name in moved)
+    if wait_ms := max((each.interval_ms + 2 * each.timeout_ms for each in checks), default=0):
+        with run.request.waits.saying("Watching the end-to-end checks."):
+            run.ports.pause(min(wait_ms, SETTLE_MS_MAX))
+
+
+def _move_back(run: Run, node: str, moved: Sequence[str]) -> None:
+    """Return what does not serve its clients on its new node. Stickiness would keep it there."""
+    ports = run.ports
+    wait_until_idle(run.request, ports, run.wait_ms)
+    known = gather(ports, ports.cib.read())
+    impacts = (each for problem in find_problems(known) for each in problem.affected)
+    down = {each.service for each in impacts if each.state is ServiceState.DOWN}
+    for name in (each for each in moved if each in down):
+        if name not in movable_on(known.snapshot, node):
+            run.steps.attempt("resource", "move", name, node)
+
+
+def stops_cluster(run: Run, node: str) -> bool:
+    """Say whether the cluster is stopped on a node for its command, which may restart Corosync."""
+    if run.reboots:
+        return True
+    return read_votes(run.ports, read_cluster_conf(run.ports)).keeps_quorum([node])
 
 
 def _run_command(run: Run, node: str) -> None:
     """After an interruption, a command that is still running or has ended is not run again."""
     job = Job(run.request, run.ports, node, "patch")
+    state = job.state()
+    if (
+        state is State.NONE
+        and stops_cluster(run, node)
+        and not run.ports.open_peers().is_local(node)
+    ):
+        run.steps.run("cluster", "stop", node)
     run.request.progress(f"+ {node}: {masked_program(run.command)}")
-    if job.state() is not State.ENDED:
+    if state is not State.ENDED:
         job.start(run.command)
     if failure := job.follow(run.wait_ms):
         raise PhaseFailedError(
@@ -214,7 +261,7 @@ def _reboot(run: Run, node: str) -> None:
     job = Job(run.request, run.ports, node, "patch")
     state = _wait_for_job(run, job, f"Waiting for {node} to answer.", State.ENDED)
     if state is State.ENDED:
-        run.steps.run("cluster", "stop", node)
+        run.steps.run("cluster", "stop", node)  # Again, because an update can start it.
         run.request.progress(f"+ {node}: systemctl reboot")
         try:
             Hosts(run.request, run.ports, run.steps).query(node, RunProgram(argv=_REBOOT))
