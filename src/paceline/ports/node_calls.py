@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.node_report import Disk as ShortDisk
 from paceline.model.rights import Right
 from paceline.model.ring_record import Seen
 from paceline.model.web_certificate import WebCertificate
@@ -243,6 +244,7 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     engine_files: tuple[tuple[str, str], ...] = ()
     """Digests of Corosync's files that have to be equal on all nodes, where they are there."""
     disk_free: int = 0
+    short_disks: tuple[ShortDisk, ...] = ()
     watchdog: str = ""
     agents: int = 0
     corosync_system: str = ""

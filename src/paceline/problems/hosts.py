@@ -22,6 +22,7 @@ DAY_MS = 86_400_000
 CERTIFICATE_WARNING_MS = 30 * DAY_MS
 FILE_SETTLE_MS = 8_000
 """A file that was sent to all nodes is not reported by all of them at the same moment."""
+SET_CLOCKS = Remedy(text="On both nodes, turn on NTP", command="timedatectl set-ntp true")
 
 _FILES = {
     COROSYNC_CONF: ("corosync.conf", "may not be able to rejoin after a restart"),
@@ -51,7 +52,7 @@ def host_problems(known: Known) -> Iterator[Problem]:
     reports = known.snapshot.status.reports
     yield from _quorum_device(reports)
     for report in reports:
-        yield from (_disk(report.node, each) for each in report.disks)
+        yield from (disk_problem(report.node, each) for each in report.disks)
         yield from _shortage(report)
         yield from _services(report)
         yield from _certificate(report, known.now_ms)
@@ -105,7 +106,8 @@ def _quorum_device(reports: Sequence[NodeReport]) -> Iterator[Problem]:
     )
 
 
-def _disk(name: str, disk: Disk) -> Problem:
+def disk_problem(name: str, disk: Disk) -> Problem:
+    """Return the problem of a file system that is short of something. `doctor` shows it too."""
     mount = disk.mount or disk.folder
     what = "is full" if disk.is_full else f"is nearly full (less than {DISK_LOW_PERCENT}% free)"
     text = f"Free some space on {name}; this shows what uses it"
@@ -269,5 +271,5 @@ def _clocks(reports: Sequence[NodeReport]) -> Iterator[Problem]:
         severity=Severity.WARNING,
         title=f"the clock of {name} is {length_text(1000 * seconds)} {relation}",
         cause="Time-based rules and failure timeouts go wrong, and logs cannot be compared.",
-        remedies=(Remedy(text="On both nodes, turn on NTP", command="timedatectl set-ntp true"),),
+        remedies=(SET_CLOCKS,),
     )

@@ -15,6 +15,7 @@ from pathlib import Path
 from paceline import __version__
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.resolver import resolve_all
+from paceline.adapters.host.disks import short_disks
 from paceline.adapters.host.pacemaker_environment import (
     ignored_drop_ins,
     ignored_variables,
@@ -120,6 +121,7 @@ class LocalHostLook:
             cluster_nodes=cluster_nodes,
             engine_files=self._engine_files(),
             disk_free=_disk_free(self._paths.state),
+            short_disks=short_disks((self._paths.state, self._paths.runtime)),
             watchdog=next((d for d in ("/dev/watchdog0", "/dev/watchdog") if Path(d).exists()), ""),
             agents=_count_agents(),
             corosync_system=self._corosync_system,

@@ -9,7 +9,6 @@ from pathlib import PurePath
 from paceline.commands.peers.checks import (
     COROSYNC_MIN,
     COROSYNC_MIN_WORDS,
-    DISK_FREE_MIN,
     name_trouble,
     version,
 )
@@ -20,6 +19,7 @@ from paceline.commands.peers.trouble import (
     firewall_lines,
     is_clock_apart,
 )
+from paceline.display.problems import remedy_text
 from paceline.model.corosync_conf import UDP_PORT
 from paceline.model.node_name import find_name, is_address
 from paceline.model.problem import problem_id
@@ -32,9 +32,9 @@ from paceline.ports.node_calls import (
     ServiceState,
 )
 from paceline.ports.peers import PORT, PeerProblem, Trouble
+from paceline.problems.hosts import SET_CLOCKS, disk_problem
 
 DIGEST_SHOWN = 8
-DISK_FREE_WARN = 512 * 1024 * 1024
 _AT_BOOT = ("enabled", "alias", "static", "unknown")
 _OUR_UNITS = {"pcsd": "paceline-api", "pacemaker_remote": "paceline-remote"}
 
@@ -170,10 +170,7 @@ def _check_seen(observer: str, seen: PeerSeen) -> Check:
             what=what,
             state=State.BROKEN,
             detail=f"{where} responds, but the clock is {clock_words(seen.clock_ms)} {observer}'s",
-            fix=(
-                "synchronize all clocks with NTP: timedatectl set-ntp true  (chrony: chronyc "
-                "makestep)",
-            ),
+            fix=(remedy_text(SET_CLOCKS),),
         )
     return Check(what=what, detail=f"{where} responds, clock within {_within(seen)}")
 
@@ -221,13 +218,13 @@ def _check_corosync(name: str, facts: NodeFacts, all_facts: Mapping[str, NodeFac
 
 def _check_disk(name: str, facts: NodeFacts) -> Check:
     free = f"{facts.disk_free // (1024 * 1024)} MiB free for the cluster's state"
-    if facts.disk_free >= DISK_FREE_WARN:
+    worst = max(facts.short_disks, key=lambda each: each.is_full, default=None)
+    if worst is None:
         return Check(what="disk", detail=free)
-    state = State.WARNING if facts.disk_free >= DISK_FREE_MIN else State.BROKEN
-    # A small disk that is a small disk is no fault; a full one is.
-    fix = (f"on {name}: df -h /var/lib/paceline",) if state is State.BROKEN else ()
-    state = State.NOTE if state is State.WARNING else state
-    return Check(what="disk", state=state, detail=free, fix=fix)
+    problem = disk_problem(name, worst)
+    state = State.BROKEN if worst.is_full else State.WARNING
+    fix = tuple(map(remedy_text, problem.remedies))
+    return Check(what="disk", state=state, detail=f"{problem.title}; {free}", fix=fix)
 
 
 def _check_tokens(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check]:

@@ -4,11 +4,10 @@ import shlex
 
 from paceline.commands.request.contract import Request
 from paceline.commands.request.request_timeout import request_timeout_ms
+from paceline.model.node_report import CLOCK_APART_MS
 from paceline.model.reports import Report
 from paceline.ports.peers import PORT, PeerProblem, Trouble
 
-CLOCK_APART_MS = 10_000
-"""Logs of two nodes that are further apart than this cannot be read together."""
 TROUBLE_TEXTS = {
     Trouble.UNKNOWN_NAME: "name not resolved",
     Trouble.REFUSED: "connection refused",
