@@ -1,15 +1,22 @@
 """`init`'s questions to fence devices, and the unchanged agents, against stand-ins on loopback."""
 
+import shutil
 import socket
 import subprocess
+import sys
 import threading
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from types import SimpleNamespace
 
+import bcrypt
 import pytest
 from tests.fence_stand_ins import PASSWORD, USER, Vm, certificate_command, make_server
+from tests.harness.waiting import wait_until
 
 from paceline.adapters.setup.machine import LocalMachineSetup
 from paceline.commands.init.fencing.kinds import POWER_KINDS
+from paceline.lab.machines import controller
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.setup_calls import DeviceError, PowerAgent, ReadPlugs, ReadPower
 
@@ -107,3 +114,95 @@ def test_vcenter_with_too_many_machines_is_asked_by_name(setup, server):
 def test_call_takes_only_the_parameters_of_a_login(setup, server, parameter):
     call = ReadPower(agent=PowerAgent.VMWARE, parameters=(*login(server, "vmware"), parameter))
     assert code_of(lambda: setup.read_power(call)) == "bad-request"
+
+
+def test_standalone_esxi_is_sent_to_its_agent(setup, server, monkeypatch):
+    monkeypatch.setattr(server.RequestHandlerClass, "vcenter", lambda *_: (400, {}))
+    with pytest.raises(InvalidRequestError, match="fence_vmware_soap"):
+        plugs(setup, server, "vmware")
+
+
+def free_port(kind):
+    with socket.socket(type=kind) as unused:
+        unused.bind(("127.0.0.1", 0))
+        return unused.getsockname()[1]
+
+
+@contextmanager
+def running(*words):
+    with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def wait_for_plugs(setup, call):
+    def answers():
+        with suppress(InvalidRequestError):
+            return bool(setup.read_plugs(call))
+
+    wait_until(answers, "the device")
+    return setup.read_plugs(call)
+
+
+@pytest.mark.large
+def test_redfish_works_with_sushy_tools(setup, tmp_path):
+    if not Path("/usr/sbin/fence_redfish").exists():
+        pytest.skip("fence-agents is not installed")
+    pem, users, config = (tmp_path / name for name in ("bmc.pem", "users", "sushy.conf"))
+    subprocess.run(certificate_command(pem), check=True, capture_output=True)
+    users.write_text(f"{USER}:{bcrypt.hashpw(PASSWORD.encode(), bcrypt.gensalt(4)).decode()}")
+    systems = [
+        {"uuid": each, "name": each[:8], "power_state": "On", "nics": []} for each in UUIDS[:2]
+    ]
+    settings = {"FAKE_SYSTEMS": systems, "STATE_DIR": str(tmp_path), "AUTH_FILE": str(users)}
+    config.write_text("".join(f"SUSHY_EMULATOR_{k} = {v!r}\n" for k, v in settings.items()))
+    bmc = SimpleNamespace(server_port=free_port(socket.SOCK_STREAM))
+    emulator = (Path(sys.executable).with_name("sushy-emulator"), "--fake", "--config", config)
+    place = (
+        "-i",
+        "127.0.0.1",
+        "-p",
+        str(bmc.server_port),
+        "--ssl-certificate",
+        pem,
+        "--ssl-key",
+        pem,
+    )
+    with running(*emulator, *place):
+        parameters = login(bmc, "redfish")
+        found = wait_for_plugs(setup, ReadPlugs(agent=PowerAgent.REDFISH, parameters=parameters))
+        assert [each.uuid for each in found.plugs] == UUIDS[:2]
+        assert code_of(lambda: plugs(setup, bmc, "redfish", password="x")) == DeviceError.LOGIN
+        both = [(*parameters, ("systems_uri", each.id)) for each in found.plugs]
+        lines = "".join(f"{name}={value}\n" for name, value in (*both[1], ("action", "off")))
+        subprocess.run(["/usr/sbin/fence_redfish"], input=lines.encode(), env={}, check=True)
+        states = (setup.read_power(ReadPower(agent=PowerAgent.REDFISH, parameters=x)) for x in both)
+        assert [each.is_on for each in states] == [True, False]
+
+
+@pytest.mark.large
+def test_ipmi_operator_is_enough(tmp_path):
+    """The simulator grants any level, so a wrapper refuses that of an administrator."""
+    refusal = "Set Session Privilege Level to ADMINISTRATOR failed: Unknown (0x81)"
+    wrapper = (
+        f'case "$*" in *OPERATOR*) exec /usr/bin/ipmitool "$@";; esac; echo "{refusal}"; false'
+    )
+    (tmp_path / "ipmitool").write_text(f"#!/bin/sh\n{wrapper}\n")
+    (tmp_path / "ipmitool").chmod(0o755)
+    folders = dict.fromkeys(("PACELINE_RUNTIME_DIR", "PACELINE_STATE_DIR"), str(tmp_path))
+    setup = LocalMachineSetup({"PATH": f"{tmp_path}:/usr/sbin:/usr/bin:/bin", **folders}, tmp_path)
+    if not shutil.which("ipmi_sim") or not Path("/usr/sbin/fence_ipmilan").exists():
+        pytest.skip("openipmi or fence-agents is not installed")
+    port, settings = free_port(socket.SOCK_DGRAM), tmp_path / "lan.conf"
+    (tmp_path / "power").write_text("echo power:1")
+    words = controller.prepare(tmp_path, "worker1", power=f"/bin/sh {tmp_path}/power", port=port)
+    settings.write_text(settings.read_text().replace("0.0.0.0", "127.0.0.1"))
+    given = {"ip": "127.0.0.1", "ipport": str(port), "lanplus": "1"}
+    parameters = (*given.items(), ("username", controller.USER), ("password", controller.PASSWORD))
+    with running(*words):
+        found = wait_for_plugs(setup, ReadPlugs(agent=PowerAgent.IPMI, parameters=parameters))
+        assert ("privlvl", "operator") in found.parameters
+        call = ReadPower(agent=PowerAgent.IPMI, parameters=(*parameters, *found.parameters))
+        assert setup.read_power(call).is_on

@@ -13,7 +13,7 @@ PARAMETER_PATTERNS: Mapping[str, re.Pattern[str]] = {
         "ip": r"[\w:][\w.:-]*", "ipport": "[1-9][0-9]{0,4}", "username": r"\w[\w.@\\+-]*",
         "password": ".*", "identity_file": r"/[\w./+-]+", "plug": ".+", "systems_uri": r"/\S*",
         "cipher": "[0-9]+", "lanplus": "1", "ssl": "1", "ssl_insecure": "1", "pve_node_auto": "1",
-        "vmtype": "qemu",
+        "vmtype": "qemu", "privlvl": "operator",
     }.items()
 }  # fmt: skip
 """The only parameters that a call may give a fence agent. Others would let a mere token run

@@ -293,3 +293,36 @@ def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
     done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
     assert "pcs quorum device add model net host=arbiter algorithm=ffsplit" in done
     assert done[-1] == "pcs property set stonith-watchdog-timeout=62s"
+
+
+class Typist(TerminalInMemory):
+    def __init__(self, *answers):
+        super().__init__()
+        self.answers = list(answers)
+
+    def ask(self, prompt, *, is_secret):
+        self.screen += prompt
+        return self.answers.pop(0) if self.answers else "n"
+
+
+def test_slips_on_a_terminal_are_asked_again(bare):
+    for host in bare.hosts.values():
+        host.hardware.unreachable.add("typo")
+    methods = ("", "?", "ilo", "IPMI")
+    logins = ("admin", "wrong", FENCE_PASSWORD, "bmc1", "", FENCE_PASSWORD)
+    terminal = Typist("wrong", PASSWORD, *methods, "typo", "bmc2", *logins)
+    session = Session(program="paceline", user="root", cwd="/", environment={}, is_terminal=True)
+    words = ["init", "node1", "node2", "--name", "c"]
+    status = run_words(words, session=session, terminal=terminal, make_ports=bare._ports)
+    assert status == 0, terminal.screen
+    assert "passwd hacluster" in terminal.screen.partition("+ ")[0]
+    assert "physical servers with a BMC" in terminal.screen
+    assert "ip=bmc1" in terminal.screen
+    assert "loses power takes its BMC with it" in terminal.screen
+
+
+def test_guests_of_one_libvirt_host_are_a_risk(bare):
+    bare.make_guests()
+    screen = bare(f"{VMWARE} --fencing libvirt")
+    assert "are on one libvirt host" in screen
+    assert "its guests cannot be fenced" in screen

@@ -4,6 +4,8 @@ import re
 import socket
 from collections.abc import Mapping
 
+from msgspec.structs import replace
+
 from paceline.adapters.setup.programs import Programs
 from paceline.model.errors import refusal
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun, AgentRunner
@@ -21,10 +23,11 @@ AGENT_MS_MAX = 60_000
 CONNECT_S_MAX = 10
 _CIPHERS = ("3", "17")
 """Old BMCs know only suite 3, and hardened ones only 17. Some ignore a request for the other."""
+_IPMI_LEVEL_ERRORS = re.compile(
+    r"unauthorized role|invalid role|Privilege Level to \w+ failed", re.I
+)
 _IPMI_LOGIN_ERRORS = re.compile(
-    "unauthorized name|HMAC is invalid|unauthorized role|invalid role"
-    "|Privilege Level to \\w+ failed|password is longer",
-    re.IGNORECASE,
+    f"unauthorized name|HMAC is invalid|password is longer|{_IPMI_LEVEL_ERRORS.pattern}", re.I
 )
 _STATUS_OFF = 2
 _SSH_PORT = 22
@@ -37,7 +40,8 @@ def ipmi_plugs(request: ReadPlugs, programs: Programs) -> PlugsRead:
     login = ("-I", "lanplus", "-H", parameters["ip"], "-p", port, "-U", parameters["username"])
     password = {"IPMI_PASSWORD": parameters.get("password", "")}
     for cipher in _CIPHERS:
-        words = (*login, "-E", "-C", cipher, "-N", "2", "-R", "2")
+        words: tuple[str, ...] = (*login, "-E", "-C", cipher, "-N", "2", "-R", "2")
+        words += ("-L", "OPERATOR") if "privlvl" in parameters else ()
         done = programs.run(
             "ipmitool", *words, "-v", "chassis", "power", "status", variables=password
         )
@@ -46,9 +50,15 @@ def ipmi_plugs(request: ReadPlugs, programs: Programs) -> PlugsRead:
             # Get System GUID, unparsed: ipmitool's releases differ in the byte order they guess.
             guid = programs.run("ipmitool", *words, "raw", "0x06", "0x37", variables=password)
             plug = Plug(id="", uuid=guid.out.decode(errors="replace").strip())
-            return PlugsRead(plugs=(plug,), parameters=(("cipher", cipher),))
+            level = [(name, value) for name, value in parameters.items() if name == "privlvl"]
+            return PlugsRead(plugs=(plug,), parameters=(("cipher", cipher), *level))
+        if _IPMI_LEVEL_ERRORS.search(said) and "privlvl" not in parameters:
+            as_operator = (*request.parameters, ("privlvl", "operator"))
+            return ipmi_plugs(replace(request, parameters=as_operator), programs)
         if found := _IPMI_LOGIN_ERRORS.search(said):
-            message = "the user name or the password is wrong, or the user is no administrator"
+            message = (
+                "the user name or the password is wrong, or the user is not at least an operator"
+            )
             raise refusal(DeviceError.LOGIN, f"{message} ({found[0]})")
         if "Get Auth Capabilities error" in said or "Address lookup" in said:
             raise refusal(DeviceError.UNREACHABLE, f"no answer to IPMI on port {port}/udp")

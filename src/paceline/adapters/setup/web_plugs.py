@@ -35,6 +35,8 @@ class _Api:
     def __init__(self, parameters: Mapping[str, str], port: int = http.client.HTTPS_PORT) -> None:
         self._host, self._port = parameters["ip"], int(parameters.get("ipport", port))
         self._tls = ssl.create_default_context()
+        # Python 3.13 would reject a CA without key usage, such as Proxmox's. The agents accept it.
+        self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
         if "ssl_insecure" in parameters:
             self._tls.check_hostname, self._tls.verify_mode = False, ssl.CERT_NONE
         self.headers: dict[str, str] = {}
@@ -95,7 +97,13 @@ def vmware_plugs(request: ReadPlugs) -> PlugsRead:
     parameters = dict(request.parameters)
     api, session = _Api(parameters), "/rest/com/vmware/cis/session"
     api.headers = _basic_login(parameters)
-    api.headers = {"vmware-api-session-id": _text(api.ask(session, "POST"), "value")}
+    try:
+        api.headers = {"vmware-api-session-id": _text(api.ask(session, "POST"), "value")}
+    except InvalidRequestError as error:
+        if error.reports[0].code != DeviceError.OTHER:
+            raise
+        why = "A standalone ESXi host lacks vCenter's REST API; its agent is fence_vmware_soap"
+        raise refusal(DeviceError.OTHER, f"{error.reports[0].message}. {why}") from error
     try:
         try:
             listed = api.ask("/rest/vcenter/vm")

@@ -46,6 +46,7 @@ CALL_MS_MAX = 180_000
 """Looking for a UUID among a hypervisor's machines takes the longest."""
 _START_API = ("systemctl", "enable", "--now", "paceline-api")
 _CALL_NAMES = {request: name for name, request, _, _ in CALLS}
+LOGINS_MAX = 3
 _NOT_FOUND = 127
 _HOLDER_BYTES = 4
 
@@ -214,21 +215,36 @@ class Access:
             )
         return done.out
 
-    def _log_in(self, places: Sequence[Place]) -> None:
+    def _log_in(self, places: Sequence[Place], attempts: int = LOGINS_MAX) -> None:
         request, user = self._request, self._request.value("user") or "hacluster"
         greetings = [self._greet(place) for place in places]
         names = ", ".join(place.name for place in places)
+        is_asked = (
+            self._password is None and request.is_terminal and not request.has("password-file")
+        )
         if self._password is None:
             question = f"Password of {user} on {names}"
             self._password = ask_secret(request, self._ports, "password-file", question)
         answers = self._peers.authenticate(
             greetings, user=user, password=self._password, holder=self._holder
         )
+        refused = []
         for place, (greeting, answer) in zip(places, answers, strict=True):
-            if isinstance(answer, PeerProblem):
-                request.findings.add(report_problem(place.name, answer))
-            else:
+            hint = f"If {user} has no password yet, run on {place.name}:  passwd {user}"
+            if not isinstance(answer, PeerProblem):
                 self._borrowed[place.name] = _known_host(place, answer.token, greeting.fingerprint)
+            elif answer.code == "wrong-password" and is_asked and attempts > 1:
+                request.progress(f"{place.name}: the password is wrong. {hint}")
+                refused.append(place)
+            else:
+                report = report_problem(place.name, answer)
+                is_wrong = answer.code == "wrong-password"
+                request.findings.add(
+                    msgspec.structs.replace(report, advice=f"  {hint}") if is_wrong else report
+                )
+        if refused and not request.findings.has_errors():
+            self._password = None
+            self._log_in(refused, attempts - 1)
         request.findings.refuse_if_errors()
 
     def _greet(self, place: Place) -> Greeting:

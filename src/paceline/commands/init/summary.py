@@ -3,13 +3,17 @@
 import json
 from collections.abc import Iterator, Sequence
 
+from paceline.cib.fencing.devices import read_devices
+from paceline.cib.parse.document import read_configuration
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.init.fencing.plan import Site
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
 from paceline.foresight.survey.survey import Level
 from paceline.ports.peers import PORT
+from paceline.ports.setup_calls import PowerAgent
 from paceline.problems.finder import find_problems
+from paceline.replica.member.settings import read_settings
 
 WIDTH = 100
 
@@ -19,7 +23,7 @@ def summary(site: Site, untested: Sequence[str]) -> str:
     local = site.access.local
     host = f"[{local}]" if ":" in local else local
     foreseen = _foreseen(site) if site.is_in_place else ()
-    risks = [*_problems(site), *foreseen, *_untested(site, untested)]
+    risks = [*_problems(site), *foreseen, *_limits_of_devices(site), *_untested(site, untested)]
     lines = [
         "",
         f"The cluster of {', '.join(site.nodes)} is running, and starts at boot.",
@@ -50,6 +54,36 @@ def _foreseen(site: Site) -> Iterator[str]:
         if found["level"] != Level.RECOVERED.value:
             faults = " and ".join(fault["text"] for fault in found["cases"][0]["faults"])
             yield _item(f"If {faults}: {found['why']}" if faults else found["why"], found["change"])
+
+
+def _limits_of_devices(site: Site) -> Iterator[str]:
+    """Name the failures that take a node's only fence device with it."""
+    document = site.ports.cib.read().document
+    configuration, settings = (
+        read_configuration(document),
+        read_settings(document, site.ports.now_ms()),
+    )
+    devices = read_devices(configuration)
+    if not settings.is_fencing_on or settings.watchdog_timeout_ms or configuration.fencing_levels:
+        return
+    agents = {each.agent_type for each in devices}
+    second = (
+        "Add a second way of fencing, such as a PDU or sbd, as level 2:  pcs stonith level --help"
+    )
+    if agents and agents <= {PowerAgent.IPMI, PowerAgent.REDFISH} and not site.is_adding:
+        text = "A server that loses power takes its BMC with it, so it cannot be fenced."
+        yield _item(f"{text} Its services then stay down until you confirm that it is off.", second)
+    if agents and agents <= {PowerAgent.LIBVIRT, PowerAgent.PROXMOX}:
+        yield _item("If a hypervisor host fails, its guests cannot be fenced.", second)
+    for each in (x for x in devices if x.agent_type == PowerAgent.LIBVIRT):
+        if len(each.hosts) > 1:
+            text = f"{', '.join(each.hosts)} are on one libvirt host, and fail together with it."
+            yield _item(text, "Put the nodes on different hosts.")
+    if PowerAgent.LIBVIRT in agents:
+        text = "A guest that migrates to another libvirt host can no longer be fenced."
+        yield _item(
+            text, "After a migration, update its device:  pcs stonith update DEVICE ip=HOST"
+        )
 
 
 def _untested(site: Site, nodes: Sequence[str]) -> Iterator[str]:

@@ -10,7 +10,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.model.errors import InvalidRequestError, refusal
 
 SECRETS_LENGTH_MAX = 64 << 10
-ATTEMPTS_MAX = 3
+ATTEMPTS_MAX = 10
 ASK = "-"
 """In place of a password file: ask, also without a terminal."""
 _YES, _NO = ("yes", "y"), ("no", "n")
@@ -46,7 +46,14 @@ def ask_value(
         return given
     prompt = question + (f" ({', '.join(choices)})" if choices else "")
     prompt += f" [{default}]: " if default else ": "
-    return _ask_until_valid(request, prompt, default or "", problem_of)
+    spelt = {each.lower(): each for each in choices}
+
+    def as_spelt(answer: str) -> str:
+        return answer if answer in choices else spelt.get(answer.lower(), answer)
+
+    return as_spelt(
+        _ask_until_valid(request, prompt, default or "", lambda x: problem_of(as_spelt(x)))
+    )
 
 
 def ask_yes_no(request: Request, option: str, question: str, *, default: bool) -> bool:

@@ -28,6 +28,16 @@ METHODS: Mapping[str, tuple[str, ...]] = {
     "none": (),
 }
 """The values of --fencing, each with the options that belong to it."""
+_EXPLANATION = """
+Fencing makes sure that a node which stops responding is off, before its services start elsewhere.
+  ipmi      physical servers with a BMC (iDRAC, iLO, XClarity, Supermicro)
+  redfish   the same BMCs, over HTTPS
+  vmware    virtual machines in vCenter
+  libvirt   KVM guests, through ssh to their host
+  proxmox   virtual machines in Proxmox VE
+  sbd       any machines that have a shared disk and a watchdog
+  watchdog  each node resets itself when it loses quorum; needs three nodes or a quorum device
+  none      only for trials: after a network failure, a service can run on two nodes"""
 _OPTIONS = tuple(dict.fromkeys(option for options in METHODS.values() for option in options))
 
 
@@ -103,6 +113,8 @@ def _choose(site: Site) -> str:
             return in_use
         for node in site.targets:
             request.progress(f"{node}: {_describe(site.machines[node])}")
+        if request.is_terminal:
+            request.progress(_EXPLANATION)
     usual = None if request.has("fencing") else _suggest(site)
     return ask_value(request, "fencing", "Fencing method", default=usual, choices=tuple(METHODS))
 

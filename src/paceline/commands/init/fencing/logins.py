@@ -7,12 +7,12 @@ from paceline.cib.fencing.devices import FenceDevice
 from paceline.commands.host import parse_address
 from paceline.commands.init.fencing.kinds import PowerKind
 from paceline.commands.init.fencing.plan import PASSWORD, Site
-from paceline.commands.request.questions import ask_secrets, ask_value
+from paceline.commands.request.questions import ask_secret, ask_secrets, ask_value
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.node_name import find_name, is_node_name
 from paceline.model.secret_word import SECRET_WORD
 from paceline.ports.node_calls import FileName, secret_instance
-from paceline.ports.setup_calls import PARAMETER_PATTERNS
+from paceline.ports.setup_calls import PARAMETER_PATTERNS, DeviceError
 
 _LOGIN_OPTIONS = ("fence-user", "fence-password-file", "fence-key", "fence-insecure")
 
@@ -136,6 +136,41 @@ def _ask_logins(
         logins = [{PASSWORD: password} for password in passwords]
     for switch, login in zip(switches, logins, strict=True):
         switch.parameters |= {"username": user, **login}
+
+
+def ask_again(site: Site, kind: PowerKind, switch: Switch, code: str, message: str) -> bool:
+    """After a slip on a terminal, ask for what may be wrong; say whether that was done."""
+    request, parameters = site.request, switch.parameters
+    option = {
+        DeviceError.LOGIN.value: "fence-password-file",
+        DeviceError.UNREACHABLE: "fence-address",
+    }
+    if (
+        not request.is_terminal
+        or switch.existing
+        or code not in option
+        or request.has(option[code])
+    ):
+        return False
+    if code == DeviceError.LOGIN and PASSWORD not in parameters:
+        return False
+    request.progress(message)
+    if code == DeviceError.UNREACHABLE:
+        question = f"Address of the {kind.device}" + f" of {switch.nodes[0]}" * kind.is_bmc
+        switch.address = ask_value(
+            request, option[code], question, default=switch.address, find_problem=_address_problem
+        )
+        parameters["ip"], port = parse_address(switch.address, 0)
+        parameters.pop("ipport", None)
+        parameters |= {"ipport": str(port)} if port else {}
+        return True
+    question = f"User name on the {kind.device}"
+    user = _ask_parameter(site, "fence-user", question, "username", parameters["username"])
+    password = ask_secret(
+        request, site.ports, option[code], f"Password of {user} on {switch.address}"
+    )
+    parameters |= {"username": user, PASSWORD: password}
+    return True
 
 
 def _ask_parameter(site: Site, option: str, question: str, name: str, default: str | None) -> str:

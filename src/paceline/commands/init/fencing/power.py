@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from paceline.commands.init.fencing.kinds import PowerKind
-from paceline.commands.init.fencing.logins import Switch, ask_switches, by_node
+from paceline.commands.init.fencing.logins import Switch, ask_again, ask_switches, by_node
 from paceline.commands.init.fencing.matching import Match, distinct_uuids, find_plug, listed
 from paceline.commands.init.fencing.plan import (
     PASSWORD,
@@ -29,6 +29,8 @@ from paceline.ports.setup_calls import (
     ReadPower,
 )
 
+ATTEMPTS_MAX = 3
+"""Devices lock an account after a few wrong passwords."""
 _ADVICE: Mapping[str, str] = {
     DeviceError.UNREACHABLE: "  check the address (--fence-address), that the service is enabled "
     "there, and the firewalls in between",
@@ -79,6 +81,7 @@ def _read_plugs(
     uuids: Mapping[str, str],
     given: Mapping[str, str],
     switches: Sequence[Switch],
+    attempts: int = ATTEMPTS_MAX,
 ) -> Sequence[Plug]:
     """Log in from a node that will use the device: a server often cannot reach its own BMC."""
     askers = (site.access.local, *site.nodes)
@@ -100,7 +103,10 @@ def _read_plugs(
             for each in switches:
                 each.parameters["ssl_insecure"] = "1"
             return _read_plugs(site, kind, switch, uuids, given, switches)
-    raise _failure(kind, switch, asker, answer)
+    failure = _failure(kind, switch, asker, answer)
+    if attempts > 1 and ask_again(site, kind, switch, answer.code, failure.reports[0].message):
+        return _read_plugs(site, kind, switch, uuids, given, switches, attempts - 1)
+    raise failure
 
 
 def _match(
