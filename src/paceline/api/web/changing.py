@@ -266,12 +266,12 @@ class Changing:
 
 
 def _words_of(line: str) -> tuple[str, ...]:
-    """Return the arguments of a `pcs` line; none for anything else."""
+    """Return the arguments of a `pcs` or `paceline` line; none for anything else."""
     try:
         program, *words = split_command(line)
     except ValueError:
         return ()
-    return tuple(words) if program == "pcs" else ()
+    return tuple(words) if program in ("pcs", "paceline") else ()
 
 
 def _action(words: Sequence[str]) -> Command:

@@ -23,7 +23,7 @@ EDITS = tuple(each.split() for each in _EDITS.split(","))
 """How the commands begin that may be staged."""
 EDIT_OPTIONS = frozenset({
     "force", "disabled", "no-default-ops", "agent-validation", "group", "before", "after",
-    "autodelete", "monitor", "promoted", "interval", "timeout",
+    "autodelete", "monitor", "promoted", "interval", "timeout", "host",
 })  # fmt: skip
 
 _RECIPE = ("*",)
@@ -51,6 +51,12 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
     "service add unit": _RECIPE,
     "service add nfs": _RECIPE,
     "service add postgresql": _RECIPE,
+    "service update": _RECIPE,
+    "service start": (),
+    "service stop": (),
+    "service restart": (),
+    "service move": (),
+    "service verify": (),
     "service remove": (),
     "service switchover": ("accept-data-loss",),
     "service rejoin": ("base-backup",),

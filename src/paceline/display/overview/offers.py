@@ -29,6 +29,7 @@ _REMEDIES = {
     "pcs stonith history cleanup ": "Clear history",
     "pcs cluster start ": START,
     "pcs resource restart ": "Restart",
+    "paceline service restart ": "Restart",
     "pcs resource clear ": "Clear ban or move",
     "pcs resource enable ": START,
     "pcs stonith enable ": START,
@@ -67,6 +68,8 @@ def cluster_offers(view: StatusView) -> Iterator[Offer]:
 def node_offers(node: NodeState, view: StatusView) -> Iterator[Offer]:
     """Yield what can be done to a node."""
     name = node.name
+    if node.kind == "member" and not node.is_online and not node.is_pending:
+        yield offer(START, "cluster", "start", name)
     if node.is_standby:
         yield offer(END_STANDBY, "node", "unstandby", name)
     else:
@@ -95,6 +98,8 @@ def resource_offers(name: str, parts: Sequence[Part], view: StatusView) -> Itera
     area, top = parts[0].area, parts[0].top.id
     if area == "resource" and (moves := _moves(parts, view)):
         yield Offer(label=MOVE, choices=moves)
+    if area == "resource" and any(places(part.state) for part in parts):
+        yield offer("Restart", "resource", "restart", name, is_harsh=True)
     if held := next((each for each in (name, top) if each in view.moved), ""):
         yield offer("Clear ban or move", "resource", "clear", held)
     if disabled := _find_disabled(parts):

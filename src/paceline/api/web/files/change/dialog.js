@@ -3,7 +3,7 @@
 import { byId, loadStyle, make, show } from "../core/dom.js";
 import { onOverview } from "../core/live.js";
 import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
-import { command, prose, sign } from "../core/parts.js";
+import { command, fold, prose, sign } from "../core/parts.js";
 import { conflictNotice, preview, reportNotices } from "./difference.js";
 import { refreshPending } from "./pending.js";
 
@@ -18,6 +18,7 @@ const UNKNOWN =
 const FOLLOW_MS_MAX = 15000;
 const SILENT_TRIES_MAX = 20;
 const RETRY_MS = 1000;
+const STEPS_FOLDED_MIN = 4;
 
 const dialog = /** @type {HTMLDialogElement} */ (byId("action"));
 const select = /** @type {HTMLSelectElement} */ (byId("choices"));
@@ -51,6 +52,14 @@ function tell(level, heading, shown = null, draw = () => null) {
   ]);
 }
 
+/** @param {string[]} lines Output in which each step of the command begins with `+`. */
+function withStepsFolded(lines) {
+  const steps = lines.filter((line) => line.startsWith("+ "));
+  if (steps.length < STEPS_FOLDED_MIN) return prose(lines);
+  const rest = lines.filter((line) => !line.startsWith("+ "));
+  return [prose(rest), fold("steps", "steps", `${steps.length} steps`, () => prose(steps))];
+}
+
 /** @param {Told<Result | null> | null} told null if the command has no preview. */
 function tellPreview(told) {
   if (!told) return tell("off", "Nothing has been changed yet. This command has no preview.");
@@ -62,7 +71,7 @@ function tellPreview(told) {
           reportNotices(record.commands.flatMap((each) => each.reports)),
           is_ok ? preview(record, "h3") : reportNotices(record.reports),
         ]
-      : prose(lines);
+      : withStepsFolded(lines);
   if (is_ok) tell("off", "Preview: nothing has been changed yet", told, draw);
   else tell("broken", "This action is not possible", told, draw);
 }

@@ -1,12 +1,12 @@
 // #services[/NAME]?range=30d: the services with their availability, or one with its outages.
 
 import { make, show } from "../core/dom.js";
-import { onOverview, sparingly } from "../core/live.js";
+import { live, onOverview, sparingly } from "../core/live.js";
 import { mayChange } from "../core/node.js";
 import { heading, sign } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { clock, duration } from "../core/time.js";
-import { removeButton, replication } from "../setup/service-actions.js";
+import { replication, serviceButtons } from "../setup/service-actions.js";
 import { axis, chart, isOutage, legend, STATES } from "./chart.js";
 import { counted, list, table, warnings } from "./parts.js";
 import { showRecord, withValues } from "./reading.js";
@@ -23,7 +23,7 @@ import { setting } from "./setting.js";
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {Record<string, string>} options
- * @property {{url: string, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
+ * @property {{url: string, host: string, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
  * @property {string} seen_by
  * @property {string | null} availability
  * @property {Record<State, number>} totals_ms
@@ -70,7 +70,11 @@ const levelOf = ({ state, check }) =>
   state === "disabled" ? "off" : state === "down" || check?.state === "failing" ? "broken" : "well";
 
 /** @param {Service} service */
-const stateText = ({ state, nodes }) => (nodes.length ? `running on ${nodes.join(", ")}` : state);
+function stateText({ state, nodes, check }) {
+  if (!nodes.length) return state;
+  const where = `running on ${nodes.join(", ")}`;
+  return check?.state === "failing" ? `not answering clients, though ${where}` : where;
+}
 
 /** @param {Service} service */
 const summary = ({ availability, periods }) =>
@@ -159,7 +163,7 @@ function openOne(place, name, words, tabs) {
     isDatabase = service.kind === "postgresql";
     title.hidden = false;
     tabs.toggleAttribute("hidden", false);
-    show(actions, service.kind, () => removeButton(name));
+    show(actions, [service.kind, service.state, !service.check], () => serviceButtons(service));
     show(facts, report.until_ms, () => factsOf(service));
     show(check, [service.check?.url], () => checkSetting(service));
     return [warnings(notes), availabilityOf(service, report)];
@@ -187,7 +191,8 @@ const checkSetting = ({ name, check }) =>
       const times = check
         ? [`--interval=${check.interval_ms}ms`, `--timeout=${check.timeout_ms}ms`]
         : [];
-      return withValues(["service", "check", "add", ...times], name, url.trim());
+      const host = check?.host && url.trim().startsWith("http") ? [`--host=${check.host}`] : [];
+      return withValues(["service", "check", "add", ...times, ...host], name, url.trim());
     },
     remove: check && withValues(["service", "check", "remove"], name),
   });
@@ -196,12 +201,15 @@ const checkSetting = ({ name, check }) =>
 function factsOf(service) {
   const { kind, check, resources, options } = service;
   const level = levelOf(service);
+  const failover = live.overview?.failovers?.find((each) => each.service === service.name);
   const given = Object.entries(options).map(([name, value]) => `${name}=${value}`);
   /** @type {(term: string, ...value: Child[]) => Child} */
   const fact = (term, ...value) => [make("dt", term), make("dd", value)];
   return make(
     "dl.card.padded.facts",
     fact("State", make(`p.standing.${level}`, sign(level), stateText(service))),
+    failover &&
+      fact("Failover", make(`p.standing.${failover.level}`, sign(failover.level), failover.text)),
     fact(
       "End-to-end check",
       check ? [`${check.state}: `, make("code", check.url)] : "none",

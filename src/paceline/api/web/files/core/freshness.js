@@ -1,4 +1,4 @@
-// Shows whether the view is live: the badge, the banner, and the title of the tab.
+// Shows whether the view is live: the badges, the banner, and the title of the tab.
 
 import { byId, make, rememberFocus, show } from "./dom.js";
 import { live } from "./live.js";
@@ -19,7 +19,8 @@ export function showFreshness() {
   document.body.classList.toggle("old", Boolean(why));
   setInert(Boolean(why));
   show(byId("cluster"), overview?.cluster || "Paceline", (name) => name);
-  byId("link").className = `badge ${why ? "broken" : overview ? "well" : "busy"}`;
+  byId("link").className = `badge ${why ? "broken" : overview ? "off" : "busy"}`;
+  showHealth(why ? null : overview);
   show(
     byId("link"),
     why ? ["not live"] : overview ? ["live", node] : ["connecting"],
@@ -34,6 +35,19 @@ export function showFreshness() {
       make("p", otherNodes(), make("button", { click: () => location.reload() }, "Reload")),
     ),
   );
+}
+
+/** @param {import("./records.js").Overview | null} overview null while it is out of date. */
+function showHealth(overview) {
+  const badge = byId("health");
+  badge.hidden = !overview;
+  if (!overview) return;
+  const open = overview.concerns.filter((each) => !each.root && !each.acknowledged);
+  const count = open.length === 1 ? "1 problem" : `${open.length || "No"} problems`;
+  const text = (overview.level === "broken" && open[0]?.impact) || count;
+  badge.className = `badge ${overview.level}`;
+  badge.title = overview.headline;
+  show(badge, text, () => text);
 }
 
 /** @type {ReturnType<typeof rememberFocus>} */

@@ -1,4 +1,4 @@
-// #add-service[/KIND]: a form for each recipe of `paceline service add`, made from its declaration.
+// #add-service[/KIND][?change=NAME]: forms for `service add` and `update`, from a recipe's declaration.
 
 import { showRecord, withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
@@ -9,19 +9,21 @@ import { go, linkTo } from "../core/router.js";
 import { field } from "../edit/fields.js";
 import { commandForm, optionsOf, readOnly } from "./form.js";
 
-/** @typedef {{name: string, help: string, type: string, is_required: boolean, default: string, choices: string[]}} Option */
-/** @typedef {{kind: string, help: string, options: Option[]}} Recipe See commands/service/recipe.py. */
+/** @import { Values } from "../edit/values.js" */
+/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, default: string, choices: string[]}} Option */
+/** @typedef {{kind: string, help: string, options: Option[], changeable: string[]}} Recipe See commands/service/recipe.py. */
 
 /** What `service add` would ask on a terminal. The preview shows the steps that they permit. */
 const PERMISSIONS = {
-  "take-over": "Stop and disable its units where they run outside the cluster",
+  "take-over": "Take the software over where it is already running (stops it there)",
   "open-ports": "Open its port in the nodes' firewalls",
 };
 
 /** @type {import("../core/router.js").Open} */
-export function open(place, { name: kind }) {
-  const result = make("div");
-  place.append(heading(kind ? `Add a service: ${kind}` : "Add a service"), result);
+export function open(place, { name: kind, query }) {
+  const [result, changed] = [make("div"), query.get("change")];
+  const title = changed ? `Change ${changed}` : kind ? `Add a service: ${kind}` : "Add a service";
+  place.append(heading(title), result);
   if (!mayChange()) return result.append(readOnly());
   showRecord(
     result,
@@ -29,9 +31,12 @@ export function open(place, { name: kind }) {
     (/** @type {{kinds: Recipe[]}} */ { kinds }) => {
       if (!kind) return choices(kinds);
       const recipe = kinds.find((each) => each.kind === kind);
-      return recipe
-        ? recipeForm(recipe)
-        : [failure([`There is no recipe '${kind}'.`]), choices(kinds)];
+      if (!recipe) return [failure([`There is no recipe '${kind}'.`]), choices(kinds)];
+      if (!changed) return recipeForm(recipe);
+      const form = make("div");
+      const words = withValues(["service", "show", "--json"], changed);
+      showRecord(form, words, (service) => changeForm(recipe, service));
+      return form;
     },
   );
 }
@@ -60,13 +65,14 @@ const choices = (recipes) => [
   ),
 ];
 
-/** @param {Option} option */
-function optionField(option) {
-  const { name, type, choices } = option;
+/** @type {(option: Option, value?: string) => import("../core/dom.js").Child} */
+function optionField(option, value) {
+  const { name, label, type, choices } = option;
   const members = live.overview?.columns.filter((each) => each.kind === "member");
   return field({
     name,
-    label: name[0].toUpperCase() + name.slice(1).replaceAll("-", " "),
+    label,
+    value,
     help: option.help,
     default: option.default,
     isRequired: option.is_required,
@@ -76,33 +82,67 @@ function optionField(option) {
   });
 }
 
+const permissionFields = () =>
+  Object.entries(PERMISSIONS).map(([name, label]) => field({ name, label, isCheckbox: true }));
+
+/** A refusal is explicit, so that the preview already says what cannot be done without it. */
+const permissionsOf = (/** @type {Values} */ values) =>
+  Object.keys(PERMISSIONS).map((name) => `--${name}${values[name] ? "" : "=no"}`);
+
 /** @param {Recipe} recipe */
 function recipeForm({ kind, help, options }) {
   const named = (/** @type {boolean} */ isFlag) =>
     options.filter((each) => (each.type === "flag") === isFlag).map((each) => each.name);
+  const fieldsOf = (/** @type {(option: Option) => boolean} */ isShown) =>
+    options.filter(isShown).map((each) => optionField(each));
   return commandForm({
     label: "Add the service",
     back: linkTo("services"),
     fields: [
       make("p", help, " Its software must be installed on the nodes."),
-      options.filter((each) => each.is_required).map(optionField),
+      fieldsOf((each) => each.is_required),
       field({
         name: "service name",
         label: "Name",
         help: "Name of the service and its resources (default: from its kind or its unit)",
       }),
-      options.filter((each) => !each.is_required).map(optionField),
-      Object.entries(PERMISSIONS).map(([name, label]) =>
-        field({ name, label, isCheckbox: true, value: "true" }),
+      fieldsOf((each) => !each.is_required && !each.is_advanced),
+      permissionFields(),
+      make(
+        "details",
+        make("summary", "More settings"),
+        fieldsOf((each) => each.is_advanced),
       ),
     ],
     action: (values) => {
-      const given = optionsOf(values, named(false), [...named(true), ...Object.keys(PERMISSIONS)]);
+      const given = [...optionsOf(values, named(false), named(true)), ...permissionsOf(values)];
       return {
         title: `Add a service: ${kind}`,
         words: withValues(["service", "add", kind, ...given], values["service name"].trim()),
       };
     },
     onDone: () => go("services"),
+  });
+}
+
+/** @type {(recipe: Recipe, service: {name: string, options: Record<string, string>}) => HTMLElement} */
+function changeForm({ options, changeable }, { name, options: present }) {
+  const shown = options.filter((each) => changeable.includes(each.name));
+  const members = live.overview?.columns.filter((each) => each.kind === "member") ?? [];
+  /** @type {Record<string, string>} What an emptied field means. */
+  const none = { "more-addresses": "none", nodes: members.map((each) => each.name).join(",") };
+  return commandForm({
+    label: "Change the service",
+    back: linkTo("services", name),
+    fields: [shown.map((each) => optionField(each, present[each.name])), permissionFields()],
+    action: (values) => {
+      const given = shown
+        .map((each) => [each.name, values[each.name].trim()])
+        .filter(([option, value]) => value !== (present[option] ?? ""))
+        .map(([option, value]) => `--${option}=${value || (none[option] ?? "")}`);
+      const words = withValues(["service", "update", ...given, ...permissionsOf(values)], name);
+      return { title: `Change ${name}`, words };
+    },
+    onDone: () => go("services", name),
   });
 }

@@ -1,11 +1,11 @@
-// What can be done with a service that a recipe has made: remove it, and manage PostgreSQL's roles.
+// What can be done with a service: run, move and remove it, and manage PostgreSQL's roles.
 
 import { runNow } from "../change/run.js";
 import { table, warnings } from "../checks/parts.js";
 import { withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
 import { mayChange } from "../core/node.js";
-import { redirect } from "../core/router.js";
+import { linkTo, redirect } from "../core/router.js";
 import { duration } from "../core/time.js";
 
 /** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string}} Member */
@@ -18,8 +18,29 @@ import { duration } from "../core/time.js";
  * @property {string[]} warnings
  */
 
+/** @param {{name: string, kind: string | null, state: string, nodes: string[], check: unknown}} service */
+export function serviceButtons({ name, kind, state, nodes, check }) {
+  if (!mayChange() || !(kind || check)) return null;
+  /** @type {(label: string, verb: string, isHarsh?: boolean, ...more: string[]) => HTMLElement} */
+  const button = (label, verb, isHarsh = true, ...more) => {
+    const words = withValues(["service", verb], name, ...more);
+    const click = () => runNow({ title: `${label}: ${name}`, words, isHarsh, verb: label });
+    return make("button", { click, "aria-haspopup": "dialog" }, `${label}…`);
+  };
+  const isUp = state === "running";
+  return [
+    state === "disabled" && button("Start", "start", false),
+    isUp && button("Restart", "restart"),
+    isUp && kind !== "postgresql" && nodes.length === 1 && button("Move", "move"),
+    state !== "disabled" && button("Stop", "stop"),
+    kind && button("Examine nodes", "verify", false),
+    kind && make("a.button", { href: linkTo("add-service", kind, { change: name }) }, "Change"),
+    kind && removeButton(name),
+  ];
+}
+
 /** @param {string} name */
-export function removeButton(name) {
+function removeButton(name) {
   const button = make("button.harsh", { click, "aria-haspopup": "dialog" }, "Remove…");
   async function click() {
     const title = `Stop and remove ${name}. Its data is kept`;
@@ -31,7 +52,7 @@ export function removeButton(name) {
     });
     if (done?.is_ok && button.isConnected) redirect("services");
   }
-  return mayChange() && button;
+  return button;
 }
 
 /** @param {Database} database */

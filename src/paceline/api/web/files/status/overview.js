@@ -25,16 +25,18 @@ const ITEMS_SHOWN = 3;
 /** @type {import("../core/router.js").Open} */
 export function open(place, _address, signal) {
   const top = make("div", { id: "verdict", role: "status" });
-  const [problems, nodes, stopped, past, others] = [
+  const [problems, services, nodes, stopped, past, others] = [
     ["concerns", "Problems and warnings"],
+    ["failovers", "Failover"],
     ["nodes", "Nodes"],
     ["inactive", "Not running"],
     ["happenings", "Recent history"],
     ["others", "All clusters"],
   ].map(([id, label]) => make("section", { id, "aria-label": label }));
-  place.append(make("div", { id: "picture" }, top, problems, nodes, stopped, past, others));
+  const sections = [problems, services, nodes, stopped, past, others];
+  place.append(make("div", { id: "picture" }, top, sections));
 
-  onOverview(({ level, headline, facts, concerns: all, columns, inactive }) => {
+  onOverview(({ level, headline, facts, concerns: all, columns, inactive, failovers = [] }) => {
     const concerns = all.filter((each) => !each.root);
     const first = concerns[0]?.title && !concerns[0].acknowledged ? concerns[0] : null;
     const count = columns.reduce((sum, each) => sum + each.items.length, inactive.length);
@@ -48,6 +50,21 @@ export function open(place, _address, signal) {
           : concernLine(each),
       ),
     );
+    show(services, failovers.length > 0 && failovers, () => [
+      title("Failover", "#services", "All services"),
+      make(
+        "div.card.padded",
+        worstFirst(failovers.map((each) => ({ ...each, name: each.service })))
+          .slice(0, CONCERNS_SHOWN)
+          .map(({ name, level, text }) =>
+            make(
+              `p.standing.${level}`,
+              sign(level),
+              make("a", { href: linkTo("services", name) }, text),
+            ),
+          ),
+      ),
+    ]);
     show(nodes, columns.length > 0 && [columns, count], () => [
       nodeCards(columns, isLarge),
       count === 0 && firstSteps(),
