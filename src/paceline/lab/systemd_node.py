@@ -40,8 +40,14 @@ echo "127.0.0.1 localhost
 192.168.77.1 sdnode
 192.168.77.31 worker1
 192.168.77.32 worker2" > /etc/hosts
-rm -f /etc/machine-id && : > /etc/machine-id
-find /etc/systemd/system -name "*.service" -path "*.wants/*" -delete
+if [ -e /mnt/has-booted ]; then
+    cat /proc/sys/kernel/random/uuid > /run/boot-id
+    mount --bind /run/boot-id /proc/sys/kernel/random/boot_id
+else
+    rm -f /etc/machine-id && : > /etc/machine-id
+    find /etc/systemd/system -name "*.service" -path "*.wants/*" -delete
+    : > /mnt/has-booted
+fi
 for unit in getty@tty1 serial-getty@ttyS0 console-getty systemd-tmpfiles-setup-dev \
     systemd-udevd systemd-udev-trigger systemd-sysctl systemd-modules-load; do
     ln -sf /dev/null "/etc/systemd/system/$unit.service"
@@ -100,7 +106,17 @@ class SystemdNode:
         self._first = 0
 
     def __enter__(self) -> "SystemdNode":
-        """Boot it and wait until its jobs are done."""
+        """Boot it."""
+        self.boot()
+        return self
+
+    @property
+    def pid(self) -> int:
+        """The host's id of its first process; 0 while it is off."""
+        return self._first
+
+    def boot(self) -> None:
+        """Switch it on, and wait until its jobs are done. It has no cables yet."""
         words = ["unshare", "--mount", "--pid", "--fork", "--uts", "--ipc", "--net"]
         self._outer = subprocess.Popen(
             [
@@ -124,15 +140,19 @@ class SystemdNode:
             if time.monotonic() > deadline:
                 raise LabError(f"systemd has jobs left: {self.run('systemctl list-jobs').stdout}")
             time.sleep(0.2)
-        return self
 
-    def __exit__(self, *_: object) -> None:
-        """End it and everything in it."""
-        if self._first:
-            os.kill(self._first, signal.SIGKILL)
+    def power_off(self) -> None:
+        """End all its processes at once. Its files are kept."""
+        first, self._first = self._first, 0
+        if first:
+            os.kill(first, signal.SIGKILL)
         if self._outer is not None:
             self._outer.wait(timeout=BOOT_SECONDS)
         remove_cgroup(self._cgroup)
+
+    def __exit__(self, *_: object) -> None:
+        """End it and everything in it."""
+        self.power_off()
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def connect(self, other: "SystemdNode") -> None:

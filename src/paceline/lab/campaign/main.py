@@ -11,6 +11,8 @@ from paceline.lab.campaign.evidence import Outcome
 from paceline.lab.campaign.faults import KINDS, RESOURCES, draw_rounds, find_kinds
 from paceline.lab.campaign.rounds import Campaign, RoundResult
 from paceline.lab.lab import Lab, LabError
+from paceline.lab.troubles import rounds as troubles
+from paceline.lab.troubles.catalog import SERVERS
 
 STEPS_DEFAULT = 100
 STEPS_PER_FAULT = 6
@@ -33,6 +35,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     length.add_argument(
         "--faults", type=int, metavar="N", help="inject N faults and run no commands"
     )
+    parser.add_argument(
+        "--troubles", choices=tuple(SERVERS), metavar="apache|nginx",
+        help="instead, cause everyday troubles under this web server, and judge by a client",
+    )  # fmt: skip
     parser.add_argument("--seed", type=int, default=0, metavar="S", help="random seed; 0 picks one")
     parser.add_argument("--fencing", choices=("on", "off"), default="on")
     parser.add_argument(
@@ -54,6 +60,11 @@ def run(words: argparse.Namespace) -> int:
     seed = words.seed or SystemRandom().randint(1, SEED_MAX)
     names = [name for name in words.only.split(",") if name]
     is_fencing_on = words.fencing == "on"
+    if words.troubles:
+        has_others = words.faults is not None or words.real_time or words.output != FOLDER_DEFAULT
+        if has_others or words.nodes != 2 or not is_fencing_on or words.steps < 1:
+            raise LabError("--troubles takes only --steps (at least 1), --seed and --only")
+        return 0 if troubles.run(words.troubles, seed, words.steps, names, _say) else 1
     if words.faults is None:
         faults = math.ceil(words.steps / STEPS_PER_FAULT)
         commands = words.steps - faults
