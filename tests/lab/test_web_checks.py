@@ -44,6 +44,8 @@ def run(lab: Lab, script: str) -> str:
 
 def confirm(browser: Browser, previewed: str) -> str:
     """Confirm the dialog once its preview has this text, and return the command's output."""
+    browser.sees("#foreseen", "Preview")
+    browser.value("document.querySelector('#foreseen details:not([open]) summary')?.click()")
     browser.sees("#foreseen", f"Preview.*{previewed}")
     browser.click("#confirm:enabled")
     browser.sees("#foreseen .standing", "Done|Failed")
@@ -86,6 +88,30 @@ def test_chart_tells_a_failure_from_a_planned_stop(lab: Lab, browser: Browser) -
     browser.click("td a", "Incident")
     browser.sees("#view", "shop-server failed")
     assert browser.value("location.hash") == link
+
+
+def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browser: Browser) -> None:
+    run(lab, "pcs resource cleanup")
+    browser.go("#services/shop")
+    browser.sees(".facts", "shop can fail over to")
+    browser.click("#view button", "Stop")
+    confirm(browser, "shop-server")
+    browser.click("#view button", "Start")
+    confirm(browser, "shop-server")
+    browser.click("#view a.button", "Change")
+    browser.fill("[name=address]", "192.168.222.29/24")
+    browser.check_view("change-service")
+    browser.click("button", "Change the service")
+    confirm(browser, "shop-ip")
+    browser.sees(".facts", "passing: http://192.168.222.29")
+    browser.go("#")
+    browser.sees("#failovers", "shop can fail over to")
+    browser.check_view("overview-with-service")
+    browser.go("#resources")
+    run(lab, "pcs property set stop-all-resources=true")
+    browser.sees("#health.broken", "shop is DOWN")
+    browser.check_view("resources-in-an-outage")
+    run(lab, "pcs property set stop-all-resources= --wait")
 
 
 def test_failures_are_tabled_against_services(browser: Browser) -> None:

@@ -1,6 +1,7 @@
 """`service start`, `stop`, `restart` and `move`: the `resource` commands for a whole service."""
 
 from collections.abc import Callable
+from itertools import dropwhile
 
 from paceline.cib.features.services import (
     check_unambiguous,
@@ -114,7 +115,11 @@ def _run(request: Request, ports: Ports, service: Service, *words: str) -> Outco
         words = (*(each for each in words if each != "--wait"), "--dry-run")
         if not (forecast := steps.read(*words)).is_ok:
             raise step_failure(words, forecast)
-        return Outcome(text=forecast.out.rstrip())
+        if warnings := forecast.err.strip():
+            request.findings.inform("step-output", warnings)
+        # The difference of the XML comes first, and means nothing for a service.
+        lines = dropwhile(lambda line: line[:1] in "-+@ ", forecast.out.splitlines())
+        return Outcome(text="\n".join(lines).rstrip())
     steps.run(*words)
     nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), service.resources)
     state = f"is running on {', '.join(nodes)}" if nodes else "is not running"

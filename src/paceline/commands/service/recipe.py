@@ -144,6 +144,7 @@ class Plan:
     commands: tuple[Words, ...]
     check: str = ""
     check_host: str = ""
+    check_timeout: str = ""
     find_check: Callable[[str], Check | None] | None = None
     """Ask the server, on the node where it now runs, which check it answers."""
     detected: Mapping[str, str] = field(default_factory=dict)

@@ -8,7 +8,7 @@ from paceline.cib.features.services import (
     why_check_cannot_move,
 )
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
-from paceline.cib.options.service_meta import CHECK, CHECK_HOST
+from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_TIMEOUT
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
@@ -66,14 +66,16 @@ def record(recipe: Recipe, job: Job, plan: Plan, check: Check | None) -> Words:
     names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
     answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
-    return ("resource", "meta", plan.resources[0], *record_of(service), *_pairs(job, check))
+    return ("resource", "meta", plan.resources[0], *record_of(service), *_pairs(job, plan, check))
 
 
-def _pairs(job: Job, check: Check | None) -> list[str]:
+def _pairs(job: Job, plan: Plan, check: Check | None) -> list[str]:
     if check is None:
         return []
-    host = [f"{CHECK_HOST}={check.host}"] if check.host or job.is_configured else []
-    return [f"{CHECK}={check.url}", *host]
+    if job.is_configured:
+        return [f"{CHECK}={check.url}", f"{CHECK_HOST}={check.host}"]
+    values = {CHECK: check.url, CHECK_HOST: check.host, CHECK_TIMEOUT: plan.check_timeout}
+    return [f"{name}={value}" for name, value in values.items() if value]
 
 
 def correct_check(job: Job, plan: Plan) -> None:

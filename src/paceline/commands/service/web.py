@@ -47,6 +47,8 @@ from paceline.commands.service.web_status_page import (
 from paceline.model.readiness import Setup
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
+CHECK_TIMEOUT = "4s"
+"""Two of these, a stop and a start must fit into the 20 s that a hung server may cost."""
 NAMES_MAX = 3
 """How many of the sites' names are tried for the check."""
 _PACKAGES = {
@@ -89,8 +91,9 @@ def plan(job: Job) -> Plan:
     )
     if is_unit:
         agent: tuple[str, ...] = (f"systemd:{layout.unit}", *UNIT_MONITOR)
-        nodes = hosts if layout.server == "apache" else ()
-        files = [OwnFile(node, _DROP_IN.format(layout.unit), _QUICK_STOP) for node in nodes]
+        is_older = job.is_configured and not job.answers["run-as"]  # haproxy, before 0.4.0
+        path = _DROP_IN.format(layout.unit)
+        files = [] if is_older else [OwnFile(node, path, _QUICK_STOP) for node in hosts]
     else:
         own_port, path = status_port(port, is_tls=is_tls), f"{layout.folder}/{STATUS_FILE}"
         agent = agent_of(layout, own_port)
@@ -113,6 +116,7 @@ def plan(job: Job) -> Plan:
         ),
         check=check.url,
         check_host=check.host,
+        check_timeout=CHECK_TIMEOUT,
         find_check=None if is_tcp else lambda node: ask(node, address_of(job)),
         detected={
             "server": layout.server,
@@ -300,8 +304,8 @@ def _examine(job: Job, layout: Layout, node: str, host: HostInspected, texts: Te
 def after_remove(job: Job) -> Sequence[str]:
     """Remove the status page or the drop-in."""
     server = job.answers["server"]
-    layouts = [each for each in LAYOUTS if each.server == server and each.folder]
-    pages = (f"{each.folder}/{STATUS_FILE}" for each in layouts)
+    layouts = [each for each in LAYOUTS if each.server == server]
+    pages = (f"{each.folder}/{STATUS_FILE}" for each in layouts if each.folder)
     remove_files(job, (*pages, *(_DROP_IN.format(each.unit) for each in layouts)))
     return (f"The configuration and content of {server} were kept. It does not start at boot.",)
 
