@@ -108,10 +108,10 @@ def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browse
     browser.sees("#failovers", "shop can fail over to")
     browser.check_view("overview-with-service")
     browser.go("#resources")
-    run(lab, "pcs property set stop-all-resources=true")
+    run(lab, "pcs constraint location shop avoids worker1 worker2 worker3")
     browser.sees("#health.broken", "shop is DOWN")
     browser.check_view("resources-in-an-outage")
-    run(lab, "pcs property set stop-all-resources= --wait")
+    run(lab, "pcs constraint remove location-shop-worker{1,2,3}--INFINITY")
 
 
 def test_failures_are_tabled_against_services(browser: Browser) -> None:
