@@ -1,27 +1,43 @@
-"""The election of a PostgreSQL primary, and when a standby must be rebuilt."""
+"""The election of a PostgreSQL primary, what a standby needs, and which slots a node keeps."""
 
 from dataclasses import replace
 from itertools import combinations
 
 import pytest
 
-from paceline.model.postgresql import (
-    Election,
-    Position,
-    Server,
-    Standby,
-    elect,
-    find_last_election,
-    find_obstacle,
-    format_standbys,
-    parse_history,
-    parse_standbys,
-    standbys_per_commit,
-    voters_needed,
+from paceline.model.postgresql.election import Ballot, Election, elect, find_last_election
+from paceline.model.postgresql.guarantee import (
+    Guarantee,
+    Mode,
+    Policy,
+    alone,
+    find_guarantee,
+    parse_guarantees,
 )
+from paceline.model.postgresql.own_settings import parse_rules, parse_settings
+from paceline.model.postgresql.report import (
+    Phase,
+    Report,
+    Slot,
+    Standby,
+    format_standbys,
+    parse_standbys,
+)
+from paceline.model.postgresql.slots import (
+    SlotChanges,
+    find_left_behind,
+    plan_on_primary,
+    plan_on_standby,
+    slot_of,
+)
+from paceline.model.postgresql.standby import Cure, Follower, find_obstacle
+from paceline.model.postgresql.wal import Position, Server, parse_history
 
 NODES = ("a", "b", "c")
 FORK = ((1, 100),)
+STRICT = Policy(nodes=NODES, mode=Mode.SYNCHRONOUS)
+LIMITED = Policy(nodes=NODES, mode=Mode.ASYNCHRONOUS, lag_bytes_max=1000)
+WITHIN = Guarantee(timeline=1, nodes=NODES, copies=3, is_exact=False)
 
 
 def server(node: str, timeline: int, lsn: int, **more: object) -> Server:
@@ -29,74 +45,162 @@ def server(node: str, timeline: int, lsn: int, **more: object) -> Server:
     return replace(Server(node=node, system="1", position=position), **more)
 
 
+def ballot(*servers: Server, policy: Policy = STRICT, **more: object) -> Ballot:
+    """The first server is the candidate, and the last node was the primary."""
+    timeline = max(each.position.timeline for each in servers)
+    guarantee = WITHIN if policy is LIMITED else policy.synchronous(timeline)
+    made = Ballot(
+        candidate=servers[0].node,
+        policy=policy,
+        guarantee=guarantee,
+        former=policy.nodes[-1],
+        servers=servers,
+    )
+    return replace(made, **more)
+
+
+def winner(*servers: Server, **more: object) -> str | None:
+    best = elect(ballot(*servers, **more)).best
+    return best and best.node
+
+
+def stopped(node: str, lsn: int, **more: object) -> list[Report]:
+    return [replace(Report(resource="db", node=node, timeline=1, lsn=lsn), **more)]
+
+
 @pytest.mark.parametrize("count", range(2, 8))
 def test_every_possible_election_finds_a_commit_wherever_it_was_acknowledged(count: int) -> None:
-    nodes = [f"n{number}" for number in range(count)]
-    needed, elections = voters_needed(count, is_synchronous=True), 0
-    for holders in combinations(nodes, standbys_per_commit(count) + 1):
+    policy = Policy(nodes=tuple(f"n{number}" for number in range(count)), mode=Mode.SYNCHRONOUS)
+    elections = 0
+    for holders in combinations(policy.nodes, policy.standbys_per_commit + 1):
         for size in range(1, count + 1):
-            for voters in combinations(nodes, size):
+            for voters in combinations(policy.nodes, size):
                 servers = [server(node, 1, 2 if node in holders else 1) for node in voters]
-                best = elect(voters[0], nodes, servers, needed=needed).best
-                assert best is None or best.node in holders
-                assert best is not None or size <= count // 2
+                best = winner(*servers, policy=policy)
+                assert best in holders or (best is None and size <= count // 2)
                 elections += best is not None
     assert elections
 
 
 def test_lone_standby_is_refused_and_the_missing_nodes_are_named() -> None:
-    verdict = elect("a", NODES, [server("a", 1, 50)], needed=2)
-    assert verdict.best is None
-    assert "may be only on b or c" in verdict.reason
+    assert "may be only on b or c" in elect(ballot(server("a", 1, 50))).reason
+    assert winner(server("a", 1, 50), is_forced=True) == "a"
 
 
 def test_former_primary_with_more_wal_loses_to_a_later_timeline() -> None:
-    verdict = elect("a", NODES, [server("a", 1, 900), server("b", 2, 110)], needed=2)
-    assert verdict.best is not None
-    assert verdict.best.node == "b"
+    assert winner(server("a", 1, 900), server("b", 2, 110)) == "b"
+
+
+def test_node_that_was_promoted_by_hand_does_not_win_with_its_later_timeline() -> None:
+    servers = (server("a", 1, 900), server("b", 2, 110))
+    verdict = elect(ballot(*servers, guarantee=STRICT.synchronous(1)))
+    assert "b was promoted outside the cluster" in verdict.reason
+    assert winner(*servers, guarantee=STRICT.synchronous(1), is_forced=True) == "a"
 
 
 def test_candidate_wins_a_tie() -> None:
-    verdict = elect("b", NODES, [server(node, 1, 50) for node in NODES], needed=2)
-    assert verdict.best is not None
-    assert verdict.best.node == "b"
+    assert winner(*(server(node, 1, 50) for node in "bac")) == "b"
 
 
 @pytest.mark.parametrize("state", [{"is_primary": True}, {"has_replayed_all": False}])
 def test_nobody_wins_beside_a_primary_or_a_node_that_still_replays(state: dict[str, bool]) -> None:
-    servers = [server("a", 1, 50), server("b", 1, 50), server("c", 1, 10, **state)]
-    assert elect("a", NODES, servers, needed=2).best is None
+    assert winner(server("a", 1, 50), server("b", 1, 50), server("c", 1, 10, **state)) is None
 
 
-def test_a_required_node_must_answer() -> None:
-    servers = [server("a", 1, 50), server("b", 1, 50)]
-    assert elect("a", NODES, servers, needed=1, required=["c"]).best is None
+def test_primary_that_has_shut_down_cleanly_votes_with_its_last_checkpoint() -> None:
+    reports = stopped("c", 50, is_final=True)
+    assert winner(server("a", 1, 60, has_replayed_all=False), reports=reports) == "a"
+    assert winner(server("a", 1, 40), reports=reports) is None
+
+
+def test_reachable_node_with_newer_data_is_never_passed_over() -> None:
+    assert winner(server("a", 1, 40), policy=LIMITED) == "a"
+    for reports in (stopped("c", 50), stopped("b", 50), stopped("c", 0, phase=Phase.RECOVERING)):
+        assert winner(server("a", 1, 40), policy=LIMITED, reports=reports) is None
+    slow_standby = stopped("b", 30, phase=Phase.RECOVERING)
+    assert winner(server("a", 1, 40), policy=LIMITED, reports=slow_standby) == "a"
+
+
+def test_candidate_that_may_have_missed_a_record_is_refused() -> None:
+    assert winner(server("a", 1, 40), policy=LIMITED, is_informed=False) is None
+    own = alone("a", 1)
+    assert winner(server("a", 1, 40), policy=LIMITED, is_informed=False, guarantee=own) == "a"
+
+
+def test_service_of_the_previous_release_keeps_failing_over_without_records() -> None:
+    unlimited = replace(LIMITED, lag_bytes_max=None)
+    assert find_guarantee({}, unlimited, "c", 4).is_met_by({"a"})
+    assert not find_guarantee({}, LIMITED, "c", 4).is_met_by({"a", "b"})
+    strict = find_guarantee({}, STRICT, "c", 4)
+    assert (strict.voters_needed, strict.standby_names) == (2, 'ANY 1 ("a", "b", "c")')
 
 
 @pytest.mark.parametrize(
-    ("standby", "can_rewind"),
+    ("standby", "cure"),
     [
         (server("a", 1, 100), None),
         (server("a", 2, 150), None),
-        (server("a", 1, 101), True),
-        (server("a", 3, 90), True),
-        (server("a", 1, 59), False),
+        (server("a", 1, 101), Cure.REWIND),
+        (server("a", 3, 90), Cure.REWIND),
+        (server("a", 1, 59), Cure.COPY),
         (server("a", 1, 59, has_replayed_all=False), None),
     ],
 )
 def test_standby_is_rebuilt_only_if_it_diverged_or_its_wal_is_gone(
-    standby: Server, can_rewind: bool | None
+    standby: Server, cure: Cure | None
 ) -> None:
-    obstacle = find_obstacle(standby, server("b", 2, 200, oldest_lsn=60))
-    assert (obstacle and obstacle.can_rewind) == can_rewind
+    obstacle = find_obstacle(Follower(server=standby), server("b", 2, 200, oldest_lsn=60), 0)
+    assert (obstacle and obstacle.cure) == cure
+
+
+def test_archive_gets_time_to_bring_the_wal_that_the_primary_has_removed() -> None:
+    seen = Follower(server=server("a", 1, 59), has_restore_command=True)
+    primary = server("b", 2, 200, oldest_lsn=60)
+    assert find_obstacle(seen, primary, 5) is None
+    assert find_obstacle(seen, primary, 40).cure is Cure.COPY
 
 
 @pytest.mark.parametrize("standby", [server("a", 1, 500), server("a", 3, 500)])
 def test_no_rewind_if_the_primary_has_removed_wal_from_after_the_fork(standby: Server) -> None:
-    for oldest_lsn, can_rewind in ((100, True), (101, False)):
-        obstacle = find_obstacle(standby, server("b", 2, 900, oldest_lsn=oldest_lsn))
-        assert obstacle is not None
-        assert obstacle.can_rewind == can_rewind
+    for oldest_lsn, cure in ((100, Cure.REWIND), (101, Cure.COPY)):
+        primary = server("b", 2, 900, oldest_lsn=oldest_lsn)
+        assert find_obstacle(Follower(server=standby), primary, 0).cure is cure
+
+
+def test_primary_keeps_one_working_slot_for_each_standby() -> None:
+    present = [
+        Slot(name="paceline_b", is_lost=True),
+        Slot(name="paceline_gone", restart_lsn=5),
+        Slot(name="barman", restart_lsn=5),
+    ]
+    changes = plan_on_primary(present, [Standby(node="b"), Standby(node="c")])
+    assert changes == SlotChanges(
+        drop=("paceline_b", "paceline_gone"), create=("paceline_b", "paceline_c")
+    )
+    assert len({slot_of(node) for node in ("db-1", "db.1", "DB_1", "db_1")}) == 4
+    assert len(slot_of("x" * 200)) == 63
+
+
+def test_standby_mirrors_physical_slots_and_keeps_those_that_were_made_on_it() -> None:
+    of_primary = [
+        Slot(name="paceline_a", restart_lsn=90),
+        Slot(name="barman", restart_lsn=90),
+        Slot(name="debezium", restart_lsn=90, is_logical=True),
+    ]
+    present = [Slot(name=name, restart_lsn=10) for name in ("barman", "dropped", "local")]
+    changes = plan_on_standby("a", present, of_primary, copied=["barman", "dropped"], lsn=80)
+    assert changes == SlotChanges(drop=("dropped",), advance=(("barman", 80),))
+    assert list(find_left_behind(of_primary, present)) == ["debezium"]
+
+
+@pytest.mark.parametrize(
+    "text", ['{"port":"1"}', '{"a b":"1"}', '{"a":"1\\nport=2"}', '{"a":1}', "[" * 9999, "x"]
+)
+def test_settings_that_could_escape_their_line_or_break_the_cluster_are_refused(text: str) -> None:
+    with pytest.raises(ValueError, match=r"\w"):
+        parse_settings(text)
+    with pytest.raises(ValueError, match="one line"):
+        parse_rules('["host all all all md5\\nlocal all all trust"]')
 
 
 def test_history_file_is_read_without_comments_and_blank_lines() -> None:
@@ -108,6 +212,7 @@ def test_attributes_are_read_back_and_the_highest_timeline_is_the_last_election(
     last = Election(node="a", timeline=10, system="7", time_s=1, reason="Why. And how.")
     values = {"a": str(last), "b": str(replace(last, timeline=9, time_s=5)), "c": "damaged"}
     assert find_last_election(values) == last
+    assert parse_guarantees({"a": str(WITHIN), "b": "damaged"}) == {"a": WITHIN}
     row = Standby(node="a-1.example", state="streaming", lag_bytes=3, lag_ms=4)
-    assert parse_standbys(format_standbys([row])) == {row.node: row}
-    assert parse_standbys(format_standbys([])) == {}
+    assert parse_standbys(format_standbys([row])) == (row,)
+    assert parse_standbys(format_standbys([])) == ()

@@ -18,6 +18,7 @@ from paceline.api.watched_work import WatchedWork
 from paceline.cib.options.service_meta import SERVICE
 from paceline.model.errors import UnreachableError
 from paceline.model.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
+from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import AS_JSON, Run, run_in_service, watch
@@ -54,16 +55,28 @@ class ReadinessWatch:
     def run(self, work: WatchedWork) -> None:
         """Watch for ever. After the last service has gone, its results are removed."""
         seen = examined = ""
-        examined_s, had_work = -PAUSE_S_MIN, False
+        examined_s, had_work, situation = -PAUSE_S_MIN, False, object()
         while True:
             time.sleep(LOOK_S)
             has_work = work.exists()
             before, seen = seen, watch(self._daemon, "", 0) if has_work or had_work else ""
             waited_s = time.monotonic() - examined_s
             has_settled = seen == before != examined and waited_s >= PAUSE_S_MIN
-            if seen and (has_settled or waited_s >= INTERVAL_MS / 1000):
-                examined, examined_s, had_work = seen, time.monotonic(), has_work
-                self._examine_in_time()
+            is_due = waited_s >= INTERVAL_MS / 1000
+            if seen and (has_settled or is_due):
+                examined, earlier, situation = seen, situation, self._situation()
+                if is_due or situation != earlier:
+                    examined_s, had_work = time.monotonic(), has_work
+                    self._examine_in_time()
+
+    def _situation(self) -> object:
+        """Return what an examination depends on. Attributes change far more often."""
+        with suppress(UnreachableError, msgspec.ValidationError):
+            answer = self._daemon.state("status")
+            status = msgspec.convert(answer.status, ClusterStatus)
+            known = {each.resource for each in status.readiness if each.node == status.local_node}
+            return answer.version, known, serving_in(status)
+        return None
 
     def _examine_in_time(self) -> None:
         thread = threading.Thread(target=self.examine, name="examine", daemon=True)

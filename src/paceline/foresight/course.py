@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
 from paceline.foresight.agent_effects import gets_score, with_agent_effects
+from paceline.foresight.databases import find_waiting_commits
 from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
@@ -103,7 +104,12 @@ class Course:
 
     def outages(self) -> tuple[ExpectedOutage, ...]:
         """Return the outages of the services that were up at first, the longest first."""
-        return find_outages(self._turns, self._at_first, at_least=self._handed_over)
+        found = find_outages(self._turns, self._at_first, at_least=self._handed_over)
+        down = {each[:2] for each in found if each.away_ms is None}
+        waiting = {
+            x[:2]: x for x in find_waiting_commits(self._now, self.snapshot) if x[:2] not in down
+        }
+        return (*waiting.values(), *(each for each in found if each[:2] not in waiting))
 
     def _take(self, changed: Snapshot) -> None:
         """Go on from a state that no action has led to."""

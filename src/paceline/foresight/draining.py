@@ -7,6 +7,7 @@ from typing import NamedTuple
 from paceline.cib.features.services import read_services
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, places, primitives, view_of
+from paceline.foresight.databases import find_lagging
 from paceline.foresight.dry_run import forecast
 from paceline.model.booleans import is_true
 from paceline.model.plan import ActionKind
@@ -32,10 +33,13 @@ def objections_before(now: Snapshot, emptied: Snapshot, node: NodeState) -> Iter
         yield Objection("the cluster has actions in progress: wait for them with `pcs status wait`")
     expected = forecast(now, [lambda _: emptied])
     for outage in expected.outages if expected else ():
-        if outage.away_ms is None:
+        if outage.why:
+            yield Objection(f"without {node.name}, {outage.resource}'s {outage.why}", True)
+        elif outage.away_ms is None:
             verb = "be promoted" if outage.is_promotion else "run"
             text = f"{outage.resource} cannot {verb} on any other node than {node.name}"
             yield Objection(text, is_forceable=True)
+    yield from (Objection(text, is_forceable=True) for text in find_lagging(now, node.name))
     for service in read_services(now.configuration).values():
         others = find_obstacles(now.status.readiness, service.resources[0])
         others.pop(node.name, None)

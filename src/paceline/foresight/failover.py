@@ -8,6 +8,7 @@ from paceline.cib.features.services import primitives_in, with_inner
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
+from paceline.foresight.databases import find_unfit_successors
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.known_failures import RC_ERROR
 from paceline.model.history import Timings
@@ -51,9 +52,11 @@ def foresee_failovers(
         then = view_of(course.snapshot, updated_ms=now.status.now_ms)
         for service in (each for each in services if places[each.name] == (holder,)):
             others = {node: why for node, why in unfit[service.name].items() if node != holder}
-            if targets := [
-                each for each in serving_nodes(then, service.resources) if each != holder
-            ]:
+            targets = [each for each in serving_nodes(then, service.resources) if each != holder]
+            waiting = [x.why for x in course.outages() if x.why and x.resource == service.name]
+            if targets and waiting:
+                found[service.name] = Failover(NO, why=waiting[0])
+            elif targets:
                 found[service.name] = _arrival(now, service, targets[0])
             elif holder in course.unfenced:
                 found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
@@ -74,6 +77,7 @@ def _find_unfit(now: Snapshot, service: Service) -> dict[str, str]:
     main = service.resources[0]
     obstacles = find_obstacles(now.status.readiness, main)
     found = {node: own[0].text for node, own in obstacles.items() if own}
+    found = find_unfit_successors(now, main) | found
     for node, mark in marks_of(now.status.nodes, main).items():
         if mark in (Mark.NO_CARRIER, Mark.CUT_OFF):
             found[node] = f"{node} cannot reach its network"

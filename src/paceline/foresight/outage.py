@@ -23,6 +23,8 @@ class ExpectedOutage(NamedTuple):
     is_promotion: bool
     away_ms: int | None
     unknown: int = 0
+    why: str = ""
+    """Set if it runs, and still does not serve its clients."""
 
 
 class Turn(NamedTuple):
@@ -122,7 +124,7 @@ def outage_lines(outages: Sequence[ExpectedOutage], condition: str = "") -> list
 def _outage_line(outage: ExpectedOutage) -> str:
     head = f"  {outage.resource}{' (promoted)' * outage.is_promotion}:"
     if outage.away_ms is None:
-        return f"{head} stays down"
+        return f"{head} {outage.why or 'stays down'}"
     if not outage.unknown:
         return f"{head} about {length_text(outage.away_ms)}" if outage.away_ms else f"{head} brief"
     least = f"more than {length_text(outage.away_ms)}" if outage.away_ms else "unknown"

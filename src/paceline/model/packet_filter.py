@@ -6,6 +6,7 @@ such rules too. Sources: nft(8), iptables-save(8).
 
 import re
 from collections.abc import Iterator
+from fnmatch import fnmatchcase
 
 from paceline.model.readiness import Firewall
 
@@ -13,18 +14,19 @@ _INPUT_CHAIN = re.compile(r"input|_IN_", re.IGNORECASE)
 _PORTS = re.compile(r"tcp dport (\{[^}]*\}|\S+)|-p tcp .*--dports? (\S+)")
 _REFUSES = re.compile(r"\b(drop|reject)\b|-j (DROP|REJECT)")
 _ACCEPTS = re.compile(r"\baccept\b|-j ACCEPT")
-_CONDITION = re.compile(r"saddr|iif|limit|ct count|@|!|(^| )-[si] |-m (set|recent|connlimit)")
+_CONDITION = re.compile(r"saddr|limit|ct count|@|!|(^| )-s |-m (set|recent|connlimit)")
 """A rule with one of these refuses only some clients."""
 _DESTINATION = re.compile(r"(?:daddr|(?:^| )-d) ([\da-f.:]+)(?:/32|/128)?(?: |$)")
+_INTERFACES = re.compile(r"(?:\biif(?:name)?|(?:^| )-i) (\{[^}]*\}|\S+) ?")
 _REFUSES_THE_REST = re.compile(
     r"policy drop|^(counter )?(drop|reject)\b|^:INPUT DROP|^-j (DROP|REJECT)"
 )
 
 
-def read_stance(ruleset: str, address: str, port: int) -> Firewall:
-    """Return what the rules do with a new TCP connection to this address and port."""
+def read_stance(ruleset: str, address: str, port: int, interface: str = "") -> Firewall:
+    """Return what the rules do with a new TCP connection that arrives on `interface`, if known."""
     is_filtered = False
-    for rule in _input_rules(ruleset):
+    for rule in (_for_interface(each, interface) for each in _input_rules(ruleset)):
         is_filtered |= bool(_REFUSES_THE_REST.search(rule))
         ports, destination = _PORTS.search(rule), _DESTINATION.search(rule)
         if ports is None or not _has_port(ports[1] or ports[2], port):
@@ -36,6 +38,16 @@ def read_stance(ruleset: str, address: str, port: int) -> Firewall:
         if _REFUSES.search(rule) and not _CONDITION.search(rule):
             return Firewall.BLOCKED
     return Firewall.FILTERED if is_filtered else Firewall.OPEN
+
+
+def _for_interface(rule: str, interface: str) -> str:
+    """Return a rule without its condition on the interface, or "" if that does not hold."""
+    named = _INTERFACES.search(rule)
+    if named is None or "!" in rule:
+        return rule
+    patterns = (each.replace("+", "*") for each in re.findall(r'[^\s{},"]+', named[1]))
+    holds = any(fnmatchcase(interface, x) for x in patterns) if interface else _ACCEPTS.search(rule)
+    return rule.replace(named[0], " ").strip() if holds else ""
 
 
 def _input_rules(ruleset: str) -> Iterator[str]:

@@ -9,6 +9,7 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     hosts, network, past_fencing                    checks for lost redundancy
     checks, design                                  end-to-end checks, and design mistakes
     readiness    nodes that could not run a service
+    databases    the replication of PostgreSQL services
     services     which services are up
     placement    why no node can run a resource
     rules        why a location rule bans a resource

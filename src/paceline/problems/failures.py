@@ -55,7 +55,9 @@ def _problem(
     if others := sorted({each.node for each in failures} - {main.node}):
         cause += f" It also failed on {names_text(others)}."
     is_blocked = any(each.is_blocked and not each.is_frozen for each in instances)
-    is_running = any(places(each) and not each.is_failed for each in instances)
+    running = {on.node for each in instances if not each.is_failed for on in places(each)}
+    # Another instance of a clone says nothing about the one that failed.
+    is_running = main.node in running if len(instances) > 1 else bool(running)
     counts = (each.count for each in known.view.fail_counts if base_name(each.resource) == name)
     if 1 < (count := sum(counts)) < INFINITY:
         cause += f" It has failed {count} times."

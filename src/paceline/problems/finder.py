@@ -7,6 +7,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.problems import (
     checks,
     cluster,
+    databases,
     design,
     failures,
     fencing,
@@ -26,6 +27,7 @@ CHECKS: tuple[Check, ...] = (
     nodes.node_problems,
     failures.failure_problems,
     resources.service_problems,
+    databases.database_problems,
     checks.check_problems,
     network.network_problems,
     fencing.fencing_problems,

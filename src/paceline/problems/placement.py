@@ -18,6 +18,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, Remedy, Severity, problem_id, resource
 from paceline.model.scores import MINUS_INFINITY
 from paceline.model.state import ResourceState
+from paceline.problems.databases import find_causes_of_outage
 from paceline.problems.known import Known
 from paceline.problems.nodes import ids_of
 from paceline.problems.rules import explain_rule
@@ -243,6 +244,7 @@ def blame_for_no_promotion(known: Known, top: ResourceState, parts: Sequence[Par
     for facts in (dict(each.facts) for each in causes):
         if facts.get("source", "").startswith(BY_HAND):
             ids.append(problem_id("leftover-constraint", top.id))
+    ids += find_causes_of_outage(known, top.id)
     ids += _failures(known, top, "")
     ids += (problem_id("unmanaged", each.name) for each in running)
     if any(each.code.startswith("cannot") for each in causes):

@@ -80,7 +80,10 @@ def _not_ready(
             _verify(service),
         ),
         affected=_at_risk(service),
-        caused_by=tuple(problem_id("interface-down", node, name) for name in dead),
+        caused_by=(
+            *(problem_id("interface-down", node, name) for name in dead),
+            problem_id("standby-not-streaming", service.resources[0], node),
+        ),
     )
 
 

@@ -203,6 +203,14 @@ def _not_promoted(known: Known, top: ResourceState, parts: Mapping[str, Part]) -
         return
     for state in primitives((top,)):
         was_promoted = any(on.role == "Promoted" for on in places(state))
+        if was_promoted and state.pending_task == "Demoting" and state.id in parts:
+            node = places(state)[0].node
+            yield replace(
+                _changing(known, top, parts[state.id], is_down=True),
+                title=f"{base_name(state.id)} is being demoted on {node}",
+                caused_by=(),
+            )
+            return
         if was_promoted and (blame := _lost(state, None) or _failed(state)):
             title = f"the promoted instance of {blame.title}"
             yield from _outage(known, top, top.id, replace(blame, title=title))

@@ -1,9 +1,12 @@
-"""Debian hosts in memory with PostgreSQL and PAF, and what the agent reports to the cluster."""
+"""Debian hosts in memory with PostgreSQL, and what the agent reports to the cluster."""
+
+import json
+from dataclasses import asdict
 
 from tests.commands.examples.example_cluster import ExampleCluster
 
-from paceline.commands.service.postgresql.survey import PAF
 from paceline.model.operation import Operation
+from paceline.model.postgresql.report import REPORT_PREFIX, Phase, Report, Standby
 from paceline.ports.host_calls import HostChanged
 from paceline.replica.requests import SetAttributes
 
@@ -15,7 +18,6 @@ def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
     for host in cluster.network.nodes.values():
         host.system.addresses = (f"{host.addresses[0]}/24",)
         host.system.programs.add("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")
-        host.system.write(PAF, "")
         host.system.write(INITDB, "")
         host.system.run = lambda _program: HostChanged(out="initdb (PostgreSQL) 15.8 (Debian)")
     replicas = cluster.replicas
@@ -27,10 +29,29 @@ def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
             return 0
         if operation.action.resource.partition(":")[0] == name and task != "monitor":
             score = (f"master-{name}", "1001" if task == "promote" else "1000")
-            rows = (f"{one},streaming,{9 - n},0" for n, one in enumerate(replicas.nodes))
-            standbys = (f"{name}-standbys", " ".join(rows))
             replicas.ask(node, SetAttributes(node=node, values=(score,)))
-            replicas.ask(node, SetAttributes(node=node, values=(standbys,), is_private=True))
+            is_strict = dict(operation.action.parameters).get("synchronous") == "true"
+            rows = (
+                Standby(node=one, state="streaming", lag_bytes=9 - n)
+                for n, one in enumerate(replicas.nodes)
+                if one != node
+            )
+            phase = {"promote": Phase.PRIMARY, "stop": Phase.STOPPED}.get(task, Phase.STANDBY)
+            publish(
+                cluster,
+                node,
+                name,
+                phase=phase,
+                standbys=tuple(rows),
+                standbys_per_commit=int(is_strict),
+            )
         return plain(operation)
 
     replicas.agent = agent
+
+
+def publish(cluster: ExampleCluster, node: str, name: str = "pg", **fields: object) -> None:
+    """Report as the agent on a node does."""
+    report = json.dumps(asdict(Report(resource=name, node=node, since_s=1, **fields)))
+    values = ((REPORT_PREFIX + name, report),)
+    cluster.replicas.ask(node, SetAttributes(node=node, values=values, is_private=True))

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 from tests.commands.examples.example_cluster import NODES, RESOURCES, ExampleCluster
-from tests.commands.service.hosts_with_postgresql import INITDB, install_postgresql
+from tests.commands.service.hosts_with_postgresql import INITDB, install_postgresql, publish
 from tests.commands.service.hosts_with_servers import RUNNING
 
-from paceline.commands.service.postgresql.survey import PAF
+from paceline.model.postgresql.report import Fault, Phase, Slot, Standby
 from paceline.ports.host_calls import HostChanged, PathKind, PathState, WriteFile
 
 ADD = "paceline service add postgresql pg --address 192.168.222.60/24"
@@ -47,10 +47,9 @@ def cluster(tmp_path: Path) -> Cluster:
 
 
 def test_missing_and_old_software_is_named_for_each_node(cluster: Cluster) -> None:
-    del cluster.systems["node2"].paths[INITDB], cluster.systems["node3"].paths[PAF]
+    del cluster.systems["node2"].paths[INITDB]
     said = cluster.refused(ADD)
     assert "Run on node2: apt install postgresql-15" in said
-    assert "Run on node3: apt install resource-agents-paf" in said
     cluster.systems["node1"].run = lambda _: HostChanged(out="initdb (PostgreSQL) 13.4")
     assert "14 or later" in cluster.refused(ADD)
 
@@ -123,3 +122,92 @@ def test_repeated_add_accepts_the_data_of_the_service_and_still_checks_the_softw
     assert "already configured" in cluster.run(ADD)
     del cluster.systems["node1"].paths[INITDB]
     assert "Run on node1: apt install postgresql-15" in cluster.refused(ADD)
+
+
+def as_primary(cluster: Cluster, *streaming: str, **fields: object) -> None:
+    rows = tuple(Standby(node=node, state="streaming", lag_bytes=2048) for node in streaming)
+    publish(cluster, "node1", phase=Phase.PRIMARY, standbys=rows, **fields)
+    cluster.replicas.settle()
+
+
+def test_standby_that_does_not_stream_is_an_error_and_waiting_commits_are_an_outage(
+    cluster: Cluster,
+) -> None:
+    cluster.run(f"{ADD} --synchronous")
+    as_primary(cluster, "node2", standbys_per_commit=1)
+    assert "the standby on node3 does not stream" in cluster.run("paceline overview")
+    assert "commits wait" in cluster.run("paceline node standby node2 --dry-run")
+    assert "node3 does not follow" in cluster.run("paceline cluster patch --yes -- true", 1)
+    as_primary(cluster, standbys_per_commit=1)
+    assert "pg-clone is DOWN" in cluster.run("paceline overview")
+    assert 'commits_waiting{resource="pg"} 1' in cluster.run("paceline monitoring metrics")
+
+
+def test_forecast_knows_that_two_synchronous_nodes_need_each_other(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --synchronous --nodes node1,node2")
+    assert "commits wait" in cluster.run("paceline node standby node2 --dry-run")
+    assert "commits wait" in cluster.run("paceline cluster patch --yes -- true", 1)
+    cluster.run("paceline service update pg --mode adaptive")
+    assert "commits wait" not in cluster.run("paceline node standby node2 --dry-run")
+    assert (cluster.shown()["mode"], cluster.shown()["options"].get("synchronous")) == (
+        "adaptive",
+        None,
+    )
+
+
+def test_faults_and_progress_of_the_agent_are_shown(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    as_primary(cluster, "node3", faults=(Fault(code="x", text="fsync is off on node1"),))
+    publish(cluster, "node2", phase=Phase.COPYING, progress="from node1, 40% of 900 MB")
+    cluster.replicas.settle()
+    assert "fsync is off on node1" in cluster.run("paceline overview")
+    assert "being copied from node1, 40% of 900 MB" in cluster.run("paceline service show pg")
+
+
+def test_switchover_names_the_slots_that_stay_behind(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    as_primary(cluster, "node2", slots=(Slot(name="debezium", is_logical=True, restart_lsn=1),))
+    said = cluster.run("paceline service switchover pg node2 --dry-run")
+    assert "debezium" in said
+    assert "Expected outage" in said
+
+
+def test_only_a_new_asynchronous_service_gets_a_limit_on_lag(cluster: Cluster) -> None:
+    assert "is not a size" in cluster.refused(f"{ADD} --max-lag much")
+    assert "contradicts" in cluster.refused(f"{ADD} --synchronous --mode adaptive")
+    cluster.run(ADD)
+    assert cluster.shown()["max_lag_bytes"] == 1 << 20
+    cluster.run("paceline service update pg --max-lag none")
+    assert cluster.shown()["max_lag_bytes"] is None
+
+
+def test_set_changes_nothing_unless_every_server_accepts_it(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --synchronous")
+    assert "is set by the cluster" in cluster.refused("paceline service set pg port=1")
+    assert "needs synchronous_commit" in cluster.refused(
+        "paceline service set pg synchronous_commit=off"
+    )
+    accepting = cluster.systems["node3"].run
+    cluster.systems["node3"].run = lambda _: HostChanged(
+        status=2, err="ocf-exit-reason:no such unit"
+    )
+    assert "node3: no such unit" in cluster.refused("paceline service set pg work_mem=64mb")
+    cluster.systems["node3"].run = accepting
+    cluster.run("paceline service set pg work_mem=64MB --hba 'host all  app all md5'")
+    shown = cluster.shown()
+    assert (shown["settings"], shown["hba_rules"]) == (
+        {"work_mem": "64MB"},
+        ["host all app all md5"],
+    )
+    cluster.run("paceline service set pg work_mem= --remove-hba 'host all app all md5'")
+    assert (cluster.shown()["settings"], cluster.shown()["hba_rules"]) == ({}, [])
+
+
+def test_nodes_are_added_and_removed_but_never_the_primary(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --nodes node1,node2")
+    assert "node1 has the primary" in cluster.refused(
+        "paceline service update pg --nodes node2,node3"
+    )
+    cluster.run("paceline service update pg --nodes node1,node3")
+    assert {x["node"]: x["role"] for x in cluster.shown()["members"]}.keys() == {"node1", "node3"}
+    assert "stopped" not in {each["role"] for each in cluster.shown()["members"]}

@@ -1,12 +1,19 @@
-"""The agent `ocf:paceline:paf`: PAF's `pgsqlms`, unchanged, with an election and rebuilding.
+"""The agent `ocf:paceline:postgresql`. Begin with `agent`.
 
-Begin with `agent`. The decisions and the safety argument are in `paceline.model.postgresql`.
+It observes the server, decides with `paceline.model.postgresql`, and acts.
 
     agent       the OCF actions
+    checks      what a monitor does for a primary and for a standby
     promotion   the election, and the promotion of its winner
+    bring_up    the background job that ends with a running standby
     rejoin      pg_rewind and base backups; keeps the old data aside
-    instance    the local data directory and server, and queries to the other nodes' servers
-    cluster     PAF and the node attributes
+    archive     WAL that a former primary has not archived yet
+    validation  whether PostgreSQL accepts new settings and rules
+    queries     SQL to the servers of all nodes
+    files       the data directory and its configuration
+    instance    the local server's programs and processes
+    jobs        background jobs, and the lock between actions
+    cluster     the node attributes and the other nodes' reports
     settings    the resource's parameters
 
 It runs with the system's Python, so it imports only the standard library and such parts of Paceline

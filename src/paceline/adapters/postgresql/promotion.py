@@ -1,145 +1,250 @@
 """Promotion: hold an election, fetch the missing WAL, reserve a timeline, and promote.
 
-`paceline.model.postgresql` explains why these steps lose no acknowledged commit. PAF's election is
-not used: it asks only the standbys that happen to run, and compares positions that are too low
-after a restart.
+`paceline.model.postgresql.election` explains why these steps lose nothing that was guaranteed.
+
+A primary that was shut down cleanly and wins again is started as a primary, without recovery. Only
+so does it keep its unlogged tables, and can lower limits such as `max_connections`.
 """
 
 import time
+from collections.abc import Callable
+from dataclasses import replace
 
-from paceline.adapters.postgresql.cluster import Cluster, log
+from paceline.adapters.postgresql.cluster import Cluster
+from paceline.adapters.postgresql.files import Files, Wiring
 from paceline.adapters.postgresql.instance import Instance
-from paceline.adapters.postgresql.settings import SUCCESS, AgentError, Settings
-from paceline.model.postgresql import (
-    ELECTION,
-    MAY_LOSE,
-    STANDBYS,
+from paceline.adapters.postgresql.queries import Queries
+from paceline.adapters.postgresql.settings import AgentError, log
+from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
+from paceline.model.postgresql.election import (
+    Ballot,
     Election,
-    Server,
+    Verdict,
+    can_follow,
     elect,
-    format_standbys,
+    keeps_guarantee,
 )
+from paceline.model.postgresql.guarantee import alone
+from paceline.model.postgresql.report import Phase, Standby
+from paceline.model.postgresql.standby import PRIMARY_SCORE
+from paceline.model.postgresql.wal import Position, Server
 
 PATIENCE_S = 20
-"""How long to wait without any progress. The cluster then restarts the standby and tries again."""
+"""How long to wait without any progress. After that the monitor watches for a better moment."""
 PAUSE_S_MIN, PAUSE_S_MAX = 0.02, 1.0
 """Between two rounds of votes, doubled each time. Most voters are ready a moment later."""
-PRIMARY_SCORE = 1001
-"""What PAF gives the primary."""
-PASSED_OVER_SCORE = -1500
-"""Below what PAF gives to any standby."""
+CHECKPOINT_BYTES_MAX = 160
+"""The length of a checkpoint record that crosses into a new WAL segment."""
 
 
-def promote(settings: Settings, instance: Instance, cluster: Cluster) -> int:
-    """Promote the local standby if that is safe. Raises AgentError with the reason if not."""
-    last = cluster.last_election()
-    is_first = last is None and instance.find_election() is None
-    own, best, reason = _hold_election(settings, instance, cluster, last, is_first=is_first)
-    if best.node != settings.node:
-        if not (best.position.contains(own.position) and _catch_up(settings, instance, best)):
-            cluster.set_score(settings.node, PASSED_OVER_SCORE)
-            cluster.set_score(best.node, PRIMARY_SCORE)
-            raise AgentError(f"{best.node} has later commits, and this node cannot follow it")
-        reason += f". Fetched the missing WAL from {best.node}"
-    timeline = max(last.timeline if last else 0, instance.newest_timeline()) + 1
-    election = Election(
-        node=settings.node,
-        timeline=timeline,
-        system=own.system,
-        time_s=int(time.time()),
-        reason="First start." if is_first else f"{_occasion(settings, cluster, last)}. {reason}.",
-    )
-    log(f"Election: {election}")
-    cluster.store(ELECTION, str(election))
-    instance.store_election(election)
-    cluster.use_up(MAY_LOSE)
-    instance.skip_timelines(range(best.position.timeline + 1, timeline))
-    instance.control("promote")
-    promoted = instance.find_own_state()
-    if promoted is None or not promoted.is_primary or promoted.position.timeline != timeline:
-        raise AgentError(f"PostgreSQL did not switch to timeline {timeline}")
-    # A former primary still has this score, and would take the role back when it returns.
-    cluster.set_score(settings.node, PRIMARY_SCORE)
-    cluster.publish(STANDBYS, format_standbys(()))
-    # pg_rewind sees the new timeline only after a checkpoint.
-    instance.begin_checkpoint()
-    return SUCCESS
+class Promotion:
+    """The local server as a candidate."""
 
+    def __init__(self, instance: Instance, cluster: Cluster) -> None:
+        """Change nothing yet."""
+        self._instance, self._cluster, self._settings = instance, cluster, instance.settings
+        self._queries = Queries(instance)
+        self._files = Files(instance, self._queries)
 
-def _hold_election(
-    settings: Settings,
-    instance: Instance,
-    cluster: Cluster,
-    last: Election | None,
-    *,
-    is_first: bool,
-) -> tuple[Server, Server, str]:
-    """Return the local server, the one with the latest WAL, and the votes as text."""
-    is_forced = cluster.has(MAY_LOSE)
-    needed = settings.voters_needed
-    # No standby can get its first copy without a primary, so it must not wait for their votes.
-    is_unfinished = (
-        (is_first or (last is not None and last.node == settings.node))
-        and settings.node == settings.initial_primary
-        and len(cluster.nodes_with_data()) < needed
-    )
-    if is_unfinished or is_forced:
-        needed = 1
-    required: set[str] = set()
-    if last is not None and not settings.is_synchronous and not is_forced:
-        # Only the former primary is sure to have every commit. Do not go on without it if it runs.
-        running = cluster.notified("active") - cluster.notified("stop") | cluster.notified("start")
-        required = running & {last.node}
-    known = last or instance.find_election()
-    nodes, seen, deadline, pause_s = list(settings.nodes), None, 0.0, PAUSE_S_MIN
-    while True:
+    @property
+    def is_first(self) -> bool:
+        """Whether the service has never had a primary."""
+        return self._cluster.last_election() is None and self._files.find_election() is None
+
+    def find_resumable(self) -> Server | None:
+        """Return the stopped server, if it is the last primary and was shut down cleanly."""
+        last, node = self._cluster.last_election(), self._settings.node
+        if self._files.is_standby or not self._files.has("global/pg_control"):
+            return None
+        control = self._instance.control()
+        timeline, lsn = control.reached.timeline, control.reached.lsn + CHECKPOINT_BYTES_MAX
+        is_last = last and (last.node, last.system, last.timeline) == (
+            node,
+            control.system,
+            timeline,
+        )
+        if not control.is_clean or not (is_last or self.is_first):
+            return None
+        position = Position(timeline=timeline, lsn=lsn, ancestors=self._files.ancestors(timeline))
+        return Server(node=node, system=control.system, position=position)
+
+    def try_out(self) -> str:
+        """Return why this node would not be promoted now, or ""."""
+        ballot, _ = self._collect_votes(is_patient=False)
+        verdict = elect(ballot)
+        if verdict.best is not None and not can_follow(_own(ballot), verdict.best):
+            return _cannot_follow(verdict.best)
+        return "" if verdict.best else verdict.reason
+
+    def promote(self, start_standby: Callable[[], None]) -> None:
+        """Make the local server the primary if that is safe. Raises AgentError with the reason."""
+        ballot, verdict, best = self._hold_election()
+        if not self._instance.is_running() and best.node != ballot.candidate:
+            start_standby()
+            ballot, verdict, best = self._hold_election()
+        reason = f"{self._occasion()}. {verdict.reason}"
+        if best.node != ballot.candidate:
+            if not (can_follow(_own(ballot), best) and self._catch_up(best, ballot)):
+                raise AgentError(_cannot_follow(best))
+            reason += f". Fetched the missing WAL from {best.node}"
+        reason = "First start." if self.is_first else f"{reason}."
+        if self._instance.is_running():
+            self._promote_standby(ballot, verdict, best, reason)
+        else:
+            self._resume(ballot, verdict, best, reason)
+        # A former primary still has this score, and would take the role back when it returns.
+        self._cluster.set_score(PRIMARY_SCORE)
+
+    def _collect_votes(self, *, is_patient: bool) -> tuple[Ballot, dict[str, str]]:
+        cluster, settings = self._cluster, self._settings
+        last = cluster.last_election()
+        known = last or self._files.find_election()
+        resumable = None if self._instance.is_running() else self.find_resumable()
         # Asking a node that has no power would only add a timeout to the downtime.
-        servers, errors = instance.ask(settings.nodes.keys() - cluster.offline_nodes())
-        servers = [one for one in servers if known is None or one.system == known.system]
-        positions = {one.position for one in servers if not one.is_primary}
-        if positions != seen:
-            seen, deadline = positions, time.monotonic() + PATIENCE_S
-        is_late = time.monotonic() > deadline
-        if is_late:
-            # A node whose replay is stuck counts as absent; the others may be enough.
-            servers = [one for one in servers if one.is_primary or one.has_replayed_all]
-        verdict = elect(settings.node, nodes, servers, needed=needed, required=required)
-        if verdict.best is not None:
-            own = next(one for one in servers if one.node == settings.node)
-            forced = ". An administrator accepted data loss" if is_forced else ""
-            return own, verdict.best, verdict.reason + forced
-        if is_late:
-            for node, error in errors.items():
-                log(f"{node}: {error}")
-            raise AgentError(verdict.reason)
-        time.sleep(pause_s)
-        pause_s = min(2 * pause_s, PAUSE_S_MAX)
+        asked = settings.nodes.keys() & cluster.view.online
+        servers, errors = self._queries.ask(asked - {settings.node} if resumable else asked)
+        servers += filter(None, [resumable])
+        ballot = Ballot(
+            candidate=settings.node,
+            policy=settings.policy,
+            guarantee=cluster.guarantee() if known else alone(settings.node, 0),
+            former=last.node if last else "",
+            servers=[each for each in servers if known is None or each.system == known.system],
+            reports=list(cluster.view.reports.values()),
+            is_informed=cluster.own.is_informed,
+            is_forced=cluster.has(MAY_LOSE),
+            is_patient=is_patient,
+        )
+        return ballot, errors
+
+    def _hold_election(self) -> tuple[Ballot, Verdict, Server]:
+        """Collect votes until they are enough. The result's server has the latest WAL."""
+        seen, deadline, pause_s = None, 0.0, PAUSE_S_MIN
+        while True:
+            ballot, errors = self._collect_votes(is_patient=True)
+            positions = {one.position for one in ballot.servers if not one.is_primary}
+            if positions != seen:
+                seen, deadline = positions, time.monotonic() + PATIENCE_S
+            # A node whose replay is stuck counts as absent in the end; the others may be enough.
+            ballot = replace(ballot, is_patient=time.monotonic() < deadline)
+            verdict = elect(ballot)
+            if verdict.best is not None:
+                return ballot, verdict, verdict.best
+            if not ballot.is_patient:
+                for node, error in errors.items():
+                    log(f"{node}: {error}")
+                raise AgentError(verdict.reason)
+            time.sleep(pause_s)
+            pause_s = min(2 * pause_s, PAUSE_S_MAX)
+            self._cluster.refresh()
+
+    def _catch_up(self, best: Server, ballot: Ballot) -> bool:
+        """Stream from the best voter until all of its WAL is replayed; say whether that worked."""
+        wiring = Wiring(standby_names=ballot.policy.standby_names(ballot.guarantee))
+        self._rewire(replace(wiring, source=self._settings.nodes[best.node]))
+        try:
+            seen, deadline = None, time.monotonic() + PATIENCE_S
+            while time.monotonic() < deadline:
+                own = self._queries.find_own_state()
+                if own is not None and own.position.contains(best.position):
+                    return True
+                if own is not None and own.position != seen:
+                    seen, deadline = own.position, time.monotonic() + PATIENCE_S
+                time.sleep(0.05)
+        finally:
+            self._rewire(wiring)
+        return False
+
+    def _rewire(self, wiring: Wiring) -> None:
+        self._files.configure(wiring)
+        self._instance.reload()
+
+    def _promote_standby(self, ballot: Ballot, verdict: Verdict, best: Server, reason: str) -> None:
+        files, queries = self._files, self._queries
+        known = (x.position.timeline for x in ballot.servers)
+        timeline = max(ballot.guarantee.timeline, files.newest_timeline(), *known) + 1
+        names = queries.run("show synchronous_standby_names").removesuffix("\n")
+        election = self._election(best, timeline, reason)
+        wanted = self._record(election, ballot, keeps=keeps_guarantee(ballot, verdict, names))
+        if wanted != names:
+            self._rewire(Wiring(standby_names=wanted))
+        files.skip_timelines(range(best.position.timeline + 1, timeline))
+        files.write("standby.signal", "")
+        self._instance.run("pg_ctl", "promote", "--no-wait", "--pgdata", self._instance.path)
+        while files.is_standby and self._instance.is_running():
+            time.sleep(0.01)
+        while (own := queries.find_own_state()) is None or not own.is_primary:
+            if not self._instance.is_running():
+                raise AgentError("PostgreSQL has exited during the promotion")
+            time.sleep(0.01)
+        if own.position.timeline < timeline:
+            raise AgentError(f"PostgreSQL did not switch to timeline {timeline}")
+        if own.position.timeline > timeline:  # The archive knows of further timelines.
+            self._record(replace(election, timeline=own.position.timeline), ballot, keeps=True)
+        self._announce(own.position, verdict, wanted)
+        # pg_rewind sees the new timeline only after a checkpoint.
+        queries.begin_checkpoint()
+
+    def _resume(self, ballot: Ballot, verdict: Verdict, own: Server, reason: str) -> None:
+        keeps = keeps_guarantee(ballot, verdict, ballot.guarantee.standby_names)
+        names = self._record(
+            self._election(own, own.position.timeline, reason), ballot, keeps=keeps
+        )
+        # From now on its last checkpoint is no longer the end of all WAL.
+        self._cluster.publish(replace(self._cluster.own, is_final=False))
+        self._files.prepare_start(Wiring(standby_names=names))
+        self._instance.start()
+        self._announce(own.position, verdict, names)
+
+    def _election(self, best: Server, timeline: int, reason: str) -> Election:
+        node, now_s = self._settings.node, int(time.time())
+        return Election(
+            node=node, timeline=timeline, system=best.system, time_s=now_s, reason=reason
+        )
+
+    def _record(self, election: Election, ballot: Ballot, *, keeps: bool) -> str:
+        """Store the election, and return the `synchronous_standby_names` that must go with it."""
+        cluster = self._cluster
+        if self.is_first or (ballot.guarantee.needs_waiting and not keeps):
+            cluster.store(GUARANTEE, str(alone(election.node, election.timeline)))
+        log(f"Election: {election}")
+        cluster.store(ELECTION, str(election))
+        self._files.store_election(election)
+        cluster.use_up(MAY_LOSE)
+        return ballot.policy.standby_names(cluster.guarantee())
+
+    def _announce(self, position: Position, verdict: Verdict, names: str) -> None:
+        """Report the new role, and remember how far each voter is."""
+        node, now_s = self._settings.node, int(time.time())
+        followers = (x for x in verdict.voters if x.node != node and position.contains(x.position))
+        rows = (Standby(node=x.node, flushed_lsn=x.position.lsn, since_s=now_s) for x in followers)
+        self._cluster.publish(
+            replace(
+                self._cluster.own, phase=Phase.PRIMARY, progress="", faults=(), is_final=False,
+                timeline=position.timeline, lsn=0, waiting_from_lsn=0, stuck_since_s=0,
+                standbys_per_commit=self._settings.policy.standbys_per_commit * bool(names),
+                standbys=tuple(rows),
+            )
+        )  # fmt: skip
+
+    def _occasion(self) -> str:
+        last, cluster = self._cluster.last_election(), self._cluster
+        if last is None:
+            return "The configuration had no record of the last primary"
+        if last.node == self._settings.node:
+            return f"Restart of the primary on {last.node}"
+        report = cluster.view.reports.get(last.node)
+        is_demoted = last.node in cluster.notified("demote") - cluster.notified("stop")
+        if is_demoted or (
+            report is not None and report.is_final and report.phase is not Phase.STOPPED
+        ):
+            return f"Switchover from {last.node}"
+        return f"The primary on {last.node} failed or was stopped"
 
 
-def _catch_up(settings: Settings, instance: Instance, best: Server) -> bool:
-    """Stream from the best voter until all of its WAL is replayed; say whether that worked."""
-    instance.configure(source=settings.nodes[best.node])
-    try:
-        instance.control("reload")
-        seen, deadline = None, time.monotonic() + PATIENCE_S
-        while time.monotonic() < deadline:
-            own = instance.find_own_state()
-            if own is not None and own.position.contains(best.position):
-                return True
-            if own is not None and own.position != seen:
-                seen, deadline = own.position, time.monotonic() + PATIENCE_S
-            time.sleep(0.1)
-    finally:
-        instance.configure()
-        instance.control("reload")
-    return False
+def _own(ballot: Ballot) -> Server:
+    return next(each for each in ballot.servers if each.node == ballot.candidate)
 
 
-def _occasion(settings: Settings, cluster: Cluster, last: Election | None) -> str:
-    if last is None:
-        return "The configuration had no record of the last primary"
-    if last.node == settings.node:
-        return f"Restart of the primary on {last.node}"
-    if last.node in cluster.notified("demote") - cluster.notified("stop"):
-        return f"Switchover from {last.node}"
-    return f"The primary on {last.node} failed or was stopped"
+def _cannot_follow(best: Server) -> str:
+    return f"{best.node} has later commits, and this node cannot follow it"

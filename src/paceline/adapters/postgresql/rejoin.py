@@ -1,111 +1,134 @@
 """Rebuild a standby from the primary, by pg_rewind or a base backup. No old data is deleted."""
 
+import contextlib
 import os
+import re
 import shutil
 import time
+from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
-from paceline.adapters.postgresql.cluster import Cluster, log
+from paceline.adapters.postgresql.cluster import Cluster
+from paceline.adapters.postgresql.files import Files
 from paceline.adapters.postgresql.instance import Instance
-from paceline.adapters.postgresql.settings import AgentError, Settings
+from paceline.adapters.postgresql.queries import Queries
+from paceline.adapters.postgresql.settings import AgentError, log
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
-from paceline.model.postgresql import MAY_REJOIN, REJOINED, REPLACE_DATA, Obstacle, Server
+from paceline.model.postgresql.attributes import MAY_REJOIN, REJOINED, REPLACE_DATA
+from paceline.model.postgresql.report import Phase
+from paceline.model.postgresql.standby import NO_SCORE
+from paceline.model.postgresql.wal import Server
 
 CHECKPOINT_WAIT_S = 600
-STALL_S = 45
-"""How long a rewound server may wait for WAL. While its start lasts, nobody can be promoted."""
+_PROGRESS = re.compile(r"\d+/(\d+) kB \((\d+)%\)")
 
 
 class Rejoin:
     """The ways in which the stopped local server becomes a copy of the primary."""
 
-    def __init__(self, settings: Settings, instance: Instance, cluster: Cluster) -> None:
+    def __init__(
+        self, instance: Instance, files: Files, queries: Queries, cluster: Cluster
+    ) -> None:
         """Change nothing yet."""
-        self._settings, self._instance, self._cluster = settings, instance, cluster
-        self._rewinding = self._beside("rewinding")
+        self._instance, self._files, self._queries, self._cluster = (
+            instance,
+            files,
+            queries,
+            cluster,
+        )
+        self._rewinding = instance.beside("rewinding")
+        self._kept: list[Path] = []
 
     @property
     def was_interrupted(self) -> bool:
         """Whether a rewind began and did not reach a consistent state. The data is unusable."""
         return self._rewinding.exists()
 
-    @property
-    def is_allowed(self) -> bool:
-        """Whether the user has agreed that this node is rebuilt."""
-        return self._settings.rejoins_automatically or self._cluster.has(MAY_REJOIN)
-
-    def find_primary(self) -> Server | None:
-        """Return the winner of the last election, if it runs as the primary on another node."""
-        last = self._cluster.last_election()
-        if last is None or last.node in {self._settings.node, *self._cluster.offline_nodes()}:
-            return None
-        servers, errors = self._instance.ask({last.node} & set(self._settings.nodes))
-        for node, error in errors.items():
-            log(f"{node}: {error}")
-        wanted = (True, last.system, last.timeline)
-        return next(
-            (s for s in servers if (s.is_primary, s.system, s.position.timeline) == wanted), None
-        )
-
-    def repair(self, primary: Server, obstacle: Obstacle) -> None:
-        """Rewind if that is possible, and take a base backup otherwise. Raises AgentError."""
-        log(f"Rejoining, because {obstacle.text}")
-        kept = []
-        if obstacle.can_rewind:
-            kept.append(self._keep_copy())
-            try:
-                self._rewind(primary)
-            except AgentError as error:
-                log(f"{error}; taking a base backup instead")
-                self._instance.kill()
-            else:
-                self._record("pg_rewind", primary, kept)
-                return
-        self.clone(primary, kept)
-
-    def clone(self, primary: Server, kept: list[Path] | None = None) -> None:
-        """Take a base backup. The old directory is moved aside only once that is complete."""
-        instance, new, kept = self._instance, self._beside("incoming"), kept or []
-        if os.path.ismount(instance.path) or instance.path.is_symlink():
-            raise AgentError(f"{instance.path} is a mount point or a link: use a directory in it")
-        with instance.as_owner():
-            shutil.rmtree(new, ignore_errors=True)
-        instance.run(
-            "pg_basebackup", "--dbname", self._source(primary), "--pgdata", new, "--no-password",
-            "--wal-method=stream", "--checkpoint=fast",
-        )  # fmt: skip
-        with instance.as_owner():
-            if instance.path.exists() and any(instance.path.iterdir()):
-                kept.append(instance.path.rename(self._aside("replaced")))
-            new.rename(instance.path)
-            self._rewinding.unlink(missing_ok=True)
-            sync_folder(instance.path.parent)
-        self._record("base backup", primary, kept)
-
-    def _rewind(self, primary: Server) -> None:
+    def rewind(self, primary: Server, recover: Callable[[], None]) -> None:
+        """Run pg_rewind, and then `recover`. Raises AgentError; then it needs a base backup."""
         instance = self._instance
+        self._begin(Phase.REWINDING, "keeping a copy of the old data")
+        self._kept.append(self._keep_copy())
         self._wait_for_checkpoint(primary)
         with instance.as_owner():
             replace_file(self._rewinding, b"", mode=0o600)
-        source = f"{self._source(primary)} dbname=postgres"
-        instance.run("pg_rewind", "--target-pgdata", instance.path, "--source-server", source)
-        is_rewound = (instance.path / "backup_label").exists()
+        instance.follow(
+            self._progress(Phase.REWINDING, primary), "pg_rewind", "--progress", "--target-pgdata",
+            instance.path, "--source-server", f"{self._source(primary)} dbname=postgres",
+        )  # fmt: skip
+        is_rewound = self._files.has("backup_label")
         if is_rewound:
-            # The data is consistent only after more WAL from the primary, which may never come.
-            instance.configure()
-            instance.become_standby()
-            instance.start_standby(stall_s=STALL_S)
+            recover()  # The data is consistent only after more WAL from the primary.
         with instance.as_owner():
             self._rewinding.unlink()
             sync_folder(instance.path.parent)
         if not is_rewound:
             raise AgentError("pg_rewind found nothing to rewind")
+        self._record("pg_rewind", primary)
+
+    def clone(self, primary: Server) -> None:
+        """Take a base backup. The old directory is moved aside only once that is complete."""
+        instance, new = self._instance, self._instance.beside("incoming")
+        if os.path.ismount(instance.path) or instance.path.is_symlink():
+            raise AgentError(f"{instance.path} is a mount point or a link: use a directory in it")
+        self._begin(Phase.COPYING, f"from {primary.node}")
+        with instance.as_owner():
+            if (new / "pg_wal").is_symlink():
+                shutil.rmtree((new / "pg_wal").resolve(), ignore_errors=True)
+            shutil.rmtree(new, ignore_errors=True)
+        instance.follow(
+            self._progress(Phase.COPYING, primary), "pg_basebackup", "--dbname",
+            self._source(primary), "--pgdata", new, "--no-password", "--wal-method=stream",
+            "--checkpoint=fast", "--progress", *self._wal_option(primary),
+        )  # fmt: skip
+        with instance.as_owner():
+            if instance.path.exists() and any(instance.path.iterdir()):
+                self._kept.append(instance.path.rename(self._aside("replaced")))
+            new.rename(instance.path)
+            self._rewinding.unlink(missing_ok=True)
+            sync_folder(instance.path.parent)
+        self._record("base backup", primary)
+
+    def _wal_option(self, primary: Server) -> tuple[str, ...]:
+        """Keep the WAL on its own disk, if this node or the primary has `pg_wal` as a link."""
+        instance, report = self._instance, self._cluster.view.reports.get(primary.node)
+        link, wanted = instance.path / "pg_wal", report.wal_folder if report else ""
+        with instance.as_owner():
+            if link.exists():
+                wanted = str(link.resolve()) if link.is_symlink() else ""
+            if not wanted:
+                return ()
+            path, stamp = Path(wanted), time.strftime("%Y%m%dT%H%M%S")
+            base = Path(re.sub(r"([./]wal-\d{8}T\d{6})$", "", wanted))
+            places = (path, Path(f"{base}.wal-{stamp}"), base / f"wal-{stamp}")
+            for place in places:
+                is_on_disk = not path.exists() or _device(place) == _device(path)
+                with contextlib.suppress(OSError):
+                    if is_on_disk and not (place.exists() and any(place.iterdir())):
+                        place.mkdir(mode=0o700, parents=True, exist_ok=True)
+                        return ("--waldir", str(place))
+        raise AgentError(f"pg_wal belongs in {wanted}, which the user postgres cannot create here")
+
+    def _begin(self, phase: Phase, progress: str) -> None:
+        cluster = self._cluster
+        cluster.set_score(NO_SCORE)
+        own = replace(cluster.own, timeline=0, lsn=0, is_final=False, pending_restart=(), slots=())
+        cluster.publish(replace(own, phase=phase, progress=progress, faults=()))
+
+    def _progress(self, phase: Phase, primary: Server) -> Callable[[str], None]:
+        def say(line: str) -> None:
+            if found := _PROGRESS.search(line):
+                size = f"{found[2]}% of {int(found[1]) >> 10} MB"
+                self._cluster.publish_phase(phase, f"from {primary.node}, {size}")
+
+        return say
 
     def _wait_for_checkpoint(self, primary: Server) -> None:
         """Wait for the primary's first checkpoint: only then does pg_rewind see its timeline."""
         sql = "select timeline_id from pg_control_checkpoint()"
         for _ in range(CHECKPOINT_WAIT_S):
-            if int(self._instance.query(sql, primary.node)) >= primary.position.timeline:
+            if int(self._queries.run(sql, primary.node)) >= primary.position.timeline:
                 return
             time.sleep(1)
 
@@ -127,20 +150,23 @@ class Rejoin:
             raise
         return copy
 
-    def _record(self, method: str, primary: Server, kept: list[Path]) -> None:
+    def _record(self, method: str, primary: Server) -> None:
         text = f"{method} from {primary.node} at {time.strftime('%Y-%m-%d %H:%M:%S')}"
-        if kept:
-            text += f"; the old data is in {' and '.join(map(str, kept))}"
+        if self._kept:
+            text += f"; the old data is in {' and '.join(map(str, self._kept))}"
         log(f"Rejoined by {text}")
+        self._cluster.refresh()
         self._cluster.store(REJOINED, text)
         self._cluster.use_up(MAY_REJOIN)
         self._cluster.use_up(REPLACE_DATA)
 
     def _source(self, primary: Server) -> str:
-        return self._instance.conninfo(self._settings.nodes[primary.node])
-
-    def _beside(self, suffix: str) -> Path:
-        return Path(f"{self._instance.path}.{suffix}")
+        return self._queries.conninfo(self._instance.settings.nodes[primary.node])
 
     def _aside(self, kind: str) -> Path:
-        return self._beside(f"{kind}-{time.strftime('%Y%m%dT%H%M%S')}")
+        return self._instance.beside(f"{kind}-{time.strftime('%Y%m%dT%H%M%S')}")
+
+
+def _device(path: Path) -> int:
+    """Return the file system that a path is on, or would be made on."""
+    return next(each for each in (path, *path.parents) if each.exists()).stat().st_dev

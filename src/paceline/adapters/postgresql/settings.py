@@ -1,12 +1,14 @@
 """The parameters of the resource, and the agent's errors."""
 
 import re
+import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql import voters_needed
+from paceline.model.postgresql.guarantee import Policy, read_policy
+from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_INSTALLED = 0, 1, 2, 3, 5
 NOT_RUNNING, RUNNING_PROMOTED = 7, 8
@@ -24,11 +26,18 @@ _FORMS = {
     "initial_primary": _HOST,
     "initial_config": rf"({_PATH})?",
     "clients": rf"({_HOST}/\d+|samenet)?",
-    "synchronous": "true|false",
+    "synchronous": "true|false|adaptive",
+    "max_lag": r"\d{0,18}",
     "rejoin": "auto|manual",
     "replication_password": r"[\w.+/=-]+",
+    "CRM_meta_timeout": r"\d{1,12}",
 }
-_DEFAULTS = {"pgport": "5432", "synchronous": "false", "rejoin": "manual"}
+_DEFAULTS = {
+    "pgport": "5432",
+    "synchronous": "false",
+    "rejoin": "manual",
+    "CRM_meta_timeout": "120000",
+}
 
 
 class AgentError(Exception):
@@ -40,9 +49,15 @@ class AgentError(Exception):
         self.status = status
 
 
+def log(text: str) -> None:
+    """Write a line to the agents' log."""
+    sys.stderr.write(f"{text}\n")
+    sys.stderr.flush()
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
-    """The parameters, which the agent's metadata describes, and this node's name."""
+    """The parameters, which the agent's metadata describes; this node; the action's timeout."""
 
     resource: str
     node: str
@@ -54,14 +69,13 @@ class Settings:
     initial_primary: str
     initial_config: str
     clients: str
-    is_synchronous: bool
+    policy: Policy
     rejoins_automatically: bool
+    timeout_s: float
+    run_folder: Path
+    own_settings: Mapping[str, str] = field(repr=False)
+    hba_rules: tuple[str, ...] = field(repr=False)
     password: str = field(repr=False)
-
-    @property
-    def voters_needed(self) -> int:
-        """How many nodes must take part in an election."""
-        return voters_needed(len(self.nodes), is_synchronous=self.is_synchronous)
 
 
 def read_settings(environment: Mapping[str, str], node: str) -> Settings:
@@ -71,6 +85,12 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
         values[name] = environment.get(f"OCF_RESKEY_{name}") or _DEFAULTS.get(name, "")
         if not re.fullmatch(form, values[name], re.ASCII):
             raise AgentError(f"parameter '{name}' is missing or invalid", ERR_ARGS)
+    try:
+        own_settings = parse_settings(environment.get("OCF_RESKEY_settings", ""))
+        hba_rules = parse_rules(environment.get("OCF_RESKEY_hba_rules", ""))
+    except ValueError as error:
+        reason = f"parameter 'settings' or 'hba_rules' is invalid: {error}"
+        raise AgentError(reason, ERR_ARGS) from error
     return Settings(
         resource=base_name(environment.get("OCF_RESOURCE_INSTANCE", "")),
         node=node,
@@ -82,7 +102,11 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
         initial_primary=values["initial_primary"],
         initial_config=values["initial_config"],
         clients=values["clients"],
-        is_synchronous=values["synchronous"] == "true",
+        policy=read_policy(values),
         rejoins_automatically=values["rejoin"] == "auto",
+        timeout_s=int(values["CRM_meta_timeout"]) / 1000,
+        run_folder=Path(environment.get("HA_RSCTMP") or "/run/resource-agents"),
+        own_settings=own_settings,
+        hba_rules=hba_rules,
         password=values["replication_password"],
     )

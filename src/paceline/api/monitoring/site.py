@@ -1,6 +1,7 @@
-"""`/metrics`, `/health`, `/resource/NAME`, `/promoted/NAME`, `/events`: they only read.
+"""`/metrics`, `/health`, `/resource/NAME`, `/promoted/NAME`, `/replica/NAME`, `/events`.
 
-This host may ask; another one by `pcs monitoring allow`, or with a token of `pcs monitoring token`.
+They only read. This host may ask; another one by `pcs monitoring allow`, or with a token of
+`pcs monitoring token`.
 """
 
 import asyncio
@@ -18,6 +19,7 @@ from paceline.api.monitoring.events import EventStream
 from paceline.api.monitoring.settings import SettingsReader
 from paceline.api.monitoring.sharing import Followed, Shared
 from paceline.api.sites import Visit
+from paceline.display.databases import parse_size
 from paceline.display.metrics.families import CONTENT_TYPE
 from paceline.display.status.health import NO_DAEMON, Health
 from paceline.ports.daemon import Daemon
@@ -34,7 +36,7 @@ REFUSALS_LOGGED_S = 10.0
 """A load balancer that is not allowed yet does not fill the log."""
 METHODS = ("GET", "HEAD", "OPTIONS")
 """HAProxy asks by OPTIONS unless it is told otherwise."""
-_PATH = re.compile("/(metrics|health|events)|/(resource|promoted)/([^/]+)")
+_PATH = re.compile("/(metrics|health|events)|/(resource|promoted|replica)/([^/]+)")
 
 
 class MonitoringSite:
@@ -66,6 +68,8 @@ class MonitoringSite:
             return await self._events.answer(visit, lambda: self._lets_in(request, what))
         try:
             async with asyncio.timeout(ANSWER_S_MAX):
+                if what == "replica":
+                    return _as_replica(await self._health.get(), path[3], request.query.get("lag"))
                 if what != "metrics":
                     return _verdict(await self._health.get(), what, path[3])
                 if text := await self._metrics.get():
@@ -112,6 +116,18 @@ def _scrape(run: Run) -> bytes:
     if not said.is_ok:
         LOG.warning("unable to collect metrics: %s", " ".join(said.lines))
     return "".join(said.out).encode()
+
+
+def _as_replica(health: Health | None, name: str, limit: str | None) -> web.Response:
+    health = health or Health(problem=NO_DAEMON)
+    try:
+        lag_max = None if limit is None else parse_size(limit)
+    except ValueError:
+        return plain(HTTPStatus.BAD_REQUEST, "lag must be a size such as 1MB")
+    if (lag := health.replicas.get(name)) is None:
+        return plain(HTTPStatus.SERVICE_UNAVAILABLE, health.problem or "no streaming standby here")
+    is_near = lag_max is None or lag <= lag_max
+    return plain(HTTPStatus.OK if is_near else HTTPStatus.SERVICE_UNAVAILABLE, f"lag {lag} bytes")
 
 
 def _verdict(health: Health | None, what: str, name: str | None) -> web.Response:

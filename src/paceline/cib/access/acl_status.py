@@ -151,6 +151,11 @@ class StatusView:
                 for each in status.readiness
                 if self._shows_resource(NodeName(each.node), each.resource)
             ),
+            databases=tuple(
+                each
+                for each in status.databases
+                if self._shows_resource(NodeName(each.node), each.resource)
+            ),
             repetitions=tuple(
                 # The cause may name any attribute or resource.
                 each if all(map(self._shows, self._section.iter())) else replace(each, cause="")

@@ -23,9 +23,10 @@ from paceline.cib.features import acknowledgements, fence_tests, monitoring_acce
 from paceline.cib.features.adoption_freeze import Origin
 from paceline.cib.options import service_meta
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
-from paceline.model import postgresql
 from paceline.model.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.postgresql import attributes as postgresql
+from paceline.model.postgresql.report import REPORT_PREFIX, Report
 from paceline.model.readiness import READINESS_PREFIX, Readiness
 from paceline.model.service_checks import parse_host_name, parse_target
 from paceline.model.service_failover import AVOID_PREFIX
@@ -66,7 +67,7 @@ class OwnName:
 class Feature:
     """The names of one feature. `write`, `effect` and `need` are its row among the effects.
 
-    With `agent`, the names count only if `*` is a resource of that agent.
+    With `agents`, the names count only if `*` is a resource of one of them.
     """
 
     write: str
@@ -74,7 +75,7 @@ class Feature:
     need: Need
     names: tuple[OwnName, ...]
     is_free_to_remove: bool = False
-    agent: str = ""
+    agents: tuple[str, ...] = ()
 
 
 FEATURES = (
@@ -116,13 +117,14 @@ FEATURES = (
         ),
     ),
     Feature(
-        write="change a database's node attribute `NAME-election`, `-rejoined`, `-standbys` or "
-        "`-problem`",
+        write="change a database's node attribute `NAME-election`, `-guarantee`, `-rejoined`, "
+        "`-standbys` or `-problem`",
         effect="decides which copy of the data counts as the newest, and what is reported of it",
         need=Need.ITS_RESOURCE,
-        agent=postgresql.AGENT,
+        agents=postgresql.AGENTS,
         names=(
             OwnName(Place.NODE, f"*-{postgresql.ELECTION}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.GUARANTEE}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.REJOINED}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.STANDBYS}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.PROBLEM}", LINE),
@@ -144,8 +146,8 @@ FEATURES = (
         names=(OwnName(Place.NODE, PATCH_PROGRESS, LINE),),
     ),
     Feature(
-        write="change the node attribute `paceline-report`, `paceline-check-*` or "
-        "`paceline-ready-*`",
+        write="change the node attribute `paceline-report`, `paceline-check-*`, "
+        "`paceline-ready-*` or `paceline-database-*`",
         effect="forges or hides what a node reports, and the commands that root is advised to run",
         need=Need.EVERYTHING,
         names=(
@@ -156,6 +158,7 @@ FEATURES = (
             OwnName(
                 Place.NODE, f"{READINESS_PREFIX}*", RECORD, partial(parse_stored, kind=Readiness)
             ),
+            OwnName(Place.NODE, f"{REPORT_PREFIX}*", RECORD, partial(parse_stored, kind=Report)),
         ),
     ),
     Feature(

@@ -74,7 +74,8 @@ def _declaration(
                 continue
             named = declared.find_resource(name)
             is_alike = name.startswith(PREFIX) == declared.name.startswith(PREFIX)
-            if named is not None and is_alike and feature.agent in ("", agents.get(named)):
+            is_of_agent = not feature.agents or agents.get(named or "") in feature.agents
+            if named is not None and is_alike and is_of_agent:
                 yield feature, declared, named
                 return
 

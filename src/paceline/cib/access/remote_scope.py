@@ -71,7 +71,7 @@ def readable_status(status: ClusterStatus, work: OwnWork) -> ClusterStatus:
         replace(node, attributes=tuple(shown(node.name, *pair) for pair in node.attributes))
         for node in status.nodes
     )
-    return replace(status, nodes=tuple(nodes), checks=(), readiness=())
+    return replace(status, nodes=tuple(nodes), checks=(), readiness=(), databases=())
 
 
 def with_own_change(running: bytes, submitted: bytes, work: OwnWork) -> bytes | None:

@@ -10,14 +10,14 @@ from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_ep
 from paceline.commands.config.proposal import OPTIONS, Proposal, carry_out, deleted_resources
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
 from paceline.history.changes import change_between
-from paceline.model import postgresql
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import refusal
+from paceline.model.postgresql.attributes import SET_BY_AGENT
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
 
 SKIPPED_MAX = 50
-_AGENTS_OWN = tuple(f"-{each}" for each in (postgresql.ELECTION, postgresql.REJOINED))
+_AGENTS_OWN = tuple(f"-{each}" for each in SET_BY_AGENT)
 
 
 def undo(request: Request, ports: Ports) -> Outcome:

@@ -206,6 +206,7 @@ MODULES: Mapping[str, str] = {
     "service rejoin": "service.postgresql.roles",
     "service remove": "service.remove",
     "service repair": "service.verify",
+    "service set": "service.postgresql.tuning",
     "service switchover": "service.postgresql.roles",
     "service update": "service.update",
     "service verify": "service.verify",

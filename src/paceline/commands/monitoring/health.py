@@ -2,6 +2,7 @@
 
 from msgspec import to_builtins
 
+from paceline.cib.features.databases import read_databases
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import (
     Command,
@@ -26,7 +27,8 @@ def health(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     try:
         known = gather(ports, ports.cib.read(), Depth.HEALTH)
-        found = health_of(known.view, known.view.local_node, find_problems(known))
+        databases = read_databases(known.snapshot.configuration, known.snapshot.status)
+        found = health_of(known.view, known.view.local_node, find_problems(known), databases)
     except UnreachableError:
         found = Health(problem=NO_DAEMON)
     status = 1 if found.problem else 0
@@ -36,6 +38,7 @@ def health(request: Request, ports: Ports) -> Outcome:
         f"Unhealthy: {found.problem}" if found.problem else "This node is healthy",
         " ".join(("Running here:", *found.running)),
         " ".join(("Promoted here:", *found.promoted)),
+        *(f"Replica here: {name}, lag {lag} bytes" for name, lag in found.replicas.items()),
     )
     return Outcome(text="\n".join(lines), status=status)
 
@@ -59,7 +62,7 @@ COMMANDS = (
         needs=Needs.CIB_LIVE,
         right=Right.READ,
         options=(JSON,),
-        help="Show what /health, /resource/NAME and /promoted/NAME return on this node.",
+        help="Show what /health, /resource/NAME, /promoted/NAME and /replica/NAME return here.",
     ),
     Command(
         words="monitoring troubles",

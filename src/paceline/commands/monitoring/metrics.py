@@ -18,6 +18,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.metrics.checks import check_families
+from paceline.display.metrics.databases import database_families
 from paceline.display.metrics.drbd import drbd_families
 from paceline.display.metrics.exporter import corosync_families, pacemaker_families, sbd_families
 from paceline.display.metrics.families import Family, gauge, metric_lines, metric_records
@@ -108,6 +109,7 @@ def _collectors(
 def _of_cluster(known: Known, internals: dict[str, str]) -> Iterator[Family]:
     yield from pacemaker_families(known.view, known.snapshot.configuration)
     yield from check_families(known.snapshot, known.episodes)
+    yield from database_families(known.snapshot)
     yield from problem_families(find_problems(known))
     yield from daemon_families(internals)
 

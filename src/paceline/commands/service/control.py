@@ -15,9 +15,10 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
-from paceline.commands.service.lookup import unknown_service
+from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.lookup import find_job, unknown_service
 from paceline.display.services import serving_nodes
-from paceline.display.status.view import find_resources
+from paceline.display.status.view import find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.readiness import find_obstacles
@@ -29,12 +30,14 @@ from paceline.model.services import Service
 def start(request: Request, ports: Ports) -> Outcome:
     """Enable all resources of a service, and wait until they run."""
     service = _find(request, ports)
+    check_managed(request, ports, service)
     return _run(request, ports, service, "resource", "enable", *service.resources, "--wait")
 
 
 def stop(request: Request, ports: Ports) -> Outcome:
     """Disable all resources of a service, and wait until they have stopped."""
     service = _find(request, ports)
+    check_managed(request, ports, service)
     return _run(request, ports, service, "resource", "disable", *service.resources, "--wait")
 
 
@@ -44,6 +47,8 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = _find(request, ports)
+    if (recipe := RECIPES.get(service.kind)) and recipe.restart:
+        return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     (main, *_) = find_resources(view.resources, service.resources[0])
     members = main.children if main.kind == "group" else ()
@@ -64,6 +69,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
 def move(request: Request, ports: Ports) -> Outcome:
     """Move a service, also to a node on which its check has failed."""
     service = _find(request, ports, more=1)
+    check_managed(request, ports, service)
     main, target, read = service.resources[0], request.arguments[1:], ports.cib.read()
     view = view_of_snapshot(read, ports.now_ms())
     if any(each.is_promotable for each in find_resources(view.resources, main)):
@@ -94,6 +100,18 @@ def _choose_ready(request: Request, ports: Ports, service: Service) -> tuple[str
     Steps(request, ports).read("service", "verify", service.name)
     outlook = read_failovers(ports, ports.cib.read(), [service]).get(service.name)
     return (outlook.node,) if outlook and outlook.state == YES else ()
+
+
+def check_managed(request: Request, ports: Ports, service: Service) -> None:
+    """Refuse a change that would take effect only later, when nobody expects it."""
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    states = tuple(x for name in service.resources for x in find_resources(view.resources, name))
+    if unmanaged := [each.id for each in primitives(states) if not each.is_managed]:
+        raise refusal(
+            "not-managed",
+            f"{unmanaged[0]} is unmanaged or in maintenance, so nothing was changed",
+            advice=f"  To see why, and how to end that: {request.program} why {unmanaged[0]}",
+        )
 
 
 def _find(request: Request, ports: Ports, more: int = 0) -> Service:
@@ -144,6 +162,6 @@ def _command(handler: Callable[[Request, Ports], Outcome], text: str, more: str 
 COMMANDS = (
     _command(start, "Start a service that was stopped, and wait until it runs."),
     _command(stop, "Stop a service, and keep it stopped."),
-    _command(restart, "Restart a service's server on the node where it runs."),
+    _command(restart, "Restart a service's server where it runs; a database one node at a time."),
     _command(move, "Move a service to another node.", " [<node>]"),
 )

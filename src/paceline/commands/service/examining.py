@@ -48,7 +48,7 @@ def examine(job: Job, service: Service, node: str) -> Readiness:
         plan = RECIPES[service.kind].plan(job)
         host = check_software(job, plan)[node]
         setup = plan.examine(node) if plan.examine else None
-        firewall = _read_firewall(job, plan)
+        firewall = _read_firewall(job, plan, host)
         found += _missing_files(job, plan)
         # During a move, the service's own address and server would be in its way.
         if not had_part and not _has_part(job, service):
@@ -137,7 +137,7 @@ def _address(name: str, ip: str, nic: str, node: str, host: HostInspected) -> It
         )
 
 
-def _read_firewall(job: Job, plan: Plan) -> dict[int, Firewall]:
+def _read_firewall(job: Job, plan: Plan, host: HostInspected) -> dict[int, Firewall]:
     """A node without the tools has no rules."""
     if not plan.ports:
         return {}
@@ -150,4 +150,6 @@ def _read_firewall(job: Job, plan: Plan) -> dict[int, Firewall]:
         for words in _RULESETS
         if words[0] in installed
     )
-    return {port: read_stance(rules, address_of(job), port) for port in plan.ports}
+    address = address_of(job)
+    interface = find_interface(address, host)[0] if address else ""
+    return {x: read_stance(rules, address, x, interface) for x in (*plan.ports, *plan.more_ports)}

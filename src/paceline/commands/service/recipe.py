@@ -133,7 +133,8 @@ class Plan:
     5. Once all `resources` run, `finish` runs, and `find_check` may correct the check.
 
     For a configured service, `changes` are made again, for new nodes, and `finish` runs.
-    `service update` applies the difference between two plans. `service verify` plans for one
+    `service update` applies the difference between two plans. If there is `adjust`, it may refuse
+    that or return further commands, and `finish` runs afterwards. `service verify` plans for one
     node and calls `examine`; the errors of both say why that node is not ready.
 
     `resources` are the top-level ids that `commands` create, main one first. `check` is the
@@ -150,12 +151,15 @@ class Plan:
     detected: Mapping[str, str] = field(default_factory=dict)
     """Answers that the recipe found out by itself. They are recorded like given ones."""
     ports: tuple[int, ...] = ()
+    more_ports: tuple[int, ...] = ()
+    """Further ports that clients may use. A standby's firewall is examined for them too."""
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()
     files: tuple[OwnFile, ...] = ()
     changes: tuple[tuple[str, HostChange], ...] = ()
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None
+    adjust: Callable[[], Sequence[Words]] | None = None
     examine: Callable[[str], Setup | None] | None = None
     notes: tuple[str, ...] = ()
     """Lines for the end of the output: how to use the service."""
@@ -188,6 +192,8 @@ class Recipe:
     """The service's name from the answers; without it, the kind."""
     has_fixed_nodes: bool = False
     """The service stays on the nodes that it was made on, also if the cluster grows."""
+    restart: Callable[[Job], str] | None = None
+    """Does `service restart` in its own way, and returns the text to print."""
     details: Callable[[Job, Service], Details] | None = None
     after_remove: Callable[[Job], Sequence[str]] | None = None
 

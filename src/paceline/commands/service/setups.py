@@ -7,11 +7,14 @@ from glob import escape
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
+from paceline.model.booleans import is_true
 from paceline.model.readiness import Setup
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
 
 PATHS_MAX = 200
 """Of each kind. A result must stay one small message."""
+KEYS_MAX = 10
+"""Each costs two programs at every examination."""
 DIGEST_LENGTH = 8
 _COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
 _PROGRAM = re.compile(r"^ExecStart=[-@:+!]*(/[^\s$%\\]+)(?:\s|$)", re.MULTILINE)
@@ -78,4 +81,57 @@ def read_unit(job: Job, node: str, unit: str) -> dict[str, str]:
         if not job.hosts.inspect((node,), InspectHost(programs=(program,)))[node].programs:
             message = f"{program}, the program of {unit}, is missing on {node} or is not executable"
             job.error("program-missing", message, "Install it there.")
-    return texts
+    return texts | _read_surroundings(job, node, unit, "\n".join(texts.values()))
+
+
+def _read_surroundings(job: Job, node: str, unit: str, text: str) -> dict[str, str]:
+    """Report what a unit needs and the node lacks. Return its environment files."""
+
+    def values(name: str) -> list[str]:
+        """An empty value drops the earlier ones. Those with a specifier are left out."""
+        listed = "\n".join(re.findall(rf"(?m)^{name}[ \t]*=[ \t]*(.*?)[ \t]*$", text))
+        return [x for x in f"\n{listed}\n".rpartition("\n\n")[2].split("\n") if x and "%" not in x]
+
+    is_dynamic = any(map(is_true, values("DynamicUser")[-1:]))
+    for name, table in () if is_dynamic else (("User", "passwd"), ("Group", "group")):
+        for account in (each for each in values(name)[-1:] if each != "root"):
+            if job.hosts.query(node, RunProgram(argv=("getent", table, "--", account))).status:
+                message = f"the {name.lower()} {account}, which {unit} needs, is missing on {node}"
+                job.error("account-missing", message, "Create it there.")
+    files = values("EnvironmentFile")
+    made_by_systemd = any(
+        values(f"{x}Directory") for x in ("State", "Runtime", "Root", "Cache", "Logs")
+    )
+    needed = (*files, *([] if made_by_systemd else values("WorkingDirectory")[-1:]))
+    kept = _on_own_disk(
+        job, (x.removeprefix("-") for x in files if not x.lstrip("-").startswith("/run/"))
+    )
+    needed = _on_own_disk(job, (x for x in needed if re.match(r"/(?!run/)[^*?]*$", x)))
+    wanted = InspectHost(paths=tuple(map(escape, needed)), files=kept)
+    found = job.hosts.inspect((node,), wanted)[node].paths if needed or kept else {}
+    for path in (each for each in needed if each not in found):
+        job.error(
+            "path-missing", f"{path}, which {unit} needs, is missing on {node}", "Create it there."
+        )
+    return {path: state.text for path, state in found.items() if state.text}
+
+
+def check_keys(job: Job, node: str, pairs: Iterable[tuple[str, str]]) -> None:
+    """Report a certificate that does not belong to its key, where `openssl` can read both."""
+    usable = [pair for pair in pairs if len(_on_own_disk(job, pair)) == 2][:KEYS_MAX]
+    if (
+        not usable
+        or not job.hosts.inspect((node,), InspectHost(programs=("openssl",)))[node].programs
+    ):
+        return
+    for certificate, key in usable:
+        first, second = (
+            job.hosts.query(node, RunProgram(argv=("openssl", *words))).out
+            for words in (
+                ("x509", "-noout", "-pubkey", "-in", certificate),
+                ("pkey", "-pubout", "-passin", "pass:", "-in", key),
+            )
+        )
+        if first and second and first != second:
+            message = f"the certificate {certificate} on {node} does not match the key {key}"
+            job.error("key-mismatch", message, "Copy both from the node that serves the clients.")

@@ -21,6 +21,7 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
 from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.control import check_managed
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
@@ -55,6 +56,12 @@ _OPTIONS = {
         declaration(MORE_ADDRESSES),
         "port=<port>",
         declaration(NODES),
+        *(
+            declaration(option)
+            for recipe in RECIPES.values()
+            for option in recipe.options
+            if option.name in recipe.changeable and option.name != "port"
+        ),
     )
 }
 _ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
@@ -67,6 +74,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
     before, service = find_job(request, ports, request.arguments[0])
     recipe = _find_recipe(request, service)
+    check_managed(request, ports, service)
     answers = read_answers(request, (*recipe.options, NODES), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
@@ -78,6 +86,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
     commands = (
         *_resource_changes(job, old, plan),
+        *(plan.adjust() if plan.adjust else ()),
         *(bans(job, plan) if request.has("nodes") else ()),
         *(() if old.check else failover(job, plan)),
         record(recipe, job, plan, _choose_check(job, plan, old, had, is_port_new=is_port_new)),
@@ -198,6 +207,8 @@ def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
         yield f"Service '{job.name}' was updated. It stays stopped."
         return
     running = wait_until_running(job, plan.resources, advice=_advice(job))
+    if plan.adjust and plan.finish:
+        plan.finish()
     if is_port_new:
         nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), plan.resources)
         hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
@@ -223,13 +234,15 @@ COMMANDS = (
         arguments="<name>",
         options=(
             *_OPTIONS.values(), "check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait",
-            "dry-run",
+            "dry-run", "force",
         ),
-        help="Change the addresses, port, nodes or end-to-end check of a service.",
+        help="Change the addresses, port, nodes, replication or end-to-end check of a service.",
         details="All that depends on the change follows in the same step, such as the check and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
         "further addresses; 'none' removes them. Before --port, change the server's own "
-        "configuration on all nodes. --take-over and --open-ports are as for 'service add'. "
+        "configuration on all nodes; --force goes on if the port is not found there. "
+        "--take-over and --open-ports are as for 'service add', "
+        "and so are --mode, --max-lag and --rejoin, which change a database without a restart. "
         "Without options, the other parts follow an address that was changed with pcs.",
     ),
 )  # fmt: skip

@@ -32,6 +32,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.commands.service.setups import (
     PATHS_MAX,
+    check_keys,
     mount_points,
     read_setup,
     read_unit,
@@ -124,6 +125,9 @@ def plan(job: Job) -> Plan:
             "run-as": "unit" if is_unit else "agent",
         },
         ports=(port,),
+        more_ports=tuple(
+            {x.socket.port for x in listens[job.nodes[0]]} & {HTTP_PORT, HTTPS_PORT} - {port}
+        ),
         programs=layout.processes,
         units=(layout.unit,),
         files=tuple(files),
@@ -242,7 +246,14 @@ def _choose_port(
     port = int(job.answers["port"] or usual)
     for node in (node for node, found in ports.items() if port not in found):
         message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
-        if job.answers["port"]:  # The directive may have a form that was not understood.
+        if (
+            job.is_configured
+            and job.request.value("port") == str(port)
+            and not job.request.is_forced
+        ):
+            advice = f"Add that to {layout.config} first. If it is there, add --force."
+            job.error("not-listening", message, advice)
+        elif job.answers["port"]:  # The directive may have a form that was not understood.
             job.request.findings.warn("not-listening", f"{message}, as far as can be seen")
         else:
             advice = f"Add that to {layout.config}, or name the port with --port."
@@ -287,9 +298,14 @@ def _ask_server(job: Job, port: int, names: Sequence[str], node: str, address: s
     return None
 
 
-def _examine(job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts) -> Setup:
+def _examine(
+    job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts
+) -> Setup | None:
+    if any(each.code == "invalid-server-config" for each in job.request.findings.reports):
+        return None  # The server has not named its files.
     shown = job.hosts.query(node, RunProgram(argv=(_program(layout, host), "-v")))
     text = without_comments("\n".join(texts.values()))
+    check_keys(job, node, servers.read_key_pairs(text))
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
     return read_setup(
         job,

@@ -138,6 +138,13 @@ def read_certificates(text: str) -> list[str]:
     return list(filter(_is_plain_path, named))
 
 
+def read_key_pairs(text: str) -> list[tuple[str, str]]:
+    """Return Apache's certificates, each with its key. Its own test does not compare them."""
+    certificates, keys = _values("SSLCertificateFile", text), _values("SSLCertificateKeyFile", text)
+    pairs = zip(certificates, keys, strict=True) if len(certificates) == len(keys) else ()
+    return [pair for pair in dict.fromkeys(pairs) if all(map(_is_plain_path, pair))]
+
+
 def read_included(output: str) -> list[str]:
     """Return the files that a server has named while it tested its configuration."""
     return [nginx or apache for nginx, apache in _INCLUDED.findall(output)]

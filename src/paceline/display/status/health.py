@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence, Set
 
 from msgspec import Struct
 
+from paceline.cib.features.databases import Database
 from paceline.display.status.view import StatusView, places, primitives
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, flattened
@@ -27,9 +28,13 @@ class Health(Struct, frozen=True, kw_only=True):
     problem: str = ""
     running: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
+    replicas: dict[str, int] = {}
+    """The lag in bytes of each database whose standby here follows its primary."""
 
 
-def health_of(view: StatusView, name: str, problems: Sequence[Problem]) -> Health:
+def health_of(
+    view: StatusView, name: str, problems: Sequence[Problem], databases: Sequence[Database] = ()
+) -> Health:
     """Return how the node is. Nothing serves where the others may take over at any moment."""
     node = view.node(name)
     if node is None or not node.is_online or node.is_pending:
@@ -53,6 +58,11 @@ def health_of(view: StatusView, name: str, problems: Sequence[Problem]) -> Healt
         problem=next((text for code, text in _UNHEALTHY.items() if code in codes), ""),
         running=serving("ignore", "freeze", "demote", is_promoted=False),
         promoted=serving("ignore", "freeze", is_promoted=True),
+        replicas={
+            each.name: each.row(name).lag_bytes
+            for each in databases
+            if policy == "ignore" and each.is_following(name)
+        },
     )
 
 

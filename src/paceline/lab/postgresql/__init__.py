@@ -1,7 +1,8 @@
-"""A campaign against `paceline service add postgresql` on three real nodes. Begin with `main`.
+"""A campaign against `paceline service add postgresql` on real nodes. Begin with `main`.
 
 main        the command, and the rounds: inject a fault, wait for recovery, judge
-faults      the faults, drawn from the seed, and how each is injected
+faults      the steps, drawn from the seed; power cuts, partitions and switchovers
+chores      an administrator's actions and mistakes
 database    the service in a lab, and the clients that write to it and watch every server
 judge       lost commits and simultaneous primaries, from what the servers said (pure)
 """

@@ -15,7 +15,8 @@ SERVICE = "db"
 ADDRESS = "192.168.222.30"
 TOKEN_MS = 5000
 """Long enough that a busy host does not add faults of its own."""
-DISK_MIB = 2048
+DATA = f"/var/lib/postgresql/*/{SERVICE}"
+DISK_MIB = 3072
 WAIT_S = 300
 _PASSWORD = "campaign"
 _TCP = "connect_timeout=3 tcp_user_timeout=3000 keepalives_idle=2 keepalives_interval=1"
@@ -24,11 +25,14 @@ create role client login password '{_PASSWORD}' in role pg_monitor;
 create table commits (id uuid primary key default gen_random_uuid(), at timestamptz default now());
 grant all on commits to client;
 """
-_WRITE = r"insert into commits default values returning id \watch 0.05"
+_INSERT = "insert into commits default values returning id"
+_WRITE = rf"{_INSERT} \watch 0.05"
 _WATCH = (
     "select '{node}', pg_postmaster_start_time(), extract(epoch from clock_timestamp()),"
     r" not pg_is_in_recovery() \watch 0.1"
 )
+COMMIT_BYTES_MIN = 100
+"""The WAL of one of the client's commits."""
 _STREAMING = (
     "select string_agg(application_name, ' ')"
     " from pg_stat_replication where state = 'streaming' and not pg_is_in_recovery()"
@@ -54,12 +58,19 @@ class Database:
     def __init__(self, lab: Lab) -> None:
         """Change nothing yet."""
         self.lab = lab
+        self.mode = "synchronous"
+        self.may_lose = False
+        """Since the last verdict, a primary was lost with its data or its power."""
+        self._forgiven: set[str] = set()
 
     def set_up_cluster(self) -> None:
         """Make a cluster with fencing."""
         cluster.set_up(self.lab, lambda _line: None)
         hosts = f"pcmk_host_list={' '.join(self.lab.spec.node_names)}"
-        self.lab.nodes[0].run(["pcs", "stonith", "create", "power", "fence_lab", hosts]).check()
+        # Two nodes would fence each other at the same moment.
+        delay = ["pcmk_delay_base=worker1:3"] if len(self.lab.nodes) == 2 else []
+        words = ["pcs", "stonith", "create", "power", "fence_lab", hosts, *delay]
+        self.lab.nodes[0].run(words).check()
 
     def add(self, *options: str) -> str:
         """Add the service, and the clients' role and table. Return what the command printed."""
@@ -68,6 +79,7 @@ class Database:
         done = first.run([*words, f"--address={ADDRESS}/24", *options], timeout_s=2 * WAIT_S)
         done.check()
         shown = first.run(["paceline", "service", "show", SERVICE, "--output-format=json"]).check()
+        self.mode = json.loads(shown.out).get("mode", self.mode)
         self.create_schema(json.loads(shown.out)["primary"])
         return done.out + done.err
 
@@ -79,6 +91,41 @@ class Database:
         """Run SQL on a node as the user postgres."""
         psql = ["runuser", "-u", "postgres", "--", "psql", "-qAtX", "-v", "ON_ERROR_STOP=1"]
         return self.lab.node(node).run(psql, text=sql, folder="/").check().out.strip()
+
+    def shell(self, node: str, line: str) -> str:
+        """Run a shell line on a node."""
+        return self.lab.node(node).shell(f"cd /; {line}", timeout_s=WAIT_S).check().out
+
+    def postmasters(self) -> dict[str, str]:
+        """Return the pid of each node's server, or ""."""
+        line = f"head -n 1 {DATA}/postmaster.pid 2>/dev/null || true"
+        return {node: self.shell(node, line).strip() for node in self.lab.spec.node_names}
+
+    def strike(self, fault: Callable[[], object]) -> None:
+        """Inject a fault, wait until a node is fenced, and repair the network."""
+        known, self.may_lose = len(self.lab.ledger()), True
+        fault()
+        wait_for("a fencing", lambda: any(each.is_done for each in self.lab.ledger()[known:]))
+        self.lab.heal()
+
+    def is_green(self, node: str) -> bool:
+        """Say whether a node's overview has no problem."""
+        return "No problems found" in self.lab.node(node).shell("paceline overview").out
+
+    def judge_overview(self, primary: str) -> list[str]:
+        """Return a violation if the overview is green, and a commit reaches no standby."""
+        if not self.is_green(primary):
+            return []
+        with suppress(LabError):
+            row = self.lab.client.run(["timeout", "10", *_psql(ADDRESS), "-c", _INSERT]).check().out
+            query = f"select count(*) from commits where id = '{row.strip()}'"
+            for _ in range(10):
+                if any(
+                    self.ask(query, x.address) == "1" for x in self.lab.nodes if x.name != primary
+                ):
+                    return []
+                time.sleep(0.5)
+        return ["the overview is green, and a commit fails or reaches no standby"]
 
     def ask(self, sql: str, host: str = ADDRESS) -> str:
         """Run SQL from the client."""
@@ -135,8 +182,11 @@ class Database:
         """Return when each server was a primary."""
         return find_terms(self._roles())
 
-    def judge(self) -> list[str]:
-        """Return all violations so far. Every node must be up, and the client must be writing."""
+    def judge(self, lag_bytes_max: int = 0) -> list[str]:
+        """Return all violations so far. Every node must be up, and the client must be writing.
+
+        The loss of a primary may cost as many commits as fit into `lag_bytes_max`.
+        """
         acknowledged, now_s = self.acknowledged(), time.time()
         written = self.ask("select pg_current_wal_lsn()")
         replayed = f"select not pg_is_in_recovery() or pg_last_wal_replay_lsn() >= '{written}'"
@@ -152,7 +202,16 @@ class Database:
         wait_for(
             "a new answer of every server", lambda: not find_silent(stored, self._roles(), now_s)
         )
-        return find_violations(acknowledged, stored, self.terms())
+        lost = set(acknowledged) - self._forgiven - set[str]().union(*stored.values())
+        if self.may_lose and len(lost) * COMMIT_BYTES_MIN <= lag_bytes_max:
+            self._forgiven |= lost
+        self.may_lose = False
+        return find_violations(set(acknowledged) - self._forgiven, stored, self.terms())
+
+    @property
+    def lost_count(self) -> int:
+        """How many commits were lost within the limit."""
+        return len(self._forgiven)
 
     def _roles(self) -> list[str]:
         return self._lines("role-*")

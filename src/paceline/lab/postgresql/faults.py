@@ -6,7 +6,8 @@ from enum import StrEnum
 from random import Random
 
 from paceline.lab.layout import PUBLIC
-from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database, wait_for
+from paceline.lab.postgresql.chores import CHORES
+from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database
 
 LAG_S = 2
 """How long the client writes while a standby receives nothing."""
@@ -34,6 +35,14 @@ class Fault:
     lagging: int
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Task:
+    """One of the `CHORES`, and which standby it concerns."""
+
+    chore: str
+    standby: int = 0
+
+
 def draw_faults(seed: int, count: int) -> list[Fault]:
     """Return the faults. Each three hold one of every kind, and the first three hit the primary."""
     random = Random(seed)
@@ -49,32 +58,45 @@ def draw_faults(seed: int, count: int) -> list[Fault]:
     ]
 
 
+def draw_steps(seed: int, count: int) -> list[Fault | Task]:
+    """Return a fault for every third step, and between them all chores before any is repeated."""
+    random, faults = Random(seed), iter(draw_faults(seed, count))
+    names = (x for _ in range(count) for x in random.sample(sorted(CHORES), len(CHORES)))
+    return [
+        Task(chore=next(names), standby=random.randrange(2)) if number % 3 else next(faults)
+        for number in range(count)
+    ]
+
+
+def standbys_of(database: Database, primary: str, first: int) -> list[str]:
+    """Return the standbys, beginning with the one that the seed has picked."""
+    names = [name for name in database.lab.spec.node_names if name != primary]
+    return names[first:] + names[:first]
+
+
 def inject(database: Database, fault: Fault, primary: str) -> str:
     """Inject a fault, wait until the victim is fenced, repair the network, and describe it all."""
     lab = database.lab
-    standbys = [name for name in lab.spec.node_names if name != primary]
-    standbys = standbys[fault.standby :] + standbys[: fault.standby]
+    standbys = standbys_of(database, primary, fault.standby)
     if fault.kind is Kind.SWITCHOVER:
         words = ["paceline", "service", "switchover", SERVICE, standbys[0]]
         lab.node(primary).run(words, timeout_s=WAIT_S).check()
         return f"switchover from {primary} to {standbys[0]}"
     victim = primary if fault.hits_primary else standbys[0]
     text = f"{fault.kind} of {'the primary' if fault.hits_primary else 'the standby'} {victim}"
-    known = len(lab.ledger())
-    if fault.kind is Kind.PARTITION:
+
+    def isolate() -> None:
         # The client still reaches the victim, and would notice if it acknowledged a commit.
         for other in set(lab.spec.node_names) - {victim}:
             lab.cut(victim, other)
+
+    if fault.kind is Kind.PARTITION:
+        database.strike(isolate)
     else:
         if lagging := standbys[: fault.lagging if fault.hits_primary else 0]:
             for standby in lagging:
                 lab.cut(primary, standby, device=PUBLIC.device)
             time.sleep(LAG_S)
             text += f", with {' and '.join(lagging)} behind"
-        lab.crash(victim)
-    wait_for(
-        f"the fencing of {victim}",
-        lambda: any(entry.plug == victim and entry.is_done for entry in lab.ledger()[known:]),
-    )
-    lab.heal()
+        database.strike(lambda: lab.crash(victim))
     return text

@@ -8,25 +8,39 @@ from pathlib import Path
 from random import SystemRandom
 
 from paceline.lab.lab import Lab, LabError
-from paceline.lab.postgresql.database import DISK_MIB, SERVICE, TOKEN_MS, Database
-from paceline.lab.postgresql.faults import Fault, draw_faults, inject
+from paceline.lab.postgresql.chores import CHORES, Scene
+from paceline.lab.postgresql.database import DATA, DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
+from paceline.lab.postgresql.faults import Fault, Task, draw_steps, inject, standbys_of
+from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT
 
 SEED_MAX = 1_000_000
 _EVIDENCE = (
-    f"pcs status --full; paceline service show {SERVICE}; paceline history; paceline agent-log;"
-    f" tail -n 300 /var/lib/p*sql/*/{SERVICE}/log/*"
+    f"paceline overview; pcs status --full; paceline service show {SERVICE}; paceline history;"
+    f" paceline agent-log; tail -n 300 /var/lib/p*sql/*/{SERVICE}/log/*"
 )
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the command's options."""
     parser.add_argument(
-        "--faults", type=int, default=30, metavar="N", help="how many (default: %(default)s)"
+        "--steps", "--faults", type=int, default=30, metavar="N",
+        help="how many faults and chores (default: %(default)s)",
+    )  # fmt: skip
+    parser.add_argument("--nodes", type=int, choices=(2, 3), default=3, help="default: %(default)s")
+    parser.add_argument(
+        "--mode", choices=("synchronous", "adaptive", "asynchronous"), default="synchronous",
+        help="the service's replication (default: %(default)s)",
+    )  # fmt: skip
+    parser.add_argument(
+        "--bin-dir", metavar="FOLDER", help="PostgreSQL's programs (default: the distribution's)"
+    )
+    parser.add_argument(
+        "--only", default="", metavar="TEXT", help="do only the chores whose names contain this"
     )
     parser.add_argument("--seed", type=int, default=0, metavar="S", help="random seed; 0 picks one")
     parser.add_argument(
         "--asynchronous", action="store_true",
-        help="use asynchronous replication, which loses commits: the campaign must then fail",
+        help="use asynchronous replication and allow no loss: the campaign must then fail",
     )  # fmt: skip
     parser.add_argument(
         "--output", type=Path, default=Path("build/campaigns"), metavar="FOLDER",
@@ -36,20 +50,31 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(words: argparse.Namespace) -> int:
     """Run a campaign; return 0 only if there was no violation. Raises LabError."""
-    if words.faults < 1:
-        raise LabError("a campaign needs at least one fault")
+    if words.steps < 1:
+        raise LabError("a campaign needs at least one step")
     seed = words.seed or SystemRandom().randint(1, SEED_MAX)
-    mode = () if words.asynchronous else ("--synchronous",)
+    mode = "asynchronous" if words.asynchronous else words.mode
+    options = (
+        "--rejoin=auto",
+        f"--mode={mode}",
+        *[f"--bin-dir={words.bin_dir}"] * bool(words.bin_dir),
+    )
+    steps = draw_steps(seed, words.steps)
+    if words.only:
+        steps = [Task(chore=name) for name in CHORES if words.only in name]
+        if not steps:
+            raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(CHORES)}")
+    lag_bytes_max = LAG_BYTES_DEFAULT if words.mode == "asynchronous" else 0
     folder = Path(words.output, f"postgresql-seed-{seed}")
     folder.mkdir(parents=True, exist_ok=True)
-    _say(f"seed {seed}: 3 nodes, {words.faults} faults, logs in {folder}")
-    with Lab(words.name, nodes=3, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+    _say(f"seed {seed}: {words.nodes} nodes, {mode}, {len(steps)} steps, logs in {folder}")
+    with Lab(words.name, nodes=words.nodes, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         try:
             database.set_up_cluster()
-            database.add("--rejoin=auto", *mode)
+            database.add(*options)
             with database.clients():
-                violations = play(database, draw_faults(seed, words.faults), _say)
+                violations = play(database, steps, _say, lag_bytes_max)
         finally:
             for node in lab.nodes:
                 with suppress(LabError):
@@ -59,31 +84,58 @@ def run(words: argparse.Namespace) -> int:
     return 1 if violations else 0
 
 
-def play(database: Database, faults: Sequence[Fault], say: Callable[[str], None]) -> list[str]:
-    """Inject the faults under running clients; return the violations of the first bad round.
+def play(
+    database: Database,
+    steps: Sequence[Fault | Task],
+    say: Callable[[str], None],
+    lag_bytes_max: int = 0,
+) -> list[str]:
+    """Take the steps under running clients; return the violations of the first bad round.
 
     Raises LabError if the nodes do not return to their roles by themselves.
     """
-    primary = database.wait_until_whole()
+    primary = _wait_until_green(database)
     database.wait_for_commits()
-    for number, fault in enumerate(faults, 1):
-        began_s = time.monotonic()
-        text = inject(database, fault, primary)
+    for number, step in enumerate(steps, 1):
+        began_s, violations = time.monotonic(), []
+        if isinstance(step, Fault):
+            text = inject(database, step, primary)
+        else:
+            text, standby = step.chore, standbys_of(database, primary, step.standby)[0]
+            violations = CHORES[text](Scene(database=database, primary=primary, standby=standby))
         # Only commits from now on show that the cluster has recovered.
         database.wait_for_commits()
         writing_s = time.monotonic() - began_s
-        primary = database.wait_until_whole()
+        primary = _wait_until_green(database)
         say(
-            f"{number:>3}. {text}: writing after {writing_s:.0f} s; {primary} has two standbys"
-            f" after {time.monotonic() - began_s:.0f} s"
+            f"{number:>3}. {text}: writing after {writing_s:.0f} s; green with {primary} as the"
+            f" primary after {time.monotonic() - began_s:.0f} s"
         )
-        if violations := database.judge():
+        violations += database.judge_overview(primary) + database.judge(lag_bytes_max)
+        if violations:
             return violations
     say(
-        f"All {len(database.acknowledged())} acknowledged commits are on every node."
+        f"Of {len(database.acknowledged())} acknowledged commits, {database.lost_count} were lost."
         f" {len(database.terms())} primaries followed each other, never two at once."
     )
     return []
+
+
+def _wait_until_green(database: Database) -> str:
+    """Tidy up as an administrator would, and return the primary once the overview is green."""
+
+    def look() -> str | None:
+        primary = database.wait_until_whole()
+        if database.is_green(primary):
+            return primary
+        tidy = "pcs resource cleanup; pcs stonith history cleanup"
+        database.lab.node(primary).shell(tidy)
+        return None
+
+    primary = wait_for("a green overview", look)
+    for node in database.lab.spec.node_names:
+        database.shell(node, f"rm -rf {DATA}.diverged-* {DATA}.replaced-*")
+    return primary
 
 
 def _say(line: str) -> None:

@@ -1,6 +1,7 @@
 """What the state says as a `ClusterStatus`: for the scheduler, for displays, for files."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 from typing import NamedTuple, TypeVar
 
@@ -11,6 +12,7 @@ from paceline.model.check_result import results_in, runs_checks
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plan import ActionKind
+from paceline.model.postgresql.report import REPORT_PREFIX, Report
 from paceline.model.readiness import readiness_in
 from paceline.model.status import (
     ClusterStatus,
@@ -20,6 +22,7 @@ from paceline.model.status import (
     Reach,
     Repetition,
 )
+from paceline.model.stored_json import parse_stored
 from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.apply_attributes import WITH_PRIVATE_ATTRIBUTES
 from paceline.replica.log.apply_fencing import OFF_TASKS
@@ -118,7 +121,15 @@ def read_status(
         repetitions=repetitions,
         checks=tuple(x for node in members for x in _published(state, node, results_in)),
         readiness=tuple(x for node in members for x in _published(state, node, readiness_in)),
+        databases=tuple(x for node in members if node.is_online for x in _databases(state, node)),
     )
+
+
+def _databases(state: State, node: NodeStatus) -> Iterator[Report]:
+    for name, value in (*(state.private_attributes.get(node.name) or ()), *node.attributes):
+        if name.startswith(REPORT_PREFIX):
+            with suppress(ValueError):
+                yield parse_stored(value, Report)
 
 
 def _published(

@@ -22,7 +22,7 @@ from paceline.commands.peers.running_votes import read_votes
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import edit_cib, read_cib
-from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
+from paceline.commands.request.snapshots import cluster_of, status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.display.dates import length_text
@@ -31,12 +31,15 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.masked_command import masked_program
 from paceline.model.problem import ServiceState, Severity
+from paceline.model.service_checks import results_of, verdict_of
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram
 from paceline.problems.finder import find_problems
 
 FORCE_HINT = " (use --force to go on anyway)"
+FAILING_MS_MAX = 8_000
+"""How long a service that was moved may fail its check. The cluster itself waits about as long."""
 SETTLE_MS_MAX = 60_000
 """How long a check may take to pass: a standby catches up, a client's check is repeated."""
 
@@ -202,20 +205,37 @@ def _drain(run: Run, node: str) -> None:
 
     is_idle = wait_until_idle(run.request, ports, run.wait_ms).is_ok
     found = "; ".join(troubles()) if is_idle else "its resources did not move in time"
-    if not found:
-        _wait_for_checks(run, before.configuration, moving)
+    found = found or _watch_checks(run, before.configuration, moving)
     if found := found or _settled(run, lambda: _new_problems(run)):
         run.steps.configure(returning_commands(read_cib(ports), node))
         _move_back(run, node, moving)
         raise PhaseFailedError(f"{found}. The command was not run, and {node} is out of standby")
 
 
-def _wait_for_checks(run: Run, configuration: Configuration, moved: Sequence[str]) -> None:
-    """Give the end-to-end checks time to fail, while the node that served is still untouched."""
-    checks = (each for name, each in read_checks(configuration).items() if name in moved)
-    if wait_ms := max((each.interval_ms + 2 * each.timeout_ms for each in checks), default=0):
-        with run.request.waits.saying("Watching the end-to-end checks."):
-            run.ports.pause(min(wait_ms, SETTLE_MS_MAX))
+def _watch_checks(run: Run, configuration: Configuration, moved: Sequence[str]) -> str:
+    """Give the end-to-end checks time to fail, while the node that served is still untouched.
+
+    Return the failure of one that would have moved its service by now, had there been a node.
+    """
+    ports, passed_ms = run.ports, dict[str, int]()
+    checks = [each for name, each in read_checks(configuration).items() if name in moved]
+    wait_ms = max((each.interval_ms + 2 * each.timeout_ms for each in checks), default=0)
+    began_ms, is_failing = ports.monotonic_ms(), False
+    with run.request.waits.saying("Watching the end-to-end checks."):
+        while (now_ms := ports.monotonic_ms()) - began_ms < min(
+            wait_ms, SETTLE_MS_MAX
+        ) or is_failing:
+            status, is_failing = status_of(ports.cib.read(), ports.now_ms()), False
+            for check in (each for each in checks if each.moves_service):
+                verdict = verdict_of(results_of(status, check))
+                if verdict is None or not verdict.problem:
+                    passed_ms[check.resource] = now_ms
+                elif now_ms - passed_ms.get(check.resource, began_ms) > FAILING_MS_MAX:
+                    return f"{check.shown_url} does not answer clients ({verdict.problem})"
+                else:
+                    is_failing = now_ms - began_ms < SETTLE_MS_MAX
+            ports.pause(POLL_MS)
+    return ""
 
 
 def _move_back(run: Run, node: str, moved: Sequence[str]) -> None:

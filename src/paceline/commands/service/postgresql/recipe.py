@@ -11,10 +11,12 @@ from paceline.commands.request.snapshots import options_of
 from paceline.commands.service.postgresql.replication import (
     describe,
     find_stored,
+    own_settings,
     read_replication,
     wait_for_standbys,
 )
 from paceline.commands.service.postgresql.survey import Survey, survey
+from paceline.commands.service.postgresql.tuning import check_release, prepare_reload, restart
 from paceline.commands.service.recipe import (
     ADDRESS,
     Job,
@@ -27,15 +29,18 @@ from paceline.commands.service.recipe import (
     create_address,
     endpoint,
 )
+from paceline.display.databases import parse_size, size_text
 from paceline.model.corosync_conf import read_nodes
-from paceline.model.postgresql import AGENT, REPLACE_DATA
+from paceline.model.postgresql.attributes import AGENT, ELECTION, REPLACE_DATA
+from paceline.model.postgresql.election import find_last_election
+from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode
+from paceline.model.postgresql.own_settings import find_conflict
 from paceline.model.secret_word import SECRET_WORD
+from paceline.ports.host_calls import RunProgram
 from paceline.ports.node_calls import File, FileName, secret_instance
 
 PASSWORD = "replication_password"
-ELIGIBLE_SCORE = 2000
-"""Outweighs the -1000 that PAF gives to a standby that was not connected at the last monitor. In
-synchronous mode the election makes any node safe to promote, so that must not block a failover."""
+NO_LIMIT = "none"
 
 
 def plan(job: Job) -> Plan:
@@ -51,7 +56,13 @@ def plan(job: Job) -> Plan:
         programs=("postgres", "postmaster"),
         units=found.units,
         changes=found.changes,
-        detected={"bin-dir": found.bin_dir, "data-dir": found.data_dir},
+        detected={
+            "bin-dir": found.bin_dir,
+            "data-dir": found.data_dir,
+            "synchronous": job.answers["synchronous"] * (_mode(job) is Mode.SYNCHRONOUS),
+            "max-lag": _lag_limit(job),
+        },
+        adjust=lambda: _adjust(job),
         prepare=lambda: _store_password(job),
         finish=lambda: _start_standbys(job),
         examine=lambda node: _examine(job, node),
@@ -63,14 +74,9 @@ def plan(job: Job) -> Plan:
 
 
 def _examine(job: Job, node: str) -> None:
-    found = read_replication(job)
-    member = found.members.get(node)
-    if (
-        found.primary
-        and member is not None
-        and member.role == "standby"
-        and not member.is_streaming
-    ):
+    database = read_replication(job).database
+    is_standby = database.is_observed and node in database.running and node != database.primary
+    if is_standby and not (database.is_following(node) or database.is_connecting(node)):
         job.error(
             "not-streaming",
             f"the standby on {node} does not stream from the primary",
@@ -78,9 +84,98 @@ def _examine(job: Job, node: str) -> None:
         )
 
 
-def _check_cluster(job: Job) -> None:
+def _mode(job: Job) -> Mode:
+    return Mode(
+        job.answers["mode"] or ("synchronous" if job.answers["synchronous"] else "asynchronous")
+    )
+
+
+def _lag_limit(job: Job) -> str:
+    """A service of release 0.3.0 keeps having no limit, until one is given or its mode changes."""
+    is_new = not job.is_configured or bool(job.answers["mode"])
+    has_default = is_new and _mode(job) is Mode.ASYNCHRONOUS
+    return job.answers["max-lag"] or size_text(LAG_BYTES_DEFAULT) * has_default
+
+
+def _lag_bytes(job: Job) -> str:
+    try:
+        return "" if _lag_limit(job) in ("", NO_LIMIT) else str(parse_size(_lag_limit(job)))
+    except ValueError as error:
+        job.error("bad-size", f"--max-lag: {error}")
+        return ""
+
+
+def _check_mode(job: Job) -> None:
+    if job.request.has("synchronous") and _mode(job) is not Mode.SYNCHRONOUS:
+        job.error("two-modes", f"--synchronous contradicts --mode {_mode(job)}")
+    if job.request.has("max-lag") and _mode(job) is not Mode.ASYNCHRONOUS:
+        job.error("needs-mode", "--max-lag applies only to --mode asynchronous")
     if len(job.nodes) < 2:
         job.error("too-few-nodes", "a replicated database needs at least two nodes")
+    if _mode(job) is Mode.SYNCHRONOUS and len(job.nodes) == 2:
+        message = "with two nodes in synchronous mode, commits wait while either node is down"
+        job.request.findings.warn("two-nodes", f"{message}. With --mode adaptive they do not")
+    _lag_bytes(job)
+
+
+def _adjust(job: Job) -> list[Words]:
+    """Check an update against the running database, and return the commands for other nodes."""
+    database, given = read_replication(job).database, job.request.has
+    policy, nodes = database.policy, job.nodes if given("nodes") else database.policy.nodes
+    if given("mode") or given("max-lag") or given("nodes"):
+        _check_mode(job.on(*nodes))
+        check_release(job, database)
+    is_synchronous = _mode(job) is not Mode.ASYNCHRONOUS
+    if why := find_conflict(own_settings(database)[0], is_synchronous=is_synchronous):
+        job.error("invalid-setting", why, f"Change it with: paceline service set {job.name}")
+    last = database.election.node if database.election else database.primary
+    if last and last not in nodes:
+        advice = f"Move it first: paceline service switchover {job.name}"
+        job.error("is-primary", f"{last} has the primary of {job.name}", advice)
+    streaming = sum(node in nodes and database.is_streaming(node) for node in policy.nodes)
+    is_stricter = (_mode(job), len(nodes)) != (policy.mode, len(policy.nodes))
+    if (
+        is_stricter
+        and _mode(job) is Mode.SYNCHRONOUS
+        and database.primary
+        and streaming < len(nodes) // 2
+    ):
+        message = (
+            f"commits would wait: they need {len(nodes) // 2} standbys, and {streaming} stream"
+        )
+        job.error("commits-wait", message, "Use --mode adaptive until enough standbys stream.")
+    job.request.findings.stop_if_errors()
+    prepare_reload(job)
+    if set(nodes) == set(policy.nodes):
+        return []
+    if set(nodes) - set(policy.nodes):
+        job.hosts.change(last or policy.nodes[0], RunProgram(argv=("cibsecret", "sync")))
+    rules = (
+        each.get("id", "")
+        for each in read_cib(job.ports).iterfind(f".//rsc_location[@rsc='{database.top}']")
+        if {x.get("value") for x in each.iterfind("rule/expression[@operation='ne']")}
+        == {*policy.nodes}
+    )
+    return [
+        *(("constraint", "delete", each) for each in rules),
+        _only_own_nodes(job),
+        ("resource", "update", job.name, f"nodes={_node_list(job)}"),
+    ]
+
+
+def _node_list(job: Job) -> str:
+    hosts = {one.name: one.addresses[0] for one in read_nodes(read_cluster_conf(job.ports))}
+    return " ".join(f"{node}={hosts[node]}" for node in job.nodes)
+
+
+def _only_own_nodes(job: Job) -> Words:
+    """A node that joins the cluster later is not one of the voters."""
+    others = " and ".join(f"#uname ne {node}" for node in job.nodes)
+    return ("constraint", "location", f"{job.name}-clone", "rule", "score=-INFINITY", others)
+
+
+def _check_cluster(job: Job) -> None:
+    _check_mode(job)
     if job.answers["from"] not in ("", *job.nodes):
         job.error("not-a-node", f"{job.answers['from']} is not one of the service's nodes")
     has_fencing = options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled
@@ -90,9 +185,6 @@ def _check_cluster(job: Job) -> None:
             "fencing is disabled, so a partition could leave two primaries and lose commits",
             "Set up fencing first. For a trial, add --without-fencing.",
         )
-    if job.answers["synchronous"] and len(job.nodes) == 2:
-        message = "with two nodes in synchronous mode, commits wait while either node is down"
-        job.request.findings.warn("two-nodes", message)
     _clients(job)
 
 
@@ -113,17 +205,17 @@ def _clients(job: Job) -> str:
 def _commands(job: Job, found: Survey) -> list[Words]:
     name, answers = job.name, job.answers
     clone, address, first = f"{name}-clone", f"{name}-ip", answers["from"] or job.nodes[0]
-    hosts = {one.name: one.addresses[0] for one in read_nodes(read_cluster_conf(job.ports))}
     parameters = {
         "bindir": found.bin_dir,
         "pgdata": found.data_dir,
         "pgport": answers["port"],
         "address": address_of(job),
-        "nodes": " ".join(f"{node}={hosts[node]}" for node in job.nodes),
+        "nodes": _node_list(job),
         "initial_primary": first,
         "initial_config": found.config_dir,
         "clients": _clients(job),
-        "synchronous": "true" if answers["synchronous"] else "false",
+        "synchronous": MODE_VALUES[_mode(job)],
+        "max_lag": _lag_bytes(job),
         "rejoin": answers["rejoin"],
         PASSWORD: SECRET_WORD,
     }
@@ -144,11 +236,8 @@ def _commands(job: Job, found: Survey) -> list[Words]:
         ("constraint", "order", "demote", clone, "then", "stop", address, *one_way),
         # The standbys are copied from the primary, so they start only once it runs.
         (*rule, f"constraint-id={_first_start(job)}", "score=-INFINITY", f"#uname ne {first}"),
-        # A node that joins the cluster later is not one of the voters.
-        (*rule, "score=-INFINITY", " and ".join(f"#uname ne {node}" for node in job.nodes)),
+        _only_own_nodes(job),
     ]
-    if answers["synchronous"]:
-        commands.append((*rule, "role=Promoted", f"score={ELIGIBLE_SCORE}", "defined #uname"))
     commands += [
         ("node", "attribute", node, f"{name}-{REPLACE_DATA}=yes") for node in found.occupied
     ]
@@ -182,11 +271,15 @@ def _start_standbys(job: Job) -> None:
     if held or not job.is_configured:
         job.steps.run("constraint", "delete", _first_start(job))
     if not job.steps.is_dry_run:
-        wait_for_standbys(job, job.nodes)
+        is_update = job.is_configured and not held
+        online = (x.node for x in read_replication(job).members.values() if x.role != "offline")
+        wait_for_standbys(job, tuple(online) if is_update else job.nodes)
 
 
 def _remove_attributes(job: Job) -> Sequence[str]:
-    last = read_replication(job).election
+    last = find_last_election(
+        {node: x for (node, key), x in find_stored(job).items() if key == f"{job.name}-{ELECTION}"}
+    )
     job.steps.configure(_unset_attributes(job))
     if last is None:
         return ()
@@ -203,10 +296,25 @@ RECIPE = Recipe(
     options=(
         ADDRESS,
         Option(
+            name="mode",
+            label="Replication",
+            help="A commit waits for no standby (asynchronous, the default), for a majority of the "
+            "nodes (synchronous), or for a majority only while it streams (adaptive)",
+            type=OptionType.CHOICE,
+            choices=tuple(Mode),
+        ),
+        Option(
             name="synchronous",
             label="Synchronous replication",
-            help="Acknowledge a commit only once a majority of the nodes has it",
+            is_advanced=True,
+            help="The same as --mode synchronous",
             type=OptionType.FLAG,
+        ),
+        Option(
+            name="max-lag",
+            label="Limit on lost WAL",
+            is_advanced=True,
+            help="How much WAL an asynchronous failover may lose: a size (1MB by default), or none",
         ),
         Option(
             name="rejoin",
@@ -267,7 +375,8 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address",),
+    changeable=("address", "nodes", "mode", "max-lag", "rejoin"),
+    restart=restart,
     has_fixed_nodes=True,
     details=lambda job, _service: describe(job.name, read_replication(job)),
     after_remove=_remove_attributes,

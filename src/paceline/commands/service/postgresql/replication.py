@@ -1,35 +1,30 @@
-"""Roles, lag and the last election, from the cluster's status and the agent's node attributes."""
+"""Roles, lag and the last election, from the cluster's status and the agent's reports."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 
-from paceline.cib.tree import Element, parse_cib
+from paceline.cib.features.databases import Database, node_values, read_databases
 from paceline.commands.request.edit import read_cib
-from paceline.commands.request.places import places_of, states_in
+from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
+from paceline.display.databases import activity_text, size_text
 from paceline.model.errors import refusal
 from paceline.model.json import Json
-from paceline.model.postgresql import (
-    ELECTION,
-    PERMANENT,
-    PROBLEM,
-    REJOINED,
-    STANDBYS,
-    Election,
-    find_last_election,
-    parse_standbys,
-    standbys_per_commit,
-    voters_needed,
-)
+from paceline.model.postgresql.attributes import PERMANENT, PROBLEM, REJOINED, STANDBYS
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.own_settings import parse_rules, parse_settings
+from paceline.model.postgresql.report import AT_WORK, Fault, Report, parse_standbys
 
-LOOK_MS = 1000
-COPY_WAIT_MS = 3_600_000
-"""As long as the agent's start may take, which includes a base backup."""
+LOOK_MS = 300
+START_WAIT_MS = 3_600_000
+"""The timeout of a start, for a service of release 0.3.0."""
 STREAM_WAIT_MS = 120_000
 """For a running standby to connect, and for the primary's monitor to see it."""
+FAILURE_WAIT_MS = 30_000
+"""How long a base backup may keep failing before the command gives up. The agent goes on."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -44,6 +39,9 @@ class Member:
     lag_ms: int | None = None
     problem: str = ""
     last_rejoin: str = ""
+    activity: str = ""
+    """What it does before it can stream, with the progress."""
+    pending_restart: tuple[str, ...] = ()
 
     @property
     def is_streaming(self) -> bool:
@@ -55,76 +53,83 @@ class Member:
 class Replication:
     """The database at one moment."""
 
+    database: Database
     members: Mapping[str, Member]
-    primary: str
-    election: Election | None
-    is_synchronous: bool
+
+    @property
+    def primary(self) -> str:
+        """The node of the primary, or ""."""
+        return self.database.primary
 
 
 def read_replication(job: Job) -> Replication:
-    """Return the state of the job's database. Raises UnreachableError."""
-    read, prefix = job.ports.cib.read(), f"{job.name}-"
-    root = parse_cib(read.document)
-    (states,) = states_in(read, job.ports.now_ms(), [f"{job.name}-clone"])
-    running = places_of(states)
-    parameters = {
-        pair.get("name"): pair.get("value", "")
-        for primitive in root.iter("primitive")
-        if primitive.get("id") == job.name
-        for pair in primitive.iterfind("instance_attributes/nvpair")
+    """Return the state of the job's database. Raises InvalidRequestError, UnreachableError."""
+    cluster = cluster_of(job.ports.cib.read(), job.ports.now_ms())
+    found = [x for x in read_databases(cluster.configuration, cluster.status) if x.name == job.name]
+    if not found:
+        raise refusal("no-database", f"'{job.name}' is not a resource of the PostgreSQL agent")
+    online = {each.name for each in cluster.status.nodes if each.is_online}
+    database = _with_older_reports(job, found[0])
+    rejoins = node_values(cluster.configuration, f"{job.name}-{REJOINED}")
+    members = {
+        node: replace(_member(database, node, node in online), last_rejoin=rejoins.get(node, ""))
+        for node in database.policy.nodes
     }
-    stored = _node_attributes(root)
-    online = {
-        str(node["name"]): pairs_of_json(node.get("attributes"))
-        for node in job.ports.daemon.state("status", with_private=True).nodes
-        if node.get("is_online")
-    }
-    elections = {node: value for (node, key), value in stored.items() if key == prefix + ELECTION}
-    election = find_last_election(elections)
-    # The status also shows a node as promoted from a refused promotion until it is demoted.
-    promoted = places_of(tuple(one for one in states if not one.is_failed), "Promoted")
-    winner = election.node if election else ""
-    primary = next((node for node in promoted if winner in ("", node)), "")
-    standbys = parse_standbys(online.get(primary, {}).get(prefix + STANDBYS, ""))
+    return Replication(database=database, members=members)
 
-    def member(node: str) -> Member:
-        rejoin = stored.get((node, prefix + REJOINED), "")
-        if node not in online or node == primary:
-            role = "primary" if node in online else "offline"
-            return Member(node=node, role=role, last_rejoin=rejoin)
-        row = standbys.get(node) if node in running else None
-        # A standby that has diverged is connected too, but never gets past the state "startup".
-        if row is not None and row.state != "startup":
-            return Member(role="standby", last_rejoin=rejoin, **asdict(row))
-        problem = online[node].get(prefix + PROBLEM, "none")
-        return Member(
-            node=node,
-            role="standby" if node in running else "stopped",
-            state="not streaming" if node in running else "",
-            problem="" if problem == "none" else problem,
-            last_rejoin=rejoin,
+
+def _with_older_reports(job: Job, database: Database) -> Database:
+    """Add what the nodes of release 0.3.0 have published, during a rolling upgrade."""
+    reports = dict(database.reports)
+    older = database.running - reports.keys()
+    for node in job.ports.daemon.state("status", with_private=True).nodes if older else ():
+        name, values = str(node["name"]), pairs_of_json(node.get("attributes"))
+        problem = values.get(f"{job.name}-{PROBLEM}", "none")
+        if name in older:
+            reports[name] = Report(
+                resource=job.name,
+                node=name,
+                faults=(Fault(code="older", text=problem),) * (problem != "none"),
+                standbys=parse_standbys(values.get(f"{job.name}-{STANDBYS}", "")),
+                standbys_per_commit=database.standbys_per_commit,
+            )
+    return replace(database, reports=reports)
+
+
+def _member(database: Database, node: str, is_online: bool) -> Member:
+    report, row = database.reports.get(node), database.row(node)
+    if not is_online:
+        return Member(node=node, role="offline")
+    faults = report.faults if report else ()
+    member = Member(
+        node=node,
+        role="primary" if node == database.primary else "stopped",
+        problem="; ".join(x.text + (f"; run '{x.command}'" if x.command else "") for x in faults),
+        pending_restart=report.pending_restart if report else (),
+    )
+    if node == database.primary or node not in database.running:
+        return member
+    if report is not None and report.phase in AT_WORK:
+        return replace(member, role="standby", state=report.phase, activity=activity_text(report))
+    # A standby that has diverged is connected too, but never gets past the state "startup".
+    if row.state not in ("", "startup"):
+        return replace(
+            member, role="standby", state=row.state, lag_bytes=row.lag_bytes, lag_ms=row.lag_ms
         )
-
-    nodes = [pair.partition("=")[0] for pair in parameters.get("nodes", "").split()]
-    return Replication(
-        members={node: member(node) for node in nodes},
-        primary=primary if primary in online else "",
-        election=election,
-        is_synchronous=parameters.get("synchronous") == "true",
+    is_connecting = database.is_observed and database.is_connecting(node)
+    return replace(
+        member, role="standby", state="not streaming", activity="connecting" * is_connecting
     )
 
 
-def find_stored(job: Job) -> list[tuple[str, str]]:
-    """Return the service's permanent attributes as (node, name), also without its resources."""
+def find_stored(job: Job) -> dict[tuple[str, str], str]:
+    """Return the service's permanent attributes by (node, name), also without its resources."""
     own = {f"{job.name}-{name}" for name in PERMANENT} | {f"master-{job.name}"}
-    return [key for key in _node_attributes(read_cib(job.ports)) if key[1] in own]
-
-
-def _node_attributes(root: Element) -> dict[tuple[str, str], str]:
     return {
         (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
-        for node in root.iterfind("configuration/nodes/node")
+        for node in read_cib(job.ports).iterfind("configuration/nodes/node")
         for pair in node.iterfind("instance_attributes/nvpair")
+        if pair.get("name") in own
     }
 
 
@@ -140,74 +145,120 @@ def wait_for(job: Job, what: str, limit_ms: int, is_done: Callable[[Replication]
 
 
 def wait_for_standbys(job: Job, nodes: Sequence[str]) -> None:
-    """Wait until these nodes stream from the primary, or are it. Raises InvalidRequestError."""
+    """Wait until these nodes stream from the primary, or are it. Raises InvalidRequestError.
 
-    def lagging(replication: Replication) -> list[Member]:
-        members = [one for one in replication.members.values() if one.node in nodes]
+    A copy or a recovery may take any time, and its progress is shown.
+    """
+    ports = job.ports
+
+    def lagging() -> list[Member]:
+        members = [one for one in read_replication(job).members.values() if one.node in nodes]
         return [one for one in members if one.role != "primary" and not one.is_streaming]
 
-    def is_over(replication: Replication) -> bool:
-        return all(one.role != "standby" for one in lagging(replication))
+    def saying() -> list[str]:
+        return [f"{x.node} is {x.activity or 'not streaming yet'}." for x in lagging()]
 
-    wait_for_resources(job.request, job.ports, COPY_WAIT_MS, [f"{job.name}-clone"], lambda _: True)
-    wait_for(job, "Waiting for the standbys to stream.", STREAM_WAIT_MS, is_over)
-    if left := lagging(read_replication(job)):
+    wait_for_resources(job.request, ports, START_WAIT_MS, [f"{job.name}-clone"], lambda _: True)
+    deadline_ms = ports.monotonic_ms() + STREAM_WAIT_MS
+    with job.request.waits.saying(saying):
+        while left := [each for each in lagging() if each.role == "standby"]:
+            now_ms = ports.monotonic_ms()
+            if any(
+                x.state in ("recovering", "rewinding", "catchup") or "%" in x.activity for x in left
+            ):
+                deadline_ms = now_ms + STREAM_WAIT_MS
+            elif all(each.problem for each in left):
+                deadline_ms = min(deadline_ms, now_ms + FAILURE_WAIT_MS)
+            if now_ms >= deadline_ms:
+                break
+            ports.pause(LOOK_MS)
+    if left := lagging():
         raise refusal(
             "not-streaming",
-            "not every standby streams from the primary:\n"
-            + "\n".join(_row(one, 0) for one in left),
+            "not every standby streams from the primary:\n" + "\n".join(_row(x, 0) for x in left),
             advice=f"  'paceline why {job.name} {left[0].node}' shows more.",
         )
 
 
 def describe(name: str, replication: Replication) -> Details:
     """Return the part of `service show` that is about PostgreSQL."""
-    members, election = list(replication.members.values()), replication.election
-    commit = standbys_per_commit(len(members)) if replication.is_synchronous else 0
-    voters = voters_needed(len(members), is_synchronous=replication.is_synchronous)
-    mode = "asynchronous (a failover can lose the latest commits)"
-    if replication.is_synchronous:
-        mode = f"synchronous (a commit needs {commit + 1} of {len(members)} nodes"
-        mode += f", an election {voters})"
+    database, members = replication.database, list(replication.members.values())
+    policy, election = database.policy, database.election
+    is_synchronous = policy.mode is not Mode.ASYNCHRONOUS
     width = max((len(member.node) for member in members), default=0)
-    lines = [f"Replication: {mode}", *(_row(member, width) for member in members)]
-    warnings = _warnings(name, replication, commit, voters)
-    lines += warnings
+    warnings, (settings, rules) = _warnings(name, replication), own_settings(database)
+    lines = [f"Replication: {_mode_text(database)}", *(_row(x, width) for x in members), *warnings]
     if election is not None:
         when = datetime.fromtimestamp(election.time_s).astimezone().strftime("%Y-%m-%d %H:%M:%S")
         lines.append(f"Last election: {election.node} at {when}, timeline {election.timeline}")
         lines.append(f"  {election.reason}")
     lines += [f"Last rejoin of {m.node}: {m.last_rejoin}" for m in members if m.last_rejoin]
+    lines += ["Set on all nodes:"] * bool(settings or rules)
+    lines += [*(f"  {x} = {value}" for x, value in settings.items()), *(f"  {x}" for x in rules)]
     record: dict[str, Json] = {
-        "synchronous": replication.is_synchronous,
+        "synchronous": is_synchronous,
+        "mode": policy.mode.value,
+        "max_lag_bytes": policy.lag_bytes_max,
         "primary": replication.primary or None,
-        "standbys_per_commit": commit,
-        "voters_needed": voters,
+        "standbys_per_commit": policy.standbys_per_commit,
+        "voters_needed": policy.synchronous(0).voters_needed if is_synchronous else 1,
+        "guarantee": asdict(database.guarantee),
         "members": [asdict(member) for member in members],
         "last_election": asdict(election) if election else None,
+        "settings": dict(settings),
+        "hba_rules": list(rules),
         "warnings": list(warnings),
     }
     return Details(lines=tuple(lines), json=record)
 
 
+def own_settings(database: Database) -> tuple[dict[str, str], tuple[str, ...]]:
+    """Return the settings and the rules of `service set`. The agent reports unreadable ones."""
+    try:
+        given = database.parameters
+        return parse_settings(given.get("settings", "")), parse_rules(given.get("hba_rules", ""))
+    except ValueError:
+        return {}, ()
+
+
+def _mode_text(database: Database) -> str:
+    policy, wanted = database.policy, database.policy.synchronous(0)
+    if policy.mode is Mode.ASYNCHRONOUS:
+        limit = "" if policy.lag_bytes_max is None else f", up to {size_text(policy.lag_bytes_max)}"
+        return f"asynchronous (a failover can lose the latest commits{limit})"
+    needs = f"a commit needs {wanted.copies} of {len(policy.nodes)} nodes"
+    needs += " while they stream" * (policy.mode is Mode.ADAPTIVE)
+    return f"{policy.mode} ({needs}, an election {wanted.voters_needed})"
+
+
 def _row(member: Member, width: int) -> str:
     lag = "" if member.lag_bytes is None else f"lag {member.lag_bytes} bytes, {member.lag_ms} ms"
-    facts = "; ".join(filter(None, (member.state, lag, member.problem)))
-    return f"  {member.node:<{width}}  {member.role:<7}  {facts}".rstrip()
+    pending = ", ".join(member.pending_restart)
+    facts = (member.activity or member.state, lag, pending and f"pending restart ({pending})")
+    said = "; ".join(filter(None, (*facts, member.problem)))
+    return f"  {member.node:<{width}}  {member.role:<7}  {said}".rstrip()
 
 
-def _warnings(name: str, replication: Replication, commit: int, voters: int) -> list[str]:
-    members = replication.members.values()
-    if replication.primary:
-        streaming = sum(member.is_streaming for member in members)
-        if streaming < commit:
-            return [f"Commits wait for standbys: {commit} needed, {streaming} at the last monitor."]
+def _warnings(name: str, replication: Replication) -> list[str]:
+    database = replication.database
+    if database.do_commits_wait:
+        needed, streaming = (
+            database.standbys_per_commit,
+            sum(map(database.is_streaming, database.standbys)),
+        )
+        return [f"Commits wait for standbys: {needed} needed, {streaming} at the last monitor."]
+    if database.primary:
+        text = "No standby could take over now: too few are known to have all commits."
+        return [] if database.can_lose_primary else [text]
+    refusals = [
+        x.text for one in database.reports.values() for x in one.faults if x.code == "not-promoted"
+    ]
+    missing = [node for node in database.guarantee.nodes if node not in database.running]
+    if not database.running or (database.guarantee.is_met_by(database.running) and not refusals):
         return []
-    missing = [member.node for member in members if member.role != "standby"]
-    if len(missing) == len(members) or len(members) - len(missing) >= voters:
-        return []
+    why = f"the latest commits may be only on {' or '.join(missing)}"
     return [
-        f"No node is promoted, because the latest commits may be only on {' or '.join(missing)}.",
+        f"No node is promoted, because {refusals[0].partition(': ')[2] if refusals else why}.",
         "  Start PostgreSQL there. If that data is lost for good, run:",
         f"  paceline service switchover {name} NODE --accept-data-loss",
     ]

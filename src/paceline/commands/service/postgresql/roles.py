@@ -1,13 +1,15 @@
 """`service switchover` and `service rejoin`: change the role of a node of a PostgreSQL service."""
 
 from collections.abc import Callable
+from itertools import dropwhile
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.postgresql.replication import (
-    COPY_WAIT_MS,
+    START_WAIT_MS,
     STREAM_WAIT_MS,
     Member,
     Replication,
@@ -19,15 +21,15 @@ from paceline.commands.service.postgresql.replication import (
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.masked_command import masked_command
-from paceline.model.postgresql import MAY_LOSE, MAY_REJOIN, REPLACE_DATA
+from paceline.model.postgresql.attributes import MAY_LOSE, MAY_REJOIN, REPLACE_DATA
+from paceline.model.postgresql.slots import find_left_behind
+from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.rights import Right
 
 PROMOTE_WAIT_MS = 900_000
 """The timeouts of a demotion and a promotion."""
 MONITOR_WAIT_MS = 30_000
 """For the primary's next monitor, which may find a standby that has just connected."""
-FORCED_SCORE = 1002
-"""Above every score that PAF gives."""
 
 
 def switchover(request: Request, ports: Ports) -> Outcome:
@@ -39,30 +41,54 @@ def switchover(request: Request, ports: Ports) -> Outcome:
         _force_promotion(job, replication, node)
     else:
         node = _choose_standby(job, replication, node)
-        clone = f"{job.name}-clone"
-        job.steps.run("resource", "move", clone, node, "--promoted", _wait(PROMOTE_WAIT_MS))
+        _prepare_switchover(job, read_replication(job), node)
+        move = ("resource", "move", replication.database.top, node, "--promoted")
+        job.steps.run(*move, _wait(PROMOTE_WAIT_MS))
+        if job.steps.is_dry_run:
+            lines = job.steps.read(*move, "--dry-run").out.splitlines()
+            forecast = dropwhile(lambda line: line[:1] in "-+@ ", lines)
+            return Outcome(text="\n".join(forecast).strip() or DRY_RUN_NOTICE)
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     if read_replication(job).primary != node:
-        raise refusal("not-promoted", f"{node} was not promoted", advice=_see_show(job))
+        raise refusal("not-promoted", f"{node} was not promoted", advice=see_show(job))
     return Outcome(text=f"{node} is now the primary of {job.name}.")
 
 
 def _choose_standby(job: Job, replication: Replication, node: str) -> str:
     """Return `node` if it streams from the primary; without one, the standby with the least lag."""
     if not replication.primary:
-        raise refusal("no-primary", f"{job.name} has no primary", advice=_see_show(job))
+        raise refusal("no-primary", f"{job.name} has no primary", advice=see_show(job))
 
     def candidates(now: Replication) -> list[Member]:
-        return [one for one in now.members.values() if one.is_streaming and node in ("", one.node)]
+        following = filter(now.database.is_following, now.database.standbys)
+        return [now.members[each] for each in following if node in ("", each)]
 
     if any(m.role == "standby" and node in ("", m.node) for m in replication.members.values()):
         what = "Waiting for a standby to stream."
         wait_for(job, what, MONITOR_WAIT_MS, lambda now: bool(candidates(now)))
     if not (found := candidates(read_replication(job))):
         who = f"{node} does not stream" if node else "no standby streams"
-        raise refusal("not-streaming", f"{who} from the primary", advice=_see_show(job))
+        raise refusal("not-streaming", f"{who} from the primary", advice=see_show(job))
     return min(found, key=lambda one: (one.lag_bytes or 0, one.node)).node
+
+
+def _prepare_switchover(job: Job, replication: Replication, node: str) -> None:
+    """Name the slots that stay behind, and forget a refused promotion, which ranks a node last."""
+    reports = replication.database.reports
+    of_primary, of_node = (
+        reports[x].slots if x in reports else () for x in (replication.primary, node)
+    )
+    if names := ", ".join(find_left_behind(of_primary, of_node)):
+        warning_at_once(job.request)(
+            f"these replication slots do not move to {node}, so their clients must be set up "
+            f"again: {names}. Drop them on {replication.primary} afterwards, or they retain WAL."
+        )
+    failures = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()).failures_by_name
+    if any((x.node, x.task) == (node, "promote") for x in failures.get(job.name, ())):
+        job.steps.run("resource", "cleanup", job.name, f"node={node}")
+        if not job.steps.is_dry_run:
+            wait_for_standbys(job, [node])
 
 
 def _force_promotion(job: Job, replication: Replication, node: str) -> None:
@@ -73,7 +99,7 @@ def _force_promotion(job: Job, replication: Replication, node: str) -> None:
             advice="  Run the command without --accept-data-loss.",
         )
     if replication.members[node].role == "offline":
-        raise refusal("offline", f"{node} is offline", advice=_see_show(job))
+        raise refusal("offline", f"{node} is offline", advice=see_show(job))
 
     def promote() -> None:
         job.steps.run("node", "attribute", node, f"master-{job.name}={FORCED_SCORE}")
@@ -90,16 +116,16 @@ def rejoin(request: Request, ports: Ports) -> Outcome:
     member, clone = replication.members[node], f"{job.name}-clone"
     if not replication.primary:
         message = f"{job.name} has no primary to copy from"
-        raise refusal("no-primary", message, advice=_see_show(job))
+        raise refusal("no-primary", message, advice=see_show(job))
     if member.role in ("primary", "offline"):
         what = "the primary" if member.role == "primary" else "offline"
-        raise refusal("not-a-standby", f"{node} is {what}", advice=_see_show(job))
-    if member.is_streaming and not request.has("base-backup"):
+        raise refusal("not-a-standby", f"{node} is {what}", advice=see_show(job))
+    if replication.database.is_following(node) and not request.has("base-backup"):
         return Outcome(text=f"{node} already streams from {replication.primary}.")
 
     def restart() -> None:
         if member.role == "standby":
-            job.steps.run("resource", "restart", clone, node, _wait(COPY_WAIT_MS))
+            job.steps.run("resource", "restart", clone, node, _wait(START_WAIT_MS))
         job.steps.run("resource", "cleanup", job.name, f"node={node}")
         if not job.steps.is_dry_run:
             what = f"Waiting for PostgreSQL on {node}."
@@ -133,16 +159,22 @@ def _with_permission(job: Job, node: str, attribute: str, work: Callable[[], Non
     wait_with(change, work, job.ports.interrupts, warning_at_once(job.request))
 
 
-def _read(request: Request, ports: Ports, *, is_node_needed: bool) -> tuple[Job, Replication, str]:
-    if not 1 + is_node_needed <= len(request.arguments) <= 2:
-        raise UsageError
-    job, service = find_job(request, ports, request.arguments[0])
+def find_database_job(request: Request, ports: Ports, name: str) -> Job:
+    """Return the job for a PostgreSQL service. Raises InvalidRequestError."""
+    job, service = find_job(request, ports, name)
     if service.kind != "postgresql":
         raise refusal(
             "wrong-kind",
             f"{job.name} is a {service.kind} service, and this command is for postgresql",
-            advice=f"  To move it, run: pcs resource move {service.resources[0]}",
+            advice=f"  To move or change it: {request.program} service move|update {job.name}",
         )
+    return job
+
+
+def _read(request: Request, ports: Ports, *, is_node_needed: bool) -> tuple[Job, Replication, str]:
+    if not 1 + is_node_needed <= len(request.arguments) <= 2:
+        raise UsageError
+    job = find_database_job(request, ports, request.arguments[0])
     replication, node = read_replication(job), "".join(request.arguments[1:])
     if request.arguments[1:] and node not in replication.members:
         known = ", ".join(replication.members)
@@ -154,7 +186,8 @@ def _wait(limit_ms: int) -> str:
     return f"--wait={limit_ms // 1000}"
 
 
-def _see_show(job: Job) -> str:
+def see_show(job: Job) -> str:
+    """Return the advice to look at the service."""
     return f"  'paceline service show {job.name}' shows the state of each node."
 
 

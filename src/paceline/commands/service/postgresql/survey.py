@@ -6,10 +6,9 @@ from dataclasses import dataclass
 from posixpath import dirname
 
 from paceline.commands.service.recipe import Job, report_missing
-from paceline.model.postgresql import ELECTION_FILE, VERSION_MIN
+from paceline.model.postgresql.attributes import ELECTION_FILE, VERSION_MIN
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost, RunProgram, WriteFile
 
-PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 _BIN_DIRS = (
     "/usr/lib/postgresql/*/bin",
     "/usr/pgsql-*/bin",
@@ -17,7 +16,7 @@ _BIN_DIRS = (
     "/usr/bin",
 )
 _DATA_DIRS = ("/var/lib/postgresql/*/*", "/var/lib/pgsql/data", "/var/lib/pgsql/*/*")
-_KEPT_ASIDE = re.compile(r".*\.(incoming|(diverged|replaced)-\w+)")
+_KEPT_ASIDE = re.compile(r".*\.(incoming|unarchived|(diverged|replaced)-\w+)")
 _PLAIN_PATH = re.compile(r"(/[\w.+-]+)+", re.ASCII)
 _DEBIAN_CONFIGS = "/etc/postgresql/*/*"
 
@@ -107,11 +106,11 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
     """Return the programs' directory, which all nodes must have, their version, and the family."""
     given = job.answers["bin-dir"].rstrip("/")
     patterns = tuple(f"{folder}/initdb" for folder in ((given,) if given else _BIN_DIRS))
-    hosts = job.inspect(InspectHost(paths=(PAF, *patterns)))
-    installed = [node for node, host in hosts.items() if host.paths.keys() - {PAF}]
+    hosts = job.inspect(InspectHost(paths=patterns))
+    installed = [node for node, host in hosts.items() if host.paths]
     first = job.answers["from"] if version else next(iter(installed), job.nodes[0])
     versions = {}
-    for path in sorted(hosts[first].paths.keys() - {PAF}):
+    for path in sorted(hosts[first].paths):
         printed = job.hosts.query(first, RunProgram(argv=(path, "--version"), user="postgres")).out
         if (found := re.search(r"\) (\d+)", printed)) and version in ("", found[1]):
             versions[dirname(path)] = found[1]
@@ -126,9 +125,6 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
             package = f"postgresql-{version}" if version else "postgresql"
             server = "postgresql-server"
             report_missing(job, node, host, what, debian=package, redhat=server, suse=server)
-        if PAF not in host.paths:
-            paf = "resource-agents-paf"
-            report_missing(job, node, host, "The PAF agent", debian=paf, redhat=paf)
     job.request.findings.stop_if_errors()
     return bin_dir, version, hosts[first].family
 

@@ -221,7 +221,8 @@ def _run_of_resource(
     return AgentRun(
         standard=call.agent.agent_class, provider=call.agent.provider,
         agent_type=call.agent.agent_type, task=task, resource=call.resource,
-        parameters=call.parameters, meta=[pair for pair in call.meta if pair[0] != "timeout"],
+        parameters=tuple((dict(call.parameters) | options_of(given)).items()),
+        meta=[pair for pair in call.meta if pair[0] != "timeout"],
         timeout_ms=duration_ms(given, "timeout", call.timeout_ms or TIMEOUT_MS_DEFAULT),
         check_level=given.get(action),
     )  # fmt: skip

@@ -8,12 +8,12 @@ import { mayChange } from "../core/node.js";
 import { linkTo, redirect } from "../core/router.js";
 import { duration } from "../core/time.js";
 
-/** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string}} Member */
+/** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string, activity: string, pending_restart: string[]}} Member */
 /**
  * @typedef {object} Database See commands/service/postgresql/replication.py.
  * @property {string} name
  * @property {string | null} primary
- * @property {boolean} synchronous
+ * @property {string} mode
  * @property {Member[]} members
  * @property {string[]} warnings
  */
@@ -57,17 +57,17 @@ function removeButton(name) {
 
 /** @param {Database} database */
 export function replication(database) {
-  const kind = database.synchronous ? "synchronous" : "asynchronous";
   return [
-    make("h2", `Replication (${kind})`),
+    make("h2", `Replication (${database.mode})`),
     warnings(database.warnings),
     table(
       "Replication",
       ["Node", "Role", "State", ...(mayChange() ? ["Actions"] : [])],
       database.members.map((member) => {
-        const { node, role, state, lag_bytes, lag_ms, problem } = member;
+        const { node, role, state, lag_bytes, lag_ms, problem, activity, pending_restart } = member;
         const lag = lag_bytes !== null && `lag ${lag_bytes} bytes, ${duration(lag_ms ?? 0)}`;
-        const facts = [state, lag, problem].filter(Boolean).join("; ");
+        const pending = pending_restart.length && `pending restart (${pending_restart.join(", ")})`;
+        const facts = [activity || state, lag, pending, problem].filter(Boolean).join("; ");
         return [node, role, facts, ...(mayChange() ? [roleButton(database, member)] : [])];
       }),
     ),
@@ -75,7 +75,7 @@ export function replication(database) {
 }
 
 /** @type {(database: Database, member: Member) => import("../core/dom.js").Child} */
-function roleButton({ name, primary }, { node, role, state }) {
+function roleButton({ name, primary }, { node, role, state, activity }) {
   /** @type {(label: string, title: string, ...words: string[]) => HTMLElement} */
   const button = (label, title, ...words) => {
     const click = () =>
@@ -88,7 +88,7 @@ function roleButton({ name, primary }, { node, role, state }) {
     const attributes = { click, "aria-haspopup": "dialog", "aria-label": `${label}: ${node}` };
     return make("button", attributes, `${label}…`);
   };
-  if (role === "primary" || role === "offline") return null;
+  if (role === "primary" || role === "offline" || activity) return null;
   if (!primary) {
     const title = `Promote ${node}, and lose the commits that only other nodes have`;
     return button("Force promotion", title, "switchover", "--accept-data-loss");

@@ -1,0 +1,293 @@
+"""The data directory: its configuration, and the files that decide how the server starts."""
+
+import contextlib
+import os
+import re
+import shutil
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from paceline.adapters.postgresql.instance import SOCKETS, Instance
+from paceline.adapters.postgresql.queries import ROLE, Queries
+from paceline.adapters.postgresql.settings import log
+from paceline.adapters.storage.durable_files import replace_file
+from paceline.model.postgresql.attributes import ELECTION_FILE
+from paceline.model.postgresql.election import Election, find_last_election
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.own_settings import RECOVERY_TARGETS
+from paceline.model.postgresql.wal import parse_history
+
+HBA = "pg_hba.conf"
+_MAIN, _AUTO, _OWN = "postgresql.conf", "postgresql.auto.conf", "paceline.conf"
+_SLOTS = "paceline.slots"
+_INCLUDE = f"include '{_OWN}'"
+_HBA_MARK = "# Paceline"
+_REMOTE_APPLY = r"\s*synchronous_commit\s*=?\s*'?remote_apply\b.*"
+_PREMISES = (
+    "synchronous_standby_names", "fsync", "primary_conninfo", "primary_slot_name",
+    "recovery_min_apply_delay",
+)  # fmt: skip
+"""They can change while the server runs, and `pg_settings` shows them as we write them."""
+_ROLE_SQL = """\
+set synchronous_commit = local
+set password_encryption = 'scram-sha-256'
+set log_statement = none
+set log_min_duration_statement = -1
+set log_min_error_statement = panic
+do $$ begin if to_regrole('{role}') is null then create role {role}; end if; end $$
+alter role {role} login replication password '{password}'
+grant pg_monitor to {role}
+grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), \
+pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to {role}
+"""
+_DEFAULTS_TITLE = "# Paceline's defaults. A setting further down overrides them.\n"
+_DEFAULTS = f"""{_DEFAULTS_TITLE}\
+wal_keep_size = 1GB
+max_slot_wal_keep_size = 4GB
+wal_sender_timeout = 20s
+wal_receiver_timeout = 20s
+wal_receiver_status_interval = 2s
+wal_retrieve_retry_interval = 2s
+logging_collector = on
+log_filename = 'postgresql-%a.log'
+log_truncate_on_rotation = on
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Wiring:
+    """The settings that change with the state of the cluster. `source` replaces the virtual IP."""
+
+    standby_names: str
+    slot: str = ""
+    syncs_slots: bool = False
+    source: str = ""
+
+
+class Files:
+    """The local data directory. All methods raise OSError."""
+
+    def __init__(self, instance: Instance, queries: Queries) -> None:
+        """Change nothing yet."""
+        self._instance, self._queries = instance, queries
+        self._settings, self._path = instance.settings, instance.path
+
+    def has(self, name: str) -> bool:
+        """Say whether the data directory has a file."""
+        return (self._path / name).exists()
+
+    def read(self, name: str) -> str:
+        """Return the text of a file, or "" if there is none."""
+        with self._instance.as_owner(), contextlib.suppress(FileNotFoundError):
+            return (self._path / name).read_text(errors="surrogateescape")
+        return ""
+
+    def write(self, name: str | Path, text: str) -> None:
+        """Replace a file, unless it has this text already."""
+        if not (self._path / name).exists() or self.read(str(name)) != text:
+            with self._instance.as_owner():
+                replace_file(self._path / name, text.encode(errors="surrogateescape"), mode=0o600)
+
+    def prepare_node(self) -> None:
+        """Make the folders that the server needs, and the password file, which no backup holds."""
+        ids = self._instance.ids
+        for folder in (SOCKETS, self._path.parent):
+            if not folder.exists():
+                folder.mkdir(parents=True)
+                os.chown(folder, ids.uid, ids.gid)
+        self.write(self._instance.passfile, f"*:*:*:{ROLE}:{self._settings.password}\n")
+
+    def initialize(self) -> None:
+        """Prepare the first primary: a new database, or the existing one. It can be repeated."""
+        settings, instance = self._settings, self._instance
+        if not self.has("PG_VERSION"):
+            instance.run(
+                "initdb", "--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256",
+                "--pgdata", self._path,
+            )  # fmt: skip
+        with instance.as_owner():
+            if settings.initial_config:
+                # In the data directory, the configuration reaches the standbys with the data.
+                shutil.copytree(settings.initial_config, self._path, dirs_exist_ok=True)
+                self._path.chmod(0o700)
+            (self._path / "standby.signal").unlink(missing_ok=True)
+        if not settings.clients:
+            # The rule for an earlier service's clients is now one of the database's own.
+            self.write(HBA, re.sub(rf"(?m)^(host all all .*) {_HBA_MARK}$", r"\1", self.read(HBA)))
+        if not (text := self.read(_MAIN)).startswith(_DEFAULTS_TITLE):
+            self.write(_MAIN, f"{_DEFAULTS}\n{text}")
+        self.prepare_start(Wiring(standby_names=""))
+        words = ("--single", "-D", self._path, "-c", "exit_on_error=on", "postgres")
+        instance.run(
+            "postgres", *words, text=_ROLE_SQL.format(role=ROLE, password=settings.password)
+        )
+
+    def prepare_start(self, wiring: Wiring) -> None:
+        """Write the configuration, and make the folder that a reboot may have removed."""
+        self.configure(wiring)
+        if self.read("PG_VERSION").strip() == "14":  # Later versions have no such setting.
+            folder = self._path / self._instance.read_setting("stats_temp_directory")
+            with self._instance.as_owner():
+                folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+
+    # ---- configuration ----
+
+    def configure(self, wiring: Wiring) -> None:
+        """Write the settings that the cluster relies on, and those of `service set`."""
+        own = self._own_settings(wiring)
+        self.write(_OWN, _format(own))
+        # What comes last wins, and ALTER SYSTEM wins over all files.
+        self.write(_MAIN, _without(self.read(_MAIN), re.escape(_INCLUDE)) + f"{_INCLUDE}\n")
+        self.write(_AUTO, self._auto_without(own))
+        self.write(HBA, self.with_rules(self.read(HBA)))
+
+    def enforce(self, wiring: Wiring, running: Mapping[str, str]) -> bool:
+        """Restore what differs on the running server, and say whether anything did.
+
+        A reload also applies the user's edits, so there is none without need.
+        """
+        own, rules = self._own_settings(wiring), self.read(HBA)
+        changed = [name for name in _PREMISES if own.get(name, running[name]) != running[name]]
+        if "synchronous_commit" in own and running["synchronous_commit"] not in (
+            "on",
+            "remote_apply",
+        ):
+            changed.append("synchronous_commit")
+        is_current = self.read(_OWN) == _format(own)
+        if changed and is_current:
+            log(f"Restoring {', '.join(changed)}, which the cluster relies on.")
+        first, last = self._rules()
+        has_rules = rules.startswith(first) and _only(rules, f".* {_HBA_MARK}") == first + last
+        if not changed and is_current and has_rules and self._auto_without(own) == self.read(_AUTO):
+            return False
+        self.configure(wiring)
+        self._instance.reload()
+        return True
+
+    def _auto_without(self, own: Mapping[str, str]) -> str:
+        kept = "" if "synchronous_commit" in self._settings.own_settings else f"(?!{_REMOTE_APPLY})"
+        return _without(self.read(_AUTO), rf"(?i){kept}\s*({'|'.join(map(re.escape, own))})[\s=].*")
+
+    def _own_settings(self, wiring: Wiring) -> dict[str, str]:
+        settings, passfile = self._settings, self._instance.passfile
+        upstream = self._queries.conninfo(wiring.source or settings.address)
+        upstream += " target_session_attrs=primary" * (not wiring.source)
+        upstream += f" dbname=postgres passfile={passfile} application_name={settings.node}"
+        own = dict(settings.own_settings)
+        if wiring.syncs_slots:
+            own |= {"sync_replication_slots": "on", "hot_standby_feedback": "on"}
+        if settings.policy.mode is not Mode.ASYNCHRONOUS or wiring.standby_names:
+            given = own.get("synchronous_commit", "").lower()
+            applies = not given and _only(f"{self.read(_MAIN)}\n{self.read(_AUTO)}", _REMOTE_APPLY)
+            level = "remote_apply" if applies or given == "remote_apply" else "on"
+            own |= {"synchronous_commit": level, "fsync": "on"}
+        return own | {
+            "data_directory": str(self._path),
+            "hba_file": str(self._path / HBA),
+            "ident_file": str(self._path / "pg_ident.conf"),
+            "external_pid_file": str(SOCKETS / f"paceline-{settings.resource}.pid"),
+            "listen_addresses": "*",
+            "port": settings.port,
+            "hot_standby": "on",
+            "wal_log_hints": "on",
+            # A restore from a backup leaves its target behind, and every standby would stop there.
+            **dict.fromkeys(RECOVERY_TARGETS, ""),
+            "recovery_target_timeline": "latest",
+            "recovery_min_apply_delay": "0",
+            "primary_conninfo": upstream,
+            "primary_slot_name": wiring.slot,
+            "synchronous_standby_names": wiring.standby_names,
+        }
+
+    def with_rules(self, text: str) -> str:
+        """Return the text of `pg_hba.conf` with the cluster's present rules."""
+        first, last = self._rules()
+        return first + _without(text, f".* {_HBA_MARK}") + last
+
+    def _rules(self) -> tuple[str, str]:
+        """Return the rules that come before the user's own, and those that come after them."""
+        settings = self._settings
+        sources = ["samenet", *map(_hba_address, settings.nodes.values())]
+        first = [f"host replication,postgres {ROLE} {each} scram-sha-256" for each in sources]
+        last = f"host all all {settings.clients} scram-sha-256 {_HBA_MARK}\n"
+        lines = "".join(f"{rule} {_HBA_MARK}\n" for rule in (*first, *settings.hba_rules))
+        return lines, last if settings.clients else ""
+
+    # ---- roles and timelines ----
+
+    @property
+    def is_standby(self) -> bool:
+        """Whether the server starts, or was started and not yet promoted, as a standby."""
+        return self.has("standby.signal")
+
+    def become_standby(self) -> None:
+        """Make sure that the stopped server starts, and as a standby.
+
+        The history of a timeline that this node never reached is removed. If the node has diverged
+        from it, PostgreSQL would refuse to start; otherwise it fetches the file again.
+        """
+        self.write("standby.signal", "")
+        if self.has("backup_label"):
+            return
+        wal, reached = self._path / "pg_wal", self._instance.control().reached.timeline
+        with self._instance.as_owner():
+            reached = max(reached, *(int(x.name[:8], 16) for x in wal.glob("[0-9A-F]" * 24)), 0)
+            for timeline in self._known_timelines():
+                if timeline > reached:
+                    (wal / f"{timeline:08X}.history").unlink()
+
+    def find_election(self) -> Election | None:
+        """Return the election in the data directory, as if this node had won it."""
+        return find_last_election({self._settings.node: self.read(ELECTION_FILE).strip()})
+
+    def store_election(self, election: Election) -> None:
+        """Write an election into the data directory."""
+        self.write(ELECTION_FILE, f"{election}\n")
+
+    def ancestors(self, timeline: int) -> tuple[tuple[int, int], ...]:
+        """Return a timeline's history."""
+        return parse_history(self.read(f"pg_wal/{timeline:08X}.history"))
+
+    def newest_timeline(self) -> int:
+        """Return the highest timeline that has a history file here."""
+        with self._instance.as_owner():
+            return max(self._known_timelines(), default=1)
+
+    def skip_timelines(self, timelines: Iterable[int]) -> None:
+        """Keep a promotion from using these numbers: it takes the first without a history file."""
+        for name in (f"pg_wal/{timeline:08X}.history" for timeline in timelines):
+            if not self.has(name):
+                self.write(name, "# Reserved by a promotion that this node did not follow.\n")
+
+    def _known_timelines(self) -> list[int]:
+        paths = (self._path / "pg_wal").glob("[0-9A-F]" * 8 + ".history")
+        return [int(path.stem, 16) for path in paths]
+
+    def copied_slots(self) -> list[str]:
+        """Return the names of the primary's slots, as this node last saw them."""
+        return self.read(_SLOTS).split()
+
+    def store_slots(self, names: Iterable[str]) -> None:
+        """Keep the names of the primary's slots."""
+        self.write(_SLOTS, "".join(f"{name}\n" for name in sorted(names)))
+
+
+def _format(settings: Mapping[str, str]) -> str:
+    quoted = {x: value.replace("\\", "\\\\").replace("'", "''") for x, value in settings.items()}
+    lines = "".join(f"{name} = '{value}'\n" for name, value in quoted.items())
+    return f"# Written by Paceline. To change a setting on all nodes: paceline service set\n{lines}"
+
+
+def _without(text: str, pattern: str) -> str:
+    return "".join(f"{line}\n" for line in text.splitlines() if not re.fullmatch(pattern, line))
+
+
+def _only(text: str, pattern: str) -> str:
+    return "".join(f"{line}\n" for line in text.splitlines() if re.fullmatch(pattern, line))
+
+
+def _hba_address(host: str) -> str:
+    if ":" in host:
+        return f"{host}/128"
+    return f"{host}/32" if re.fullmatch(r"[\d.]+", host) else host

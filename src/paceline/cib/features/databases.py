@@ -1,0 +1,151 @@
+"""PostgreSQL services: their configuration, joined with what their agents have reported."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from paceline.cib.features.services import primitives_in
+from paceline.model.configuration import Configuration
+from paceline.model.identifiers import base_name
+from paceline.model.postgresql.attributes import AGENTS, ELECTION, GUARANTEE
+from paceline.model.postgresql.election import Election, find_last_election
+from paceline.model.postgresql.guarantee import (
+    Guarantee,
+    Mode,
+    Policy,
+    find_guarantee,
+    parse_guarantees,
+    read_policy,
+)
+from paceline.model.postgresql.report import AT_WORK, STREAMING, Report, Standby
+from paceline.model.serving import serving_in
+from paceline.model.status import ClusterStatus
+
+CONNECT_S = 20
+"""How long a standby may take to connect after its own start or the primary's."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Database:
+    """One database. `name` is its resource, and `top` the clone around that.
+
+    `running` are the nodes on which the cluster has started it. A node of release 0.3.0 has no
+    report.
+    """
+
+    name: str
+    top: str
+    parameters: Mapping[str, str]
+    policy: Policy
+    election: Election | None
+    guarantee: Guarantee
+    primary: str
+    running: frozenset[str]
+    reports: Mapping[str, Report]
+    now_s: int
+
+    @property
+    def standbys(self) -> tuple[str, ...]:
+        """The nodes other than the primary."""
+        return tuple(node for node in self.policy.nodes if node != self.primary)
+
+    @property
+    def is_observed(self) -> bool:
+        """Whether there is a primary that has reported."""
+        return self.primary in self.reports
+
+    def row(self, node: str) -> Standby:
+        """Return a standby as the primary saw it at its last check."""
+        rows = self.reports[self.primary].standbys if self.is_observed else ()
+        return next((each for each in rows if each.node == node), Standby(node=node))
+
+    def is_streaming(self, node: str) -> bool:
+        """Say whether a standby receives what the primary writes."""
+        return node in self.running and self.row(node).state == STREAMING
+
+    def is_following(self, node: str) -> bool:
+        """Say whether a standby streams, and replays what it receives."""
+        faults = self.reports[node].faults if node in self.reports else ()
+        return self.is_streaming(node) and all(each.code != "replay" for each in faults)
+
+    def is_connecting(self, node: str) -> bool:
+        """Say whether a standby that does not stream is expected to do so by itself."""
+        report = self.reports.get(node)
+        if node not in self.running or (report and any(x.is_error for x in report.faults)):
+            return False
+        if (report and report.phase in AT_WORK) or self.row(node).state == "catchup":
+            return True
+        began_s = max(self.reports[x].since_s for x in (node, self.primary) if x in self.reports)
+        return abs(self.now_s - began_s) < CONNECT_S
+
+    @property
+    def standbys_per_commit(self) -> int:
+        """How many standbys the primary's commits wait for now."""
+        if self.is_observed:
+            return self.reports[self.primary].standbys_per_commit
+        return self.policy.standbys_per_commit if self.policy.mode is Mode.SYNCHRONOUS else 0
+
+    @property
+    def do_commits_wait(self) -> bool:
+        """Whether too few standbys stream for a commit to be acknowledged."""
+        streaming = sum(map(self.is_streaming, self.standbys))
+        return self.is_observed and streaming < self.standbys_per_commit
+
+    @property
+    def can_lose_primary(self) -> bool:
+        """Whether the standbys could elect a successor."""
+        reports = self.reports
+        busy = {node for node, report in reports.items() if report.phase in AT_WORK}
+        return self.guarantee.is_met_by(self.running - busy - {self.primary})
+
+
+def read_databases(configuration: Configuration, status: ClusterStatus) -> list[Database]:
+    """Return the PostgreSQL services."""
+    found = list(_primitives(configuration))
+    serving = serving_in(status) if found else {}
+
+    def places(name: str, *, is_promotion: bool) -> frozenset[str]:
+        wanted = (
+            x for x in serving if (base_name(x.resource), x.is_promotion) == (name, is_promotion)
+        )
+        return frozenset(node for each in wanted for node in serving[each])
+
+    databases = []
+    for name, top, parameters in found:
+        policy = read_policy(parameters)
+        election = find_last_election(node_values(configuration, f"{name}-{ELECTION}"))
+        records = parse_guarantees(node_values(configuration, f"{name}-{GUARANTEE}"))
+        winner, timeline = (election.node, election.timeline) if election else ("", 0)
+        promoted = sorted(x for x in places(name, is_promotion=True) if winner in ("", x))
+        databases.append(
+            Database(
+                name=name, top=top, parameters=parameters, policy=policy, election=election,
+                guarantee=find_guarantee(records, policy, winner, timeline),
+                primary=next(iter(promoted), ""), running=places(name, is_promotion=False),
+                reports={each.node: each for each in status.databases if each.resource == name},
+                now_s=status.now_ms // 1000,
+            )
+        )  # fmt: skip
+    return databases
+
+
+def _primitives(configuration: Configuration) -> Iterator[tuple[str, str, dict[str, str]]]:
+    for top in configuration.resources:
+        for each in primitives_in((top,)):
+            agent = each.agent
+            if agent.provider == "paceline" and f"ocf:paceline:{agent.agent_type}" in AGENTS:
+                yield (
+                    each.id,
+                    top.id,
+                    {x: value for one in each.parameters for x, value in one.pairs},
+                )
+
+
+def node_values(configuration: Configuration, name: str) -> dict[str, str]:
+    """Return a permanent node attribute of each node that has it."""
+    return {
+        node.name: value
+        for node in configuration.nodes
+        for each in node.attributes
+        for key, value in each.pairs
+        if key == name
+    }

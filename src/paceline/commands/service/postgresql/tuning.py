@@ -1,0 +1,217 @@
+"""`service set`: change PostgreSQL's settings and access rules on all nodes; and the restart."""
+
+import json
+from collections.abc import Mapping, Sequence
+
+from paceline.cib.features.databases import Database
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.snapshots import status_of
+from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.waiting import wait_for_resources
+from paceline.commands.service.postgresql.replication import (
+    STREAM_WAIT_MS,
+    Replication,
+    own_settings,
+    read_replication,
+    wait_for_standbys,
+)
+from paceline.commands.service.postgresql.roles import PROMOTE_WAIT_MS, find_database_job, see_show
+from paceline.commands.service.recipe import Job
+from paceline.model.errors import refusal
+from paceline.model.identifiers import base_name
+from paceline.model.masked_command import masked_command
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
+from paceline.model.rights import Right
+from paceline.ports.host_calls import RunProgram
+
+
+def set_settings(request: Request, ports: Ports) -> Outcome:
+    """Change settings and rules: `service set NAME [SETTING=VALUE]... [--hba RULE]`."""
+    name, *pairs = request.arguments or ("",)
+    has_change = pairs or request.has("hba") or request.has("remove-hba")
+    if not name or not has_change or not all("=" in pair for pair in pairs):
+        raise UsageError
+    job = find_database_job(request, ports, name)
+    database = read_replication(job).database
+    settings, rules = _edited(request, database, pairs)
+    values = {"settings": _as_json(settings), "hba_rules": _as_json(rules)}
+    _check(job, database, values)
+    prepare_reload(job)
+    words = [
+        f"{key}={value}"
+        for key, value in values.items()
+        if value != database.parameters.get(key, "")
+    ]
+    if words:
+        job.steps.configure([("resource", "update", job.name, *words)])
+    if job.steps.is_dry_run:
+        return Outcome(text=DRY_RUN_NOTICE)
+    wait_for_resources(request, ports, STREAM_WAIT_MS, [database.top], lambda _: True)
+    if request.has("restart") and _pending(read_replication(job)):
+        return Outcome(text=restart(job))
+    return Outcome(text=_result(job, read_replication(job)))
+
+
+def _edited(
+    request: Request, database: Database, pairs: Sequence[str]
+) -> tuple[dict[str, str], list[str]]:
+    settings, known = own_settings(database)
+    for name, _, value in (pair.partition("=") for pair in pairs):
+        key = name.strip().lower()
+        if not value and key not in settings:
+            raise refusal(
+                "not-set", f"'{name}' was not set with this command, so it cannot be removed"
+            )
+        settings = (
+            settings | {key: value} if value else {x: v for x, v in settings.items() if x != key}
+        )
+    added, removed = (" ".join((request.value(x) or "").split()) for x in ("hba", "remove-hba"))
+    if request.has("remove-hba") and removed not in known:
+        advice = f"  To see the rules: {request.program} service show {database.name}"
+        raise refusal("no-such-rule", "this command has not added that rule", advice=advice)
+    rules = [*known, *[added] * (request.has("hba") and added not in known)]
+    return settings, [rule for rule in rules if rule != removed or not request.has("remove-hba")]
+
+
+def _as_json(value: Mapping[str, str] | Sequence[str]) -> str:
+    return json.dumps(value, sort_keys=True, separators=(",", ":")) if value else ""
+
+
+def _check(job: Job, database: Database, values: Mapping[str, str]) -> None:
+    """Have each running server check the new values. Raises InvalidRequestError."""
+    try:
+        settings, _ = parse_settings(values["settings"]), parse_rules(values["hba_rules"])
+    except ValueError as error:
+        raise refusal("invalid-setting", f"{error}; nothing was changed") from error
+    if why := find_conflict(settings, is_synchronous=database.policy.mode is not Mode.ASYNCHRONOUS):
+        raise refusal("invalid-setting", f"{why}; nothing was changed")
+    if not database.running and settings.items() - own_settings(database)[0].items():
+        advice = f"  Start it first: {job.request.program} service start {job.name}"
+        raise refusal(
+            "not-running", f"only a running {job.name} can check new values", advice=advice
+        )
+    check_release(job, database)
+    options = [f"--option={name}={value}" for name, value in values.items()]
+    words = ("crm_resource", "--validate", "--resource", job.name, *options)
+    for node in sorted(database.running):
+        job.request.progress(f"Checking the new values on {node}.")
+        done = job.hosts.query(node, RunProgram(argv=words))
+        if done.status or done.has_timed_out:
+            said = f"{done.out}\n{done.err}"
+            why = said.partition("ocf-exit-reason:")[2].partition("\n")[0] or " ".join(said.split())
+            raise refusal("invalid-setting", f"{node}: {why}; nothing was changed")
+
+
+def check_release(job: Job, database: Database) -> None:
+    """Raise InvalidRequestError if a node's agent would not know the new parameters."""
+    if older := sorted(node for node, report in database.reports.items() if not report.since_s):
+        raise refusal(
+            "old-release",
+            f"the agent on {', '.join(older)} is of an older release, or has not reported yet",
+            advice=f"  To see the nodes' releases: {job.request.program} upgrade status",
+        )
+
+
+def prepare_reload(job: Job) -> None:
+    """Let the cluster learn which parameters the agent takes over without a restart.
+
+    It notes that at a start or a probe, and release 0.3.0 had no such parameters.
+    """
+    nodes = status_of(job.ports.cib.read(), job.ports.now_ms()).nodes
+    rows = (row for node in nodes for row in node.history if base_name(row.resource) == job.name)
+    active = (x for x in rows if not x.interval_ms and x.task != "stop" and x.rc in (0, 8))
+    if any(x.agent_type == "paf" and not x.restart_digest for x in active):
+        job.steps.run("resource", "refresh", job.name)
+        if not job.steps.is_dry_run:
+            wait_for_resources(job.request, job.ports, STREAM_WAIT_MS, [job.name], lambda _: True)
+
+
+def _pending(replication: Replication) -> list[str]:
+    return [node for node, member in replication.members.items() if member.pending_restart]
+
+
+def _result(job: Job, replication: Replication) -> str:
+    members = replication.members.values()
+    for member in (each for each in members if each.problem):
+        job.request.findings.warn("database-fault", member.problem)
+    lines = [f"Applied on {', '.join(sorted(replication.database.running)) or 'no node'}."]
+    if later := [each.node for each in members if each.role in ("stopped", "offline")]:
+        lines.append(f"{', '.join(later)} will apply it at the next start.")
+    if nodes := _pending(replication):
+        names = sorted({name for each in members for name in each.pending_restart})
+        lines.append(f"Pending restart on {', '.join(nodes)}: {', '.join(names)}.")
+        lines.append(
+            f"  To restart one node at a time: {job.request.program} service restart {job.name}"
+        )
+    return "\n".join(lines)
+
+
+def restart(job: Job) -> str:
+    """Restart the standbys one at a time, and then the primary where it is.
+
+    A standby needs a raised limit first. It can take a lowered one only after the primary, so it is
+    then restarted once more. Raises InvalidRequestError at the first node that does not come back.
+    """
+    replication = read_replication(job)
+    primary, clone = replication.primary, replication.database.top
+    if not primary:
+        raise refusal("no-primary", f"{job.name} has no primary", advice=see_show(job))
+    standbys = [node for node, each in replication.members.items() if each.role == "standby"]
+    streaming = [node for node in standbys if replication.members[node].is_streaming]
+
+    def restart_node(node: str) -> None:
+        job.steps.run("resource", "restart", clone, node, f"--wait={PROMOTE_WAIT_MS // 1000}")
+        if not job.steps.is_dry_run:
+            wait_for_standbys(job, [node] if node == primary or node in streaming else [])
+
+    for node in standbys:
+        restart_node(node)
+    wait_with(
+        _hold(job, clone, primary),
+        lambda: restart_node(primary),
+        job.ports.interrupts,
+        warning_at_once(job.request),
+    )
+    if job.steps.is_dry_run:
+        return f"Clients would have to reconnect once.\n{DRY_RUN_NOTICE}"
+    wait_for_standbys(job, streaming)
+    for node in (each for each in _pending(read_replication(job)) if each in streaming):
+        restart_node(node)
+    return f"Service '{job.name}' is running on {read_replication(job).primary}."
+
+
+def _hold(job: Job, clone: str, primary: str) -> TemporaryChange:
+    """Keep the other nodes from being promoted while the primary restarts."""
+    name = f"location-{clone}-restarting"
+    rule = (
+        "rule",
+        f"constraint-id={name}",
+        "role=Promoted",
+        "score=-INFINITY",
+        f"#uname ne {primary}",
+    )
+    return TemporaryChange(
+        apply=lambda: job.steps.run("constraint", "location", clone, *rule),
+        undo=lambda: job.steps.run("constraint", "delete", name),
+        what=f"the constraint {name}",
+        undo_command=masked_command(("constraint", "delete", name)),
+    )
+
+
+COMMANDS = (
+    Command(
+        words="service set",
+        handler=set_settings,
+        help="Change settings or pg_hba.conf rules on all nodes of a PostgreSQL service.",
+        details="Each running server checks the new values first, and then reloads. They override "
+        "postgresql.conf and ALTER SYSTEM, and reach a node that is down when it starts. An empty "
+        "value removes a setting. Rules come before those of the file, in the order in which they "
+        "were added. --restart runs 'service restart' if a setting needs that.",
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="<service> [<setting>=<value>]...",
+        options=("hba=<rule>", "remove-hba=<rule>", "restart", "dry-run"),
+    ),
+)

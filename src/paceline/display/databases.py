@@ -1,0 +1,33 @@
+"""PostgreSQL services in words."""
+
+from paceline.model.postgresql.report import Phase, Report
+
+_ACTIVITIES = {
+    Phase.RECOVERING: "recovering",
+    Phase.REWINDING: "being rewound",
+    Phase.COPYING: "being copied",
+    Phase.WAITING: "waiting",
+}
+SIZE_UNITS = {"GB": 1 << 30, "MB": 1 << 20, "kB": 1 << 10, "B": 1}
+"""As in PostgreSQL's settings."""
+
+
+def activity_text(report: Report) -> str:
+    """Return what a node does before it is a standby, such as "being copied from n1"."""
+    return " ".join(filter(None, (_ACTIVITIES.get(report.phase), report.progress)))
+
+
+def size_text(size: int) -> str:
+    """Return a number of bytes in the largest unit that divides it."""
+    unit = next(name for name, step in SIZE_UNITS.items() if size % step == 0 and size >= step - 1)
+    return f"{size // SIZE_UNITS[unit]}{unit}"
+
+
+def parse_size(text: str) -> int:
+    """Return the bytes in a size such as `1MB`. Raises ValueError."""
+    number = text.rstrip("kKmMgGbB ")
+    unit = text[len(number) :].strip().lower() or "b"
+    steps = {name.lower(): step for name, step in SIZE_UNITS.items()}
+    if not (number.isascii() and number.isdecimal() and len(number) < 10 and unit in steps):
+        raise ValueError(f"'{text}' is not a size such as 1MB")
+    return int(number) * steps[unit]

@@ -1,0 +1,45 @@
+"""What a PostgreSQL service needs besides a promoted instance: standbys that stream."""
+
+from collections.abc import Iterator
+
+from paceline.cib.features.databases import Database, read_databases
+from paceline.foresight.outage import ExpectedOutage
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.snapshot import Snapshot
+
+
+def find_waiting_commits(now: Snapshot, then: Snapshot) -> Iterator[ExpectedOutage]:
+    """Yield each database that takes writes now, and then has a primary with too few standbys."""
+    present = {each.name: each for each in read_databases(now.configuration, now.status)}
+    for database in read_databases(then.configuration, then.status):
+        before = present.get(database.name)
+        if before is None or not before.primary or before.do_commits_wait:
+            continue
+        broken = {x for x in before.running if before.is_observed and _is_broken(before, x)}
+        copies = len(database.running - broken)
+        needed = database.policy.standbys_per_commit
+        if database.policy.mode is Mode.SYNCHRONOUS and 0 < copies <= needed:
+            why = f"commits wait, because they need {needed + 1} nodes and {copies} would be left"
+            yield ExpectedOutage(database.name, True, None, why=why)
+
+
+def _is_broken(database: Database, node: str) -> bool:
+    return node != database.primary and not database.is_streaming(node)
+
+
+def find_unfit_successors(now: Snapshot, resource: str) -> dict[str, str]:
+    """Return why each standby of a database would not be promoted if the primary were lost."""
+    for database in read_databases(now.configuration, now.status):
+        if resource == database.top and database.primary and not database.can_lose_primary:
+            why = f"too few standbys are known to have the commits of {database.primary}"
+            return dict.fromkeys(database.standbys, why)
+    return {}
+
+
+def find_lagging(now: Snapshot, leaving: str) -> Iterator[str]:
+    """Yield a clause for each standby that has to follow before a node can leave, and does not."""
+    for database in read_databases(now.configuration, now.status):
+        for node in database.standbys if database.is_observed else ():
+            is_needed = node != leaving and leaving in database.running
+            if is_needed and node in database.running and not database.is_following(node):
+                yield f"the standby of {database.name} on {node} does not follow its primary"

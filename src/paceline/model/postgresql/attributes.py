@@ -1,0 +1,29 @@
+"""The agent's names, and the permanent node attributes of a database, each after "RESOURCE-"."""
+
+AGENT = "ocf:paceline:postgresql"
+AGENTS = (AGENT, "ocf:paceline:paf")
+"""Services of release 0.3.0 know the same agent by the second name."""
+VERSION_MIN = 14
+"""The first in which a standby can insist on a primary (`target_session_attrs=primary`)."""
+
+ELECTION = "election"
+"""The last `Election` that this node won."""
+GUARANTEE = "guarantee"
+"""The last `Guarantee` that this node gave as the primary."""
+REJOINED = "rejoined"
+"""How this node was last rebuilt, and where its old data is."""
+MAY_REJOIN = "may-rejoin"
+"""Set by the user: this node may be rebuilt if it cannot catch up, once."""
+REPLACE_DATA = "replace-data"
+"""Set by the user: the next start moves this node's data aside and takes a base backup."""
+MAY_LOSE = "accept-data-loss"
+"""Set by the user: this node may be promoted although commits may be lost, once."""
+SET_BY_AGENT = (ELECTION, GUARANTEE, REJOINED)
+PERMANENT = (*SET_BY_AGENT, MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
+
+STANDBYS, PROBLEM = "standbys", "problem"
+"""Private attributes with parts of the `Report`. Release 0.3.0 reads and writes only these."""
+
+ELECTION_FILE = "paceline.election"
+"""In the data directory: the last `Election` that this copy, or its source, won. It outlives the
+node attributes, which a restored configuration may lack."""

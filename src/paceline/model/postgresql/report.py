@@ -1,0 +1,121 @@
+"""What the agent has observed on one node. It is a private attribute, as JSON.
+
+The commands show it. The agent reads the other nodes' reports, and its own as its memory, which
+ends when the node leaves the cluster. Later releases may add fields; unknown ones are ignored.
+"""
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import StrEnum
+
+REPORT_PREFIX = "paceline-database-"
+"""Followed by the resource's id, this is the attribute's name."""
+STREAMING, STALLED = "streaming", "stalled"
+UNOBSERVED = "unobserved"
+"""The code of the fault that the server could not be checked. The rest is then outdated."""
+_STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
+
+
+class Phase(StrEnum):
+    """What a node's server does."""
+
+    PRIMARY = "primary"
+    STANDBY = "standby"
+    RECOVERING = "recovering"
+    REWINDING = "rewinding"
+    COPYING = "copying"
+    WAITING = "waiting"
+    """It needs a base backup, and cannot get one now."""
+    STOPPED = "stopped"
+
+
+AT_WORK = (Phase.RECOVERING, Phase.REWINDING, Phase.COPYING, Phase.WAITING)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Standby:
+    """A standby as its primary sees it.
+
+    `state` is that of `pg_stat_replication`, or `STALLED`, or "" if it is not connected. The lag is
+    that of replay. `flushed_lsn` is the last known, or 0. `since_s` is since when it has been
+    disconnected, or behind without progress.
+    """
+
+    node: str
+    state: str = ""
+    lag_bytes: int = 0
+    lag_ms: int = 0
+    flushed_lsn: int = 0
+    since_s: int = 0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Slot:
+    """A row of `pg_replication_slots`. `restart_lsn` is 0 if it reserves no WAL."""
+
+    name: str
+    restart_lsn: int = 0
+    is_logical: bool = False
+    is_active: bool = False
+    is_lost: bool = False
+    holds_rows: bool = False
+    """It keeps VACUUM from removing old rows."""
+    fails_over: bool = False
+    is_synced: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Fault:
+    """Something wrong on a node: a clause that names the node, and the cure."""
+
+    code: str
+    text: str
+    advice: str = ""
+    command: str = ""
+    is_error: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Report:
+    """One node of one database. The node has at least the WAL up to `lsn` on `timeline`."""
+
+    resource: str
+    node: str
+    phase: Phase = Phase.STOPPED
+    since_s: int = 0
+    progress: str = ""
+    timeline: int = 0
+    lsn: int = 0
+    is_final: bool = False
+    """It was the primary and shut down cleanly, so that position is the end of all WAL."""
+    is_informed: bool = False
+    """It has been with a majority of the nodes since it joined, so its configuration is current."""
+    faults: tuple[Fault, ...] = ()
+    pending_restart: tuple[str, ...] = ()
+    slots: tuple[Slot, ...] = ()
+    wal_folder: str = ""
+    """Where `pg_wal` leads, if it is a link."""
+
+    standbys: tuple[Standby, ...] = ()
+    standbys_per_commit: int = 0
+    """How many standbys the primary's commits wait for now."""
+    waiting_from_lsn: int = 0
+    """Since this position, the primary has been seen to make its commits wait."""
+
+    stuck_since_s: int = 0
+    """Since when a standby has neither replayed anything nor been up to date."""
+
+
+def format_standbys(standbys: Iterable[Standby]) -> str:
+    """Return the value of the attribute `STANDBYS`."""
+    rows = (f"{x.node},{x.state},{x.lag_bytes},{x.lag_ms}" for x in standbys if x.state)
+    return " ".join(rows) or "none"
+
+
+def parse_standbys(value: str) -> tuple[Standby, ...]:
+    """Return the standbys in the attribute `STANDBYS`."""
+    return tuple(
+        Standby(node=node, state=state, lag_bytes=int(lag_bytes), lag_ms=int(lag_ms))
+        for node, state, lag_bytes, lag_ms in _STANDBY.findall(value)
+    )

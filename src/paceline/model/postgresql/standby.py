@@ -1,0 +1,110 @@
+"""One check of a standby: what keeps it from following the primary, and its promotion score.
+
+A score only says which node is tried first. The election decides whether it may be promoted.
+"""
+
+from dataclasses import dataclass
+from enum import Enum
+
+from paceline.model.postgresql.report import Report
+from paceline.model.postgresql.wal import Server
+
+PRIMARY_SCORE, STANDBY_SCORE, BEHIND_SCORE = 1001, 1000, 10
+NO_SCORE = -1_000_000
+"""Pacemaker's -INFINITY."""
+FORCED_SCORE = 1002
+BEHIND_S = 15
+"""After a failover every standby is without a primary for a few seconds."""
+ARCHIVE_WAIT_S = 30
+"""How long `restore_command` gets to bring WAL that the primary no longer has."""
+REPLAY_WAIT_S = 60
+"""Twice the default time for which a query on the standby may hold up replay."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Follower:
+    """What was observed on a running standby.
+
+    `has_low_limits`: a limit such as `max_connections` is below the primary's, which stops replay.
+    `is_pinned`: it was started on its own timeline, and cannot follow a later one.
+    """
+
+    server: Server
+    received_lsn: int = 0
+    is_paused: bool = False
+    has_low_limits: bool = False
+    is_pinned: bool = False
+    has_restore_command: bool = False
+
+
+class Cure(Enum):
+    """What a standby needs."""
+
+    RESUME = "resume"
+    RESTART = "restart"
+    REWIND = "rewind"
+    COPY = "copy"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Obstacle:
+    """Why a standby does not catch up by itself."""
+
+    text: str
+    cure: Cure
+
+    @property
+    def needs_rebuild(self) -> bool:
+        """Whether the cure replaces data, which the user must have allowed."""
+        return self.cure in (Cure.REWIND, Cure.COPY)
+
+
+def find_stuck_since(seen: Follower, before: Report, now_s: int) -> int:
+    """Return since when the standby has neither replayed anything nor been up to date, or 0."""
+    own = seen.server
+    if own.is_streaming and own.position.lsn >= seen.received_lsn:
+        return 0
+    has_moved = (before.timeline, before.lsn) != (own.position.timeline, own.position.lsn)
+    return now_s if has_moved else before.stuck_since_s or now_s
+
+
+def find_obstacle(seen: Follower, primary: Server | None, stuck_s: int) -> Obstacle | None:
+    """Return what stops the standby, if anything. Ask the primary after the standby."""
+    own = seen.server
+    if primary is not None and not primary.position.contains(own.position):
+        text = f"its WAL ({own.position}) has diverged from that of {primary.node}"
+        # After pg_rewind the standby needs all of the primary's WAL since the two parted.
+        can_rewind = primary.position.find_fork(own.position) >= primary.oldest_lsn
+        return Obstacle(text=text, cure=Cure.REWIND if can_rewind else Cure.COPY)
+    if seen.is_paused and seen.has_low_limits:
+        return Obstacle(text="the primary has raised a limit", cure=Cure.RESTART)
+    if seen.is_paused:
+        return Obstacle(text="its replay is paused", cure=Cure.RESUME)
+    if primary is not None and seen.is_pinned:
+        return Obstacle(text="it was started on its own timeline", cure=Cure.RESTART)
+    is_waiting = own.has_replayed_all and not own.is_streaming
+    is_waiting &= not seen.has_restore_command or stuck_s >= ARCHIVE_WAIT_S
+    if primary is not None and is_waiting and own.position.lsn < primary.oldest_lsn:
+        return Obstacle(text=f"{primary.node} no longer has the WAL it needs", cure=Cure.COPY)
+    if stuck_s >= REPLAY_WAIT_S and not own.has_replayed_all and own.is_streaming:
+        return Obstacle(text="it receives WAL and does not replay it", cure=Cure.UNKNOWN)
+    return None
+
+
+def score_beside_primary(obstacle: Obstacle | None, stuck_s: int) -> int:
+    """Return a standby's promotion score while a primary runs."""
+    if obstacle is not None and obstacle.cure is Cure.REWIND:
+        return NO_SCORE
+    return BEHIND_SCORE if obstacle is not None or stuck_s >= BEHIND_S else STANDBY_SCORE
+
+
+def score_without_primary(score: int, *, was_primary: bool, could_win: bool) -> int:
+    """Return a standby's score while no primary runs.
+
+    Votes change from moment to moment during a failover, so a trial election only raises a score.
+    """
+    highest = PRIMARY_SCORE if was_primary else STANDBY_SCORE
+    if score < 0:
+        return highest if could_win else score
+    return min(score, highest)

@@ -1,0 +1,59 @@
+"""Positions in the write-ahead log (WAL), and what a server says about its own."""
+
+from dataclasses import dataclass
+
+
+def parse_lsn(text: str) -> int:
+    """Return the number of an LSN such as `0/3000148`. Raises ValueError."""
+    high, low = text.split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+def lsn_text(lsn: int) -> str:
+    """Return an LSN as PostgreSQL writes it."""
+    return f"{lsn >> 32:X}/{lsn & 0xFFFFFFFF:X}"
+
+
+def parse_history(text: str) -> tuple[tuple[int, int], ...]:
+    """Return each ancestor in a timeline history file, with the LSN at which it was left."""
+    rows = (line.split() for line in text.splitlines())
+    return tuple((int(row[0]), parse_lsn(row[1])) for row in rows if row and row[0].isdigit())
+
+
+@dataclass(frozen=True, slots=True, kw_only=True, order=True)
+class Position:
+    """The end of a node's WAL. A later timeline is higher, whatever the LSN."""
+
+    timeline: int
+    lsn: int
+    ancestors: tuple[tuple[int, int], ...] = ()
+
+    def __str__(self) -> str:
+        return f"{lsn_text(self.lsn)} on timeline {self.timeline}"
+
+    def contains(self, other: "Position") -> bool:
+        """Say whether all WAL up to `other` is part of the WAL up to here."""
+        return other.lsn <= self._ends().get(other.timeline, -1)
+
+    def find_fork(self, other: "Position") -> int:
+        """Return the LSN up to which both have the same WAL."""
+        own, others = self._ends(), other._ends()
+        return max((min(own[one], others[one]) for one in own.keys() & others.keys()), default=0)
+
+    def _ends(self) -> dict[int, int]:
+        return dict(self.ancestors) | {self.timeline: self.lsn}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Server:
+    """What a running PostgreSQL server says about itself."""
+
+    node: str
+    system: str
+    """The system identifier, which all copies of one database cluster share."""
+    position: Position
+    is_primary: bool = False
+    has_replayed_all: bool = True
+    is_streaming: bool = False
+    oldest_lsn: int = 0
+    """Where the WAL begins that it can still send."""

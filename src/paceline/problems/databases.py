@@ -1,0 +1,200 @@
+"""PostgreSQL services: commits that wait, standbys that do not follow, and the agents' findings."""
+
+from collections.abc import Iterator
+
+from paceline.cib.features.databases import CONNECT_S, Database, read_databases
+from paceline.display.databases import activity_text, size_text
+from paceline.display.problems import names_text
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.report import AT_WORK, STALLED
+from paceline.model.problem import (
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    problem_id,
+    resource,
+)
+from paceline.problems.known import Known
+from paceline.problems.nodes import ids_of
+
+PROMOTION_S = CONNECT_S // 2
+"""For so long after a promotion, the standbys may still be connecting."""
+
+
+def database_problems(known: Known) -> Iterator[Problem]:
+    """Yield what is wrong with the replication of each database."""
+    if not known.is_live or not known.sees_configuration:
+        return
+    for database in read_databases(known.snapshot.configuration, known.snapshot.status):
+        yield from _faults(database)
+        yield from _restarts(database)
+        if database.is_observed:
+            yield from _standbys(database)
+            yield from _commits(database)
+            yield from _successor(database)
+
+
+def _impact(database: Database, state: ServiceState = ServiceState.AT_RISK) -> tuple[Impact, ...]:
+    return (Impact(service=database.top, state=state),)
+
+
+def _show(database: Database) -> Remedy:
+    return Remedy(text="See each node's state", command=f"paceline service show {database.name}")
+
+
+def _fault_ids(database: Database, *nodes: str) -> tuple[str, ...]:
+    return tuple(
+        problem_id("database-fault", database.top, f"{node}:{fault.code}")
+        for node in nodes
+        for fault in (database.reports[node].faults if node in database.reports else ())
+        if fault.is_error
+    )
+
+
+def _causes(database: Database) -> tuple[str, ...]:
+    """Return the problems that would explain why standbys are missing."""
+    missing = [node for node in database.standbys if not database.is_following(node)]
+    return (
+        *(problem_id("standby-not-streaming", database.top, node) for node in missing),
+        *_fault_ids(database, *missing),
+        *(each for node in missing if node not in database.running for each in ids_of(node)),
+        *([problem_id("resource-failed", database.name)] * bool({*missing} - database.running)),
+    )
+
+
+def _faults(database: Database) -> Iterator[Problem]:
+    for node, report in database.reports.items():
+        for fault in report.faults:
+            remedies = [Remedy(text=fault.advice, command=fault.command)] if fault.advice else []
+            if fault.code == "not-promoted":
+                remedies = _without_primary(database, node)
+            yield Problem(
+                code="database-fault",
+                severity=Severity.ERROR if fault.is_error else Severity.WARNING,
+                subject=resource(database.top),
+                key=f"{node}:{fault.code}",
+                title=fault.text,
+                remedies=(*remedies, _show(database)),
+                affected=_impact(database) if fault.is_error else (),
+            )
+
+
+def _without_primary(database: Database, node: str) -> list[Remedy]:
+    return [
+        Remedy(text="Bring that node and its PostgreSQL back. The cluster then goes on by itself"),
+        Remedy(
+            text=f"Promote {node} with the data that it has",
+            command=f"paceline service switchover {database.name} {node} --accept-data-loss",
+            warning="Commits that only the other nodes have are lost.",
+        ),
+    ]
+
+
+def _restarts(database: Database) -> Iterator[Problem]:
+    pending = {node: x.pending_restart for node, x in database.reports.items() if x.pending_restart}
+    if pending:
+        names = sorted({name for each in pending.values() for name in each})
+        yield Problem(
+            code="pending-restart",
+            severity=Severity.WARNING,
+            subject=resource(database.top),
+            title=f"a change of {names_text(names)} needs a restart on {names_text(pending)}",
+            remedies=(
+                Remedy(
+                    text="Restart one node at a time",
+                    command=f"paceline service restart {database.name}",
+                ),
+            ),
+        )
+
+
+def _standbys(database: Database) -> Iterator[Problem]:
+    for node in database.standbys:
+        if node not in database.running or database.is_streaming(node):
+            continue
+        report, is_connecting = database.reports.get(node), database.is_connecting(node)
+        title = f"the standby on {node} does not stream from {database.primary}"
+        if report is not None and report.phase in AT_WORK:
+            title = f"the standby on {node} is {activity_text(report)}"
+        elif is_connecting:
+            title = f"the standby on {node} is catching up with {database.primary}"
+        elif database.row(node).state == STALLED:
+            title = f"the standby on {node} is connected, and confirms no WAL"
+        address = database.parameters.get("address")
+        yield Problem(
+            code="standby-not-streaming",
+            severity=Severity.BUSY if is_connecting else Severity.ERROR,
+            subject=resource(database.top),
+            key=node,
+            title=title,
+            cause="" if is_connecting else f"It connects to {address}.",
+            remedies=(*_address_remedies(database), _show(database)) * (not is_connecting),
+            affected=_impact(database),
+            since_ms=1000 * database.row(node).since_s,
+            caused_by=_fault_ids(database, node),
+        )
+
+
+def _address_remedies(database: Database) -> tuple[Remedy, ...]:
+    return (
+        Remedy(
+            text="If the virtual IP was changed with pcs, let the standbys follow it",
+            command=f"paceline service update {database.name}",
+        ),
+        Remedy(text="Otherwise check the network and the firewall between the nodes"),
+    )
+
+
+def _commits(database: Database) -> Iterator[Problem]:
+    if not database.do_commits_wait:
+        return
+    name, needed = database.name, database.standbys_per_commit
+    is_new = abs(database.now_s - database.reports[database.primary].since_s) < PROMOTION_S
+    is_strict = database.policy.mode is Mode.SYNCHRONOUS
+    streaming = sum(map(database.is_streaming, database.standbys))
+    adapt = Remedy(
+        text="Go on writing without a standby",
+        command=f"paceline service update {name} --mode adaptive",
+        warning="Until a standby has caught up, new commits are on one node only.",
+    )
+    yield Problem(
+        code="commits-wait",
+        severity=Severity.BUSY if is_new else Severity.OUTAGE,
+        subject=resource(database.top),
+        title=f"commits wait for standbys: {needed} needed, {streaming} streaming",
+        cause="" if is_strict else "The primary goes on alone once every absent node is fenced.",
+        remedies=(_show(database), *[adapt] * is_strict),
+        affected=_impact(database, ServiceState.DOWN),
+        caused_by=_causes(database),
+    )
+
+
+def _successor(database: Database) -> Iterator[Problem]:
+    if database.can_lose_primary:
+        return
+    primary, limit = database.reports[database.primary], database.policy.lag_bytes_max
+    cause = "Too few standbys are known to have its commits."
+    is_streaming = any(map(database.is_streaming, database.standbys))
+    if database.policy.mode is Mode.ASYNCHRONOUS and limit is not None and is_streaming:
+        cause = f"No standby was within the limit on lag, {size_text(limit)}, at the last check."
+    is_passing = primary.waiting_from_lsn or abs(database.now_s - primary.since_s) < PROMOTION_S
+    yield Problem(
+        code="no-successor",
+        severity=Severity.BUSY if is_passing else Severity.WARNING,
+        subject=resource(database.top),
+        title=f"no standby could take over {database.name} from {database.primary} now",
+        cause=f"{cause} If {database.primary} is lost, a failover needs --accept-data-loss.",
+        remedies=(_show(database),),
+        affected=_impact(database),
+        caused_by=(*_fault_ids(database, database.primary), *_causes(database)),
+    )
+
+
+def find_causes_of_outage(known: Known, top: str) -> tuple[str, ...]:
+    """Return the problems that would explain why a database has no primary."""
+    databases = read_databases(known.snapshot.configuration, known.snapshot.status)
+    found = [each for each in databases if each.top == top]
+    ids = (one for each in found for one in _fault_ids(each, *each.reports))
+    return tuple(sorted(ids, key=lambda each: not each.endswith(":not-promoted")))
