@@ -121,6 +121,7 @@ missing_machines() {
     [ -x ${agents%/*}/pacemaker/Stateful ] || say pacemaker-resource-agents - "the agents ocf:pacemaker:*"
     have redis-server || say redis-server - "a replicated store as a resource"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "a database as a resource"
+    have pgbackrest || say pgbackrest - "its WAL archive and backups"
     have sshd || say openssh-server - "paceline init logs in with ssh"
     have sbd || say sbd - "fencing by a shared disk"
     have targetcli || say targetcli-fb - "a disk with reservations that a machine serves"
@@ -166,7 +167,6 @@ missing_pacemaker() {
 missing_alternatives() {
     missing_compiler
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
-    [ -x $agents/pgsqlms ] || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
     missing_bmcs
 }

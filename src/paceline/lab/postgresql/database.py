@@ -96,9 +96,9 @@ class Database:
         """Run a shell line on a node."""
         return self.lab.node(node).shell(f"cd /; {line}", timeout_s=WAIT_S).check().out
 
-    def postmasters(self) -> dict[str, str]:
+    def postmasters(self, data: str = DATA) -> dict[str, str]:
         """Return the pid of each node's server, or ""."""
-        line = f"head -n 1 {DATA}/postmaster.pid 2>/dev/null || true"
+        line = f"head -n 1 {data}/postmaster.pid 2>/dev/null || true"
         return {node: self.shell(node, line).strip() for node in self.lab.spec.node_names}
 
     def strike(self, fault: Callable[[], object]) -> None:

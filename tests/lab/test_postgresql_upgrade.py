@@ -1,0 +1,85 @@
+"""A PostgreSQL service that the agent of release 0.3.0 has made goes on under today's."""
+
+import json
+
+import paf_guide
+import pytest
+from real_things import need_programs
+from tests.harness.labs import CheckedLab
+
+from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, Database, wait_for
+from paceline.lab.upgrade.history import unpack
+
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+
+AGENTS = "/usr/lib/ocf/resource.d"
+DATA = f"/var/lib/postgresql/{paf_guide.VERSION}/db"
+OLD = """set -e
+cp -a {agents} /root/agents && mkdir /root/agents/paceline && mount --bind /root/agents {agents}
+printf '#!/bin/sh\\nexec {source}/paceline/adapters/own_agents/paceline/paf "$@"\\n' \
+  | install /dev/stdin {agents}/paceline/paf
+"""
+"""An installed agent takes precedence over Paceline's own."""
+ADD = """set -e
+pcs cluster cib /root/cib
+pcs -f /root/cib resource create db ocf:paceline:paf bindir={bin} pgdata={data} address={address} \
+  'nodes={nodes}' initial_primary=worker1 clients=192.168.222.0/24 synchronous={mode} rejoin=auto \
+  replication_password=secret meta migration-threshold=INFINITY failure-timeout=120s
+pcs -f /root/cib resource promotable db meta notify=true paceline-service=db \
+  paceline-service-kind=postgresql paceline-service-resources=db-ip \
+  'paceline-service-options=address={address}/24 {option}rejoin=auto data-dir={data} port=5432'
+pcs -f /root/cib resource create db-ip ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24
+pcs -f /root/cib constraint colocation add db-ip with Promoted db-clone score=INFINITY
+pcs -f /root/cib constraint order promote db-clone then start db-ip symmetrical=false
+pcs -f /root/cib constraint order demote db-clone then stop db-ip symmetrical=false
+pcs -f /root/cib constraint location add first db-clone worker2 -INFINITY
+pcs cluster cib-push /root/cib --config --wait=300
+pcs constraint delete first
+"""
+
+
+@pytest.mark.parametrize("mode", ["true", "false"])
+def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_restart(
+    mode: str,
+) -> None:
+    need_programs(*paf_guide.PROGRAMS)
+    with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        lab.shell_everywhere(OLD.format(agents=AGENTS, source=unpack("e5f0b36f").source))
+        nodes = " ".join(f"{each.name}={each.address}" for each in lab.nodes)
+        option = "synchronous=yes " * (mode == "true")
+        values = {"bin": paf_guide.BIN, "data": DATA, "address": ADDRESS, "option": option}
+        database.shell("worker1", ADD.format(nodes=nodes, mode=mode, **values))
+        wait_for(
+            "a standby",
+            lambda: "streaming;" in database.shell("worker1", "paceline service show db"),
+        )
+        database.create_schema("worker1")
+        with database.clients():
+            before = database.postmasters()
+            for node in ("worker2", "worker1"):
+                database.shell(node, f"rm -r {AGENTS}/paceline")
+                wait_for(
+                    "a report",
+                    lambda n=node: (
+                        "paceline-database-db"
+                        in database.shell(n, f"attrd_updater -Q -n paceline-database-db -N {n}")
+                    ),
+                )
+                database.wait_for_commits()
+                database.wait_until_whole()
+                if node == "worker2":
+                    refusal = lab.node(node).shell("paceline service set db work_mem=9MB")
+                    assert "worker1 is of an older release" in refusal.err
+            database.shell("worker1", "paceline service set db work_mem=9MB")
+            assert (database.ask("show work_mem"), database.postmasters()) == ("9MB", before)
+            shown = json.loads(
+                database.shell("worker1", "paceline service show db --output-format=json")
+            )
+            assert (shown["max_lag_bytes"], shown["warnings"]) == (None, [])
+            database.strike(lambda: lab.crash("worker1"))
+            lab.boot_fenced("worker1")
+            assert database.wait_until_whole() == "worker2"
+            database.wait_for_commits()
+            assert database.judge(0 if mode == "true" else 10_000) == []
