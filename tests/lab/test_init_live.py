@@ -114,9 +114,10 @@ def test_questions_on_a_terminal_make_a_cluster_and_show_no_password(hosts: Lab)
 def test_interrupted_run_continues_with_the_fencing_test(hosts: CheckedLab) -> None:
     with hosts.booting_at_once():
         said = init(hosts, "paceline init worker1 worker2 --test-fencing")
-    assert [line for line in said.splitlines() if line.startswith("+ ")] == [
-        "+ pcs stonith test worker2 --yes"
-    ]
+    test, *rest = [line for line in said.splitlines() if line.startswith("+ ")]
+    assert test == "+ pcs stonith test worker2 --yes"
+    assert "so worker1 needs a lead of" in said
+    assert all(line.startswith("+ pcs stonith update fence-worker1 pcmk_delay_") for line in rest)
     assert [entry.plug for entry in hosts.ledger() if entry.verb == "off"] == ["worker2"]
     assert "Web UI: https://worker1:2224/" in said
     assert "Fencing of worker1 was never tested" in said

@@ -52,8 +52,9 @@ def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
         wait_for("a new primary", lambda: database.find_primary(1))
         database.lab.boot_fenced(node.name)
         with database.lab.booting_at_once():
+            database.wait_until_whole()
+            assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
             assert play(database, others, print) == []
-    assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
 
     def find_shown() -> dict | None:
         shown = json.loads(run(node, "paceline service show db --output-format=json"))

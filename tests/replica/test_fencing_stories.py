@@ -1,6 +1,7 @@
 """Fence before recovering: stories on two and three nodes."""
 
 import msgspec
+import pytest
 from replica_bus import Bus
 from replica_plans import keep_running
 from replica_stories import DEVICE, configure, started
@@ -104,6 +105,29 @@ def test_higher_of_two_nodes_waits_before_it_shoots_when_no_delay_is_configured(
     bus.settle()
     assert [wait.delay_ms for wait in bus["worker1"].fence_waits] == []
     assert [wait.delay_ms for wait in bus["worker2"].fence_waits] == [1000]
+
+
+@pytest.mark.parametrize(
+    ("status", "tasks"), [(2, ["status", "reboot"]), (0, ["status"]), (1, ["status"])]
+)
+def test_race_delay_ends_only_if_the_device_reports_the_target_off(
+    status: int, tasks: list[str]
+) -> None:
+    bus = two_nodes(fence_agent=lambda x: status if x.task == "status" else None)
+    bus.do_waits_last = True
+    delay = b'<instance_attributes id="d"><nvpair id="d1" name="pcmk_delay_base" value="9s"/>'
+    device = DEVICE.replace(b"</primitive>", delay + b"</instance_attributes></primitive>")
+    change = configure(bus, "worker1")
+    delayed = change.configuration.replace(DEVICE, device)
+    bus.ask("worker1", msgspec.structs.replace(change, configuration=delayed))
+    bus.settle()
+    bus.crash("worker1")
+    bus.settle()
+    bus.tick(3000)
+    assert [each.task for each in bus["worker2"].fences] == tasks
+    bus.tick(9000)
+    assert [each.task for each in bus["worker2"].fences] == ["status", "reboot"]
+    assert bus.replica("worker2").status().nodes[0].is_unclean
 
 
 def test_failed_fencing_is_tried_again_with_growing_delay_and_blocks_recovery() -> None:

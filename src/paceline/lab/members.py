@@ -43,7 +43,7 @@ class Completed:
     def check(self) -> "Completed":
         """Return this; raise LabError with both outputs if the exit status is not 0."""
         if self.code:
-            raise LabError(f"exit status {self.code}\n{self.out}{self.err}")
+            raise LabError(f"exit status {self.code}: {self.err}{self.out}")
         return self
 
 

@@ -111,15 +111,15 @@ def test_service_that_fails_its_check_on_the_new_node_moves_back(cluster, monkey
     url = "http://192.0.2.10/"
     cluster.run("paceline resource defaults update resource-stickiness=100")
     cluster.run(f"paceline service check add a {url}")
-    wait_for_checks = cycle._wait_for_checks
+    watch_checks = cycle._watch_checks
 
-    def fail_meanwhile(*arguments) -> None:
+    def fail_meanwhile(*arguments) -> str:
         result = CheckResult(node="node1", resource="a", url=url, since_ms=1, problem="no route")
         values = {f"{RESULT_PREFIX}a": msgspec.json.encode(result).decode()}
         assert cluster.set_attributes(values, node="node1", private=True).is_ok
-        wait_for_checks(*arguments)
+        return watch_checks(*arguments)
 
-    monkeypatch.setattr(cycle, "_wait_for_checks", fail_meanwhile)
+    monkeypatch.setattr(cycle, "_watch_checks", fail_meanwhile)
     assert "does not answer clients" in cluster.run(
         PATCH.replace("--yes", "--yes --nodes node1"), 1
     )

@@ -114,3 +114,46 @@ def test_interface_is_named_only_if_all_nodes_have_it(cluster):
     assert "nic=" not in said
     cluster.run("paceline resource update web-ip nic=eth0")
     assert "needs the interface eth0" in cluster.run("paceline service verify", 1)
+
+
+def test_warm_is_switched_on_and_off_while_the_server_keeps_running(cluster):
+    cluster.run(WEB)
+    (node,) = shown(cluster)["nodes"]
+    said = cluster.run(f"{UPDATE} --warm --more-addresses 192.168.222.28")
+    assert "web-server" not in members(cluster)
+    assert shown(cluster)["resources"] == ["web", "web-server-clone"]
+    assert cluster.run("paceline status resources").count("Started: [ node1 node2 ]") == 1, said
+    moved = cluster.run(f"paceline node standby {node} --dry-run").partition("Expected outage")[2]
+    assert "web-ip" in moved
+    assert "web-server:" not in moved.partition("Why")[0]
+    cluster.run(f"{UPDATE} --warm=no")
+    assert members(cluster)[-1] == "web-server"
+    assert (shown(cluster)["nodes"], shown(cluster)["resources"]) == ([node], ["web"])
+    tasks = [x.action for x in cluster.replicas[node].executed if "web-server" in x.action.resource]
+    assert "stop" not in [each.task for each in tasks]
+    assert "clone" not in cluster.run("paceline constraint --full")
+
+
+def test_warm_is_offered_on_a_terminal(cluster):
+    cluster.files.write("answers", "y\ny\ny\n")
+    assert "Warning" not in cluster.run(f"{WEB} < answers")
+    assert shown(cluster)["resources"] == ["web", "web-server-clone"]
+
+
+def test_warm_address_leaves_before_its_server_stops(cluster):
+    cluster.run(f"{WEB} --warm")
+    (node,) = shown(cluster)["nodes"]
+    cluster.run(f"paceline node standby {node} --wait")
+    stops = [x.action.resource for x in cluster.replicas[node].executed if x.action.task == "stop"]
+    assert [each for each in stops if each.startswith("web-")] == ["web-ip", "web-server"]
+    cluster.run("paceline service remove web")
+    assert "web" not in cluster.run("paceline resource config").replace("website", "")
+
+
+def test_stop_and_update_in_maintenance_mode_change_nothing(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline property set maintenance-mode=true")
+    before = cluster.versions
+    for line in ("paceline service stop web", f"{UPDATE} --address 192.168.222.29"):
+        assert "in maintenance" in cluster.run(line, 1)
+    assert cluster.versions == before

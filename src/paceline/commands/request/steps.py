@@ -19,6 +19,8 @@ from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
 NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
 """The warning for a file. It is not shown for a step, whose nodes come from the cluster."""
+_NEEDLESS_ENDINGS = (NODE_NOT_CHECKED, " are not validated")
+"""Of warnings about typing mistakes, which a generated command does not have."""
 _CLOSING_LINE = "Error: Errors have occurred"
 
 
@@ -176,7 +178,8 @@ class Steps:
         return StepResult(status=status, out=terminal.out_text, err=terminal.err_text)
 
     def _warn(self, result: StepResult) -> None:
-        if text := result.err.replace(f"Warning: {NODE_NOT_CHECKED}\n", "").strip():
+        lines = result.err.splitlines()
+        if text := "\n".join(x for x in lines if not x.endswith(_NEEDLESS_ENDINGS)).strip():
             self._request.findings.inform("step-output", _indented(text))
 
 

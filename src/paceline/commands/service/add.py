@@ -112,7 +112,11 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
     differences = [f"kind {service.kind}"] * (service.kind != recipe.kind)
     for option in (*recipe.options, NODES):
         given, saved = request.value(option.name), service.answers.get(option.name, "")
-        if option.is_saved and given is not None and (given or "yes") != saved:
+        if (
+            option.is_saved
+            and given is not None
+            and {"": "yes", "no": ""}.get(given, given) != saved
+        ):
             differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
     if differences:
         raise refusal(

@@ -6,7 +6,7 @@ from functools import partial
 from ipaddress import ip_interface
 
 from paceline.commands.request.contract import Request
-from paceline.commands.request.questions import ask_value
+from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.commands.service.recipe import Option, OptionType, addresses_in
 from paceline.model.errors import refusal
 
@@ -23,6 +23,8 @@ def declaration(option: Option) -> str:
     """Return an option as a `Command` declares it."""
     if option.type is OptionType.FLAG:
         return option.name
+    if option.type is OptionType.SWITCH:
+        return f"{option.name}[=yes|no]"
     word = option.name if option.type is OptionType.TEXT else option.type.value
     return f"{option.name}={'|'.join(option.choices) or f'<{word}>'}"
 
@@ -39,6 +41,8 @@ def read_answers(
         name = option.name
         if option.type is OptionType.FLAG and request.has(name):
             answers[name] = "yes"
+        elif option.type is OptionType.SWITCH and request.has(name):
+            answers[name] = "yes" * ask_yes_no(request, name, "", default=False)
         elif option.type is OptionType.ADDRESSES and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):

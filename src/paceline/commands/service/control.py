@@ -18,7 +18,7 @@ from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, unknown_service
 from paceline.display.services import serving_nodes
-from paceline.display.status.view import find_resources, primitives
+from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.readiness import find_obstacles
@@ -51,6 +51,8 @@ def restart(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     (main, *_) = find_resources(view.resources, service.resources[0])
+    if service.answers.get("warm"):
+        return _restart_warm(request, ports, service, view)
     members = main.children if main.kind == "group" else ()
     servers = (each.id for each in members if each.agent_type not in ("IPaddr2", "Filesystem"))
     server = next(servers, service.resources[0])
@@ -64,6 +66,15 @@ def restart(request: Request, ports: Ports) -> Outcome:
         return _run(request, ports, service, *words)
     finally:
         steps.run("constraint", "delete", hold)
+
+
+def _restart_warm(request: Request, ports: Ports, service: Service, view: StatusView) -> Outcome:
+    """Restart one server at a time. The address leaves its node first, so that one goes last."""
+    clone, holders = service.resources[-1], serving_nodes(view, service.resources)
+    *standbys, last = sorted(serving_nodes(view, (clone,)), key=holders.__contains__) or [""]
+    for node in standbys:
+        Steps(request, ports).run("resource", "restart", clone, node)
+    return _run(request, ports, service, "resource", "restart", clone, *filter(None, [last]))
 
 
 def move(request: Request, ports: Ports) -> Outcome:

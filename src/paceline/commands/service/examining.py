@@ -44,6 +44,9 @@ def examine(job: Job, service: Service, node: str) -> Readiness:
     setup, firewall, unchecked = None, {}, ""
     found: list[Obstacle] = []
     try:
+        # A warm server runs on every node, so only the addresses tell a standby.
+        if is_warm := bool(service.answers.get("warm")):
+            service = replace(service, resources=service.resources[:1])
         had_part = _has_part(job, service)
         plan = RECIPES[service.kind].plan(job)
         host = check_software(job, plan)[node]
@@ -52,7 +55,8 @@ def examine(job: Job, service: Service, node: str) -> Readiness:
         found += _missing_files(job, plan)
         # During a move, the service's own address and server would be in its way.
         if not had_part and not _has_part(job, service):
-            found += _as_standby(job, service, plan, host)
+            found += () if is_warm else _rivals(job, plan, host)
+            found += _addresses(job, service, host)
     except InvalidRequestError as error:
         unchecked = "; ".join(each.message.partition("\n")[0] for each in error.reports)
     errors = (each for each in job.request.findings.reports if each.severity is Severity.ERROR)
@@ -100,7 +104,7 @@ def _missing_files(job: Job, plan: Plan) -> Iterator[Obstacle]:
         )
 
 
-def _as_standby(job: Job, service: Service, plan: Plan, host: HostInspected) -> Iterator[Obstacle]:
+def _rivals(job: Job, plan: Plan, host: HostInspected) -> Iterator[Obstacle]:
     (node,) = job.nodes
     running = [name for name, unit in host.units.items() if unit.is_active]
     if running:
@@ -111,6 +115,10 @@ def _as_standby(job: Job, service: Service, plan: Plan, host: HostInspected) -> 
             command=f"systemctl disable --now {' '.join(running)}",
         )
     check_unused_ports(job, plan, node, host)
+
+
+def _addresses(job: Job, service: Service, host: HostInspected) -> Iterator[Obstacle]:
+    (node,) = job.nodes
     resources = with_inner(read_configuration(job.ports.cib.read().document).resources)
     for each in primitives_in(one for one in resources if one.id in service.resources):
         if each.agent.agent_type == "IPaddr2":

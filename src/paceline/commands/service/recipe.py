@@ -29,6 +29,8 @@ class OptionType(StrEnum):
     TEXT = "text"
     FLAG = "flag"
     """Has no value on the command line; the answer is "yes" or ""."""
+    SWITCH = "switch"
+    """A flag that `--NAME=no` turns off again."""
     CHOICE = "choice"
     ADDRESS = "address"
     """An IP address with an optional prefix length."""

@@ -6,7 +6,7 @@ applied. So what the user has changed with `pcs` is kept.
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from urllib.parse import urlsplit
 
 import msgspec
@@ -81,13 +81,15 @@ def update(request: Request, ports: Ports) -> Outcome:
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
     old = recipe.plan(for_one_node(recorded, job.nodes[0]).on(*job.nodes))
-    plan = replace(recipe.plan(job), resources=service.resources)
+    plan = recipe.plan(job)
+    if plan.resources == old.resources:  # Some may have been deleted by hand.
+        plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
     commands = (
-        *_resource_changes(job, old, plan),
         *(plan.adjust() if plan.adjust else ()),
-        *(bans(job, plan) if request.has("nodes") else ()),
+        *_resource_changes(job, old, plan),
+        *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *(() if old.check else failover(job, plan)),
         record(recipe, job, plan, _choose_check(job, plan, old, had, is_port_new=is_port_new)),
     )
@@ -143,7 +145,8 @@ def _parameters(words: Words) -> dict[str, str]:
 def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
     present = {str(each.id): each for each in configured_primitives(job)}
     were, wanted = _created(old), _created(new)
-    following = dict(zip(wanted, list(wanted)[1:], strict=False))
+    grouped = [name for name, words in wanted.items() if "group" in words[-2:-1]]
+    following = dict(pairwise(grouped))
     # From the last to the first, so that a new member of the group has its successor.
     for name, words in reversed(wanted.items()):
         if name not in present and name not in were:
@@ -241,8 +244,7 @@ COMMANDS = (
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
         "further addresses; 'none' removes them. Before --port, change the server's own "
         "configuration on all nodes; --force goes on if the port is not found there. "
-        "--take-over and --open-ports are as for 'service add', "
-        "and so are --mode, --max-lag and --rejoin, which change a database without a restart. "
+        "The other options are as for 'service add'. A database takes them without a restart. "
         "Without options, the other parts follow an address that was changed with pcs.",
     ),
 )  # fmt: skip

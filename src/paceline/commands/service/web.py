@@ -1,7 +1,7 @@
 """The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP.
 
 The server runs as its systemd unit, so that log rotation and reloads keep working. Without one,
-its OCF agent runs it (`web_status_page`).
+its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`).
 """
 
 import re
@@ -12,6 +12,7 @@ from ipaddress import ip_interface
 
 from paceline.commands.request.questions import ask_value
 from paceline.commands.service import web_servers as servers
+from paceline.commands.service import web_warm as warm
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
@@ -108,13 +109,21 @@ def plan(job: Job) -> Plan:
     ask = partial(_ask_server, job, port, servers.read_site_names(text)[:NAMES_MAX])
     running = None if job.is_configured or is_tcp else _find_running(job, layout, hosts, port)
     check = (ask(*running) if running else None) or guess
-    group = ("group", job.name)
+    group, is_warm = ("group", job.name), warm.choose(job, whole, listens, port)
+
+    def examine(node: str) -> Setup | None:
+        if is_warm:
+            warm.check_answers(job, node, hosts[node], check)
+        return _examine(job, layout, node, hosts[node], texts[node])
+
+    server = ("resource", "create", f"{job.name}-server", *agent)
     return Plan(
-        resources=(job.name,),
+        resources=(job.name, *[warm.clone_of(job)] * is_warm),
         commands=(
             *create_addresses(job, *group),
-            ("resource", "create", f"{job.name}-server", *agent, *group),
+            *((server, *warm.warm_commands(job)) if is_warm else ((*server, *group),)),
         ),
+        adjust=lambda: warm.switch(job, is_warm=is_warm),
         check=check.url,
         check_host=check.host,
         check_timeout=CHECK_TIMEOUT,
@@ -123,6 +132,7 @@ def plan(job: Job) -> Plan:
             "server": layout.server,
             "port": str(port),
             "run-as": "unit" if is_unit else "agent",
+            "warm": "yes" * is_warm,
         },
         ports=(port,),
         more_ports=tuple(
@@ -131,7 +141,7 @@ def plan(job: Job) -> Plan:
         programs=layout.processes,
         units=(layout.unit,),
         files=tuple(files),
-        examine=lambda node: _examine(job, layout, node, hosts[node], texts[node]),
+        examine=examine,
         notes=("Keep the server's configuration and content the same on all nodes.",),
     )
 
@@ -345,6 +355,12 @@ RECIPE = Recipe(
             type=OptionType.PORT,
         ),
         Option(
+            name="warm",
+            label="Keep the server running on all nodes",
+            help="Run the server on all nodes, and move only the address, which is much faster",
+            type=OptionType.SWITCH,
+        ),
+        Option(
             name="run-as",
             label="Run as",
             is_advanced=True,
@@ -354,6 +370,6 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes"),
+    changeable=("address", "more-addresses", "port", "nodes", "warm"),
     after_remove=after_remove,
 )

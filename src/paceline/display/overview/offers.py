@@ -98,11 +98,12 @@ def resource_offers(name: str, parts: Sequence[Part], view: StatusView) -> Itera
     area, top = parts[0].area, parts[0].top.id
     if area == "resource" and (moves := _moves(parts, view)):
         yield Offer(label=MOVE, choices=moves)
-    if area == "resource" and any(places(part.state) for part in parts):
+    disabled = _find_disabled(parts)
+    if area == "resource" and not disabled and any(places(part.state) for part in parts):
         yield offer("Restart", "resource", "restart", name, is_harsh=True)
     if held := next((each for each in (name, top) if each in view.moved), ""):
         yield offer("Clear ban or move", "resource", "clear", held)
-    if disabled := _find_disabled(parts):
+    if disabled:
         yield offer(START, area, "enable", *disabled)
     if not all(part.has_cause("target-role") for part in parts):
         yield offer(STOP, area, "disable", name, is_harsh=True)

@@ -136,6 +136,11 @@ def find_unfenced(steady: Steady, played: Played) -> Reason | None:
     return next((_not_fenced(steady, played, each) for each in fencings), None)
 
 
+def head_start_ms(fencing_ms: int) -> int:
+    """Return by how much a node must lead to win a fence race. 0 means an unmeasured device."""
+    return fencing_ms + DETECTION_SKEW_MS if fencing_ms else HEAD_START_MS_MIN
+
+
 def find_close_race(played: Played) -> Reason | None:
     """Return the risk that the loser of a fence race sends its own request before it is off.
 
@@ -145,7 +150,7 @@ def find_close_race(played: Played) -> Reason | None:
         for loser in (each for each in played.partitions if each not in played.survivors):
             ours = [at_ms for name, at_ms in winner.fenced.items() if name in loser.side]
             theirs = [at_ms for name, at_ms in loser.fenced.items() if name in winner.side]
-            needed_ms = max(HEAD_START_MS_MIN, winner.fencing_ms + DETECTION_SKEW_MS)
+            needed_ms = head_start_ms(winner.fencing_ms)
             if ours and theirs and (lead_ms := min(theirs) - max(ours)) < needed_ms:
                 return Reason(
                     code="close-fence-race",

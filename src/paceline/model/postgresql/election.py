@@ -156,7 +156,7 @@ def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position])
     needs_no_record |= policy.mode is Mode.SYNCHRONOUS and guarantee.needs_waiting
     if not ballot.is_informed and not needs_no_record:
         missing = _either(node for node in policy.nodes if node not in votes)
-        return f"{missing} may have gone on while {ballot.candidate} was away"
+        return f"{missing} may have gone on while {ballot.candidate} was down"
     if guarantee.needs_waiting:
         return ""
     for report in (each for each in ballot.reports if each.node not in votes):

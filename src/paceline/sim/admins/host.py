@@ -9,6 +9,7 @@ from paceline.model.corosync_conf import ClusterConf, ConfNode, build_corosync_c
 from paceline.model.identifiers import RequestId
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
+from paceline.ports.host_calls import HostInspected, InspectHost, UnitState
 from paceline.ports.node import Node
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -78,7 +79,7 @@ class Host:
             past=absent,
             read_logs=absent,
             open_setup=absent,
-            system=absent,
+            system=cast(Any, _BareSystem()),
         )
 
     # The port `TextFiles`.
@@ -289,6 +290,13 @@ class _Look:
             is_in_cluster=self._machine.has_cluster,
             disk_free=DISK_FREE,
         )
+
+
+class _BareSystem:
+    """The part of the port for the operating system that says that no server is installed."""
+
+    def inspect(self, request: InspectHost) -> HostInspected:
+        return HostInspected(units=dict.fromkeys(request.units, UnitState()))
 
 
 class _NoSbd:

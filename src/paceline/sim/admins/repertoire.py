@@ -319,7 +319,8 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "runs commands of the repertoire, and prepares machines, which are not simulated": (
         "init", "cluster patch", "cluster node replace", "service add", "service remove",
-        "service rejoin", "service switchover", "cluster node join",
+        "service rejoin", "service switchover", "cluster node join", "service update",
+        "service set", "service repair", "service verify",
     ),
     "only runs a `resource` command of the repertoire": (
         "service start", "service stop", "service restart", "service move",

@@ -122,7 +122,17 @@ class FenceOrders:
         )
         levels = self._levels(run)
         delay_ms = self._delay_ms(flight, levels) + self._patience_ms(flight, view, levels)
-        self._outlet.emit(began, *run.begin(levels, delay_ms=delay_ms))
+        is_race = self._is_race(flight.action, levels)
+        self._outlet.emit(began, *run.begin(levels, delay_ms=delay_ms, is_race=is_race))
+
+    def _is_race(self, action: PlannedAction, levels: Levels) -> bool:
+        """Say whether a power switch waits only so that a lost node, if it lives, fences first."""
+        first = levels[0][0] if levels and levels[0] else None
+        if first is None or first.is_unfencing or first.agent_type in SELF_FENCING_AGENTS:
+            return False
+        is_delayed = first.has_delay or action.fencing_delay_ms > 0
+        is_first_try = not _is_by_hand(action) and not self._backoff_ms(action.node)
+        return is_delayed and is_first_try and self._is_doubtful(action.node)
 
     def may_shut_out(self, target: NodeName) -> bool:
         """Say whether a node's device may only have shut it out of something, and left it on."""
@@ -310,6 +320,8 @@ class FenceOrders:
             event.operation_id if isinstance(event, FenceDelayOver) else event.result.operation_id
         )
         for run in self._runs.values():
+            if isinstance(event, FenceFinished) and run.take_power_state(event.result):
+                return ()
             if run.is_waiting_for(name):
                 return self._take(run, event, view, may_go)
         return ()

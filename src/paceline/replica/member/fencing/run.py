@@ -1,6 +1,7 @@
 """Fence one node: devices in order until a level's all have confirmed (DESIGN 7).
 
-new --delay--> delayed --over--> paused;  new --no delay--> paused
+new --delay--> delayed --over, or the device says that the target is off--> paused
+new --no delay--> paused
 paused --it is to switch on, and an agent's metadata is not known--> learning --answer--> paused
 paused --inbox empty, a view and its own Corosync quorate--> asking --can fence--> acting
 acting --ok--> next step;  only late steps are left--> done
@@ -16,6 +17,7 @@ A request that was sent to a device is never taken back: only its result ends it
 from collections.abc import Callable, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.agents import Levels, read_fence_agent
@@ -118,13 +120,15 @@ class FenceRun:
         self._asked: set[str] = set()
         self._asking = ""
         self._questions = 0
-        self._current = OperationId("")
+        self._current = self._looking = OperationId("")
         self._used: list[str] = []
         self._said: list[str] = []
 
-    def begin(self, levels: Levels, *, delay_ms: int) -> tuple[Effect, ...]:
+    def begin(self, levels: Levels, *, delay_ms: int, is_race: bool = False) -> tuple[Effect, ...]:
         """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
 
+        With `is_race`, the delay only lets the target win. So the first device is asked meanwhile
+        whether the target is off. It is then fenced at once: that answer confirms nothing.
         While it waits it can begin anew, with other devices and another delay.
         """
         self.levels = levels
@@ -134,10 +138,26 @@ class FenceRun:
         ]
         self._has_waited = {device.id for level in levels[:1] for device in level[:1]}
         self.is_paused = delay_ms <= 0
-        self._current = self._next_id()
+        self._current, self._looking = self._next_id(), OperationId("")
         if self.is_paused:
             return ()
-        return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
+        wait = WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms)
+        if not is_race:
+            return (wait,)
+        # A device runs one action at a time, so this one must not outlast the delay.
+        step = Step(device=levels[0][0], task="status")
+        question = replace(self._operation(step, step.task), timeout_ms=delay_ms)
+        self._looking = question.operation_id
+        return wait, ExecuteFence(operation=question)
+
+    def take_power_state(self, result: FenceResult) -> bool:
+        """Say whether this is the answer to the question during the delay, and act on it."""
+        if result.operation_id != self._looking:
+            return False
+        is_off = result.outcome is OperationOutcome.DONE and result.rc == STATUS_OFF
+        if is_off and self.is_waiting and not self.is_paused:
+            self.is_paused, self._current = True, self._next_id()
+        return True
 
     def is_waiting_for(self, operation_id: str) -> bool:
         """Say whether this answer is the one awaited; late ones are passed over."""

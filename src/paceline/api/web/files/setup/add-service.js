@@ -65,6 +65,8 @@ const choices = (recipes) => [
   ),
 ];
 
+const isFlag = (/** @type {Option} */ { type }) => type === "flag" || type === "switch";
+
 /** @type {(option: Option, value?: string) => import("../core/dom.js").Child} */
 function optionField(option, value) {
   const { name, label, type, choices } = option;
@@ -72,11 +74,11 @@ function optionField(option, value) {
   return field({
     name,
     label,
-    value,
+    value: isFlag(option) && value ? "true" : value,
     help: option.help,
     default: option.default,
     isRequired: option.is_required,
-    isCheckbox: type === "flag",
+    isCheckbox: isFlag(option),
     choices:
       type === "node" ? members?.map((each) => each.name) : choices.length ? choices : undefined,
   });
@@ -91,8 +93,8 @@ const permissionsOf = (/** @type {Values} */ values) =>
 
 /** @param {Recipe} recipe */
 function recipeForm({ kind, help, options }) {
-  const named = (/** @type {boolean} */ isFlag) =>
-    options.filter((each) => (each.type === "flag") === isFlag).map((each) => each.name);
+  const named = (/** @type {boolean} */ wantsFlags) =>
+    options.filter((each) => isFlag(each) === wantsFlags).map((each) => each.name);
   const fieldsOf = (/** @type {(option: Option) => boolean} */ isShown) =>
     options.filter(isShown).map((each) => optionField(each));
   return commandForm({
@@ -130,14 +132,18 @@ function changeForm({ options, changeable }, { name, options: present }) {
   const shown = options.filter((each) => changeable.includes(each.name));
   const members = live.overview?.columns.filter((each) => each.kind === "member") ?? [];
   /** @type {Record<string, string>} What an emptied field means. */
-  const none = { "more-addresses": "none", nodes: members.map((each) => each.name).join(",") };
+  const none = {
+    "more-addresses": "none",
+    warm: "no",
+    nodes: members.map((each) => each.name).join(","),
+  };
   return commandForm({
     label: "Change the service",
     back: linkTo("services", name),
     fields: [shown.map((each) => optionField(each, present[each.name])), permissionFields()],
     action: (values) => {
       const given = shown
-        .map((each) => [each.name, values[each.name].trim()])
+        .map((each) => [each.name, isFlag(each) && values[each.name] ? "yes" : values[each.name].trim()])
         .filter(([option, value]) => value !== (present[option] ?? ""))
         .map(([option, value]) => `--${option}=${value || (none[option] ?? "")}`);
       const words = withValues(["service", "update", ...given, ...permissionsOf(values)], name);

@@ -1,0 +1,110 @@
+"""The warm standby of a web service: the server runs on all nodes, and only the addresses move.
+
+The group then holds only the addresses, and the server is a clone. The order between them is
+optional: it makes an address leave before its server stops, and restarts nothing.
+"""
+
+from collections.abc import Mapping, Sequence
+from ipaddress import ip_interface
+from urllib.parse import urlsplit
+
+from paceline.cib.features.services import read_checks
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import has_id
+from paceline.commands.request.edit import read_cib
+from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.service.recipe import Check, Job, Words, address_of
+from paceline.commands.service.setups import mount_points
+from paceline.commands.service.web_servers import Listen
+from paceline.display.services import serving_nodes
+from paceline.ports.host_calls import HostInspected, InspectHost
+
+_QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
+_RETRY = ("migration-threshold=3", "failure-timeout=60s")
+
+
+def clone_of(job: Job) -> str:
+    """Return the id of the server's clone."""
+    return f"{job.name}-server-clone"
+
+
+def choose(
+    job: Job, texts: Mapping[str, str], listens: Mapping[str, Sequence[Listen]], port: int
+) -> bool:
+    """Say whether the service is warm. On a terminal a new one is offered that, if it can be."""
+    obstacle = next(
+        filter(None, (_find_obstacle(job, x, texts[x], listens[x], port) for x in texts)), ""
+    )
+    if not job.answers["warm"]:
+        may_ask = not job.is_configured and not job.request.has("warm") and not obstacle
+        return may_ask and ask_yes_no(job.request, "warm", _QUESTION, default=False)
+    if obstacle:
+        job.error("cannot-be-warm", obstacle, "Use --warm=no, which runs it on one node at a time.")
+    return True
+
+
+def _find_obstacle(job: Job, node: str, text: str, listens: Sequence[Listen], port: int) -> str:
+    words = text.replace('"', " ").replace(";", " ").split()
+    for folder in mount_points(job):
+        if any(f"{word}/".startswith(f"{folder}/") for word in words):
+            return f"the server on {node} uses {folder}, which the cluster mounts on one node"
+    sockets = [each.socket for each in listens if each.socket.port == port]
+    if any(each.address == address_of(job) for each in sockets):
+        return f"the server on {node} listens on the virtual IP itself, which only one node has"
+    return ""
+
+
+def warm_commands(job: Job) -> tuple[Words, ...]:
+    """Return the commands that make a clone of the server, which is in no group."""
+    clone = clone_of(job)
+    return (
+        ("resource", "clone", f"{job.name}-server", "meta", *_RETRY),
+        ("constraint", "colocation", "add", job.name, "with", clone, "score=INFINITY"),
+        ("constraint", "order", "start", clone, "then", "start", job.name, "kind=Optional"),
+    )
+
+
+def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
+    """Return the commands that make a configured service warm or cold. Its server keeps running."""
+    root, server, clone = read_cib(job.ports), f"{job.name}-server", clone_of(job)
+    if has_id(root, clone) == is_warm or not job.request.has("warm"):
+        return ()
+    if is_warm:
+        return (("resource", "group", "remove", job.name, server), *warm_commands(job))
+    holders = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (job.name,))
+    # A primitive that is found on several nodes would be restarted.
+    only_there = ("score=-INFINITY", f"#uname ne {next(iter(holders), job.nodes[0])}")
+    job.steps.run("constraint", "location", clone, "rule", *only_there)
+    job.steps.run("status", "wait", "10min")
+    ids = (
+        each.get("id", "")
+        for each in read_cib(job.ports).iterfind("configuration/constraints/*")
+        if clone in each.attrib.values()
+    )
+    return (
+        *(("constraint", "delete", each) for each in ids),
+        ("resource", "unclone", server),
+        ("resource", "group", "add", job.name, server),
+    )
+
+
+def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> None:
+    """Report a server that runs, and does not answer the service's check at its node's address."""
+    read, wanted = job.ports.cib.read(), ip_interface(job.answers["address"]).ip
+    running = serving_nodes(view_of_snapshot(read, job.ports.now_ms()), (clone_of(job),))
+    own = [
+        x.ip for x in map(ip_interface, host.addresses) if wanted in x.network and x.ip != wanted
+    ]
+    check = read_checks(read_configuration(read.document)).get(job.name)
+    url, name = (check.url, check.host) if check and not check.fault else planned
+    parts = urlsplit(url)
+    if node not in running or not own or parts.hostname != str(wanted):
+        return
+    place = f"[{own[0]}]" if own[0].version == 6 else str(own[0])
+    url = parts._replace(netloc=place + (f":{parts.port}" if parts.port else "")).geturl()
+    for problem in filter(
+        None, job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node].sites
+    ):
+        advice = f"See its log, or restart it: pcs resource restart {clone_of(job)} {node}"
+        job.error("no-answer", f"the server on {node} does not answer ({problem})", advice)
