@@ -7,6 +7,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.postgresql.replication import (
     START_WAIT_MS,
@@ -124,7 +125,9 @@ def rejoin(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=f"{node} already streams from {replication.primary}.")
 
     def restart() -> None:
-        if member.role == "standby":
+        if not job.steps.is_dry_run:  # A start that has begun does not see the permission.
+            wait_for_resources(request, ports, START_WAIT_MS, [clone], lambda _: True)
+        if read_replication(job).members[node].role == "standby":
             job.steps.run("resource", "restart", clone, node, _wait(START_WAIT_MS))
         job.steps.run("resource", "cleanup", job.name, f"node={node}")
         if not job.steps.is_dry_run:
