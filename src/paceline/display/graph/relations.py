@@ -1,13 +1,11 @@
-"""Read the relations from the constraints and groups. Sets are split as the scheduler splits them.
-
-A relation between two sets stays one relation, so that the graph does not grow quadratically.
-"""
+"""Read the relations from the constraints and groups."""
 
 from collections.abc import Container, Iterator, Sequence
 from itertools import pairwise
 
 from msgspec.structs import replace
 
+from paceline.cib.constraint_sets import colocation_links, order_links
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.parse.attributes import score_or
 from paceline.display.graph.records import Relation, RelationKind
@@ -89,18 +87,10 @@ def _in_group(group: Group) -> Iterator[Relation]:
 
 
 def _colocations(each: ColocationConstraint, sets: Sequence[ResourceSet]) -> Iterator[Relation]:
-    for one in sets:
-        score = each.score if one.score is None else one.score
-        if one.is_sequential and score > 0:
-            for before, after in pairwise(one.resources):
-                yield _colocation(each, score, (after,), one.role, (before,), one.role)
-        elif one.is_sequential and score < 0 and len(one.resources) > 1:
-            yield _colocation(each, score, one.resources, one.role, (), "")
-    for one, other in pairwise(sets):
-        subjects = one.resources[:1] if one.is_sequential else one.resources
-        targets = other.resources[-1:] if other.is_sequential else other.resources
-        if subjects and targets and each.score:
-            yield _colocation(each, each.score, subjects, one.role, targets, other.role)
+    for x in colocation_links(each, sets):
+        yield _colocation(
+            each, x.score, x.dependents, x.dependent_role, x.primaries, x.primary_role
+        )
 
 
 def _colocation(
@@ -143,15 +133,7 @@ def _orders(each: OrderConstraint, sets: Sequence[ResourceSet]) -> Iterator[Rela
                 text=f"{names_text(names)} start and stop one at a time",
             )
         return
-    for one in sets:
-        for first, then in pairwise(one.resources if one.is_sequential else ()):
-            pair = replace(one, resources=(first,)), replace(one, resources=(then,))
-            yield _order(each, *pair, is_mandatory=kind != "optional")
-    for one, other in pairwise(sets):
-        if one.requires_all and one.is_joined_by_ends:
-            one = replace(one, resources=one.resources[-1:])
-        if one.requires_all and other.is_joined_by_ends:
-            other = replace(other, resources=other.resources[:1])
+    for one, other in order_links(sets):
         if one.resources and other.resources:
             yield _order(each, one, other, is_mandatory=kind != "optional" or not one.requires_all)
 

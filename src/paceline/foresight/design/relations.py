@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise, product
 from typing import NamedTuple
 
+from paceline.cib.constraint_sets import colocation_links, order_links
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.parse.attributes import score_or
 from paceline.foresight.design.members import Member, fixed_values
@@ -191,15 +192,10 @@ def _colocations(configuration: Configuration) -> Iterator[Colocation]:
         if not each.sets:
             roles = each.dependent_role, each.primary_role
             yield Colocation(each.id, each.dependent, roles[0], each.primary, roles[1], score)
-        for one in each.sets:
-            inside = score if one.score is None else min(one.score, most)
-            for before, after in pairwise(one.resources) if one.is_sequential else ():
-                yield Colocation(each.id, after, one.role, before, one.role, inside)
-        for one, other in pairwise(each.sets):
-            dependents = one.resources[:1] if one.is_sequential else one.resources
-            primaries = other.resources[-1:] if other.is_sequential else other.resources
-            for dependent, primary in product(dependents, primaries):
-                yield Colocation(each.id, dependent, one.role, primary, other.role, score)
+        for link in colocation_links(each, each.sets):
+            roles, score = (link.dependent_role, link.primary_role), min(link.score, most)
+            for dependent, primary in link.pairs():
+                yield Colocation(each.id, dependent, roles[0], primary, roles[1], score)
 
 
 def _orders(configuration: Configuration) -> Iterator[Order]:
@@ -219,11 +215,6 @@ def _orders(configuration: Configuration) -> Iterator[Order]:
 def _ordered_pairs(order: OrderConstraint) -> Iterator[tuple[str, str, str, str]]:
     if not order.sets:
         yield order.first, order.first_action, order.then, order.then_action
-    for one in order.sets:
-        for first, then in pairwise(one.resources) if one.is_sequential else ():
-            yield first, one.action, then, one.action
-    for one, other in pairwise(order.sets):
-        firsts = one.resources[-1:] if one.is_sequential else one.resources
-        thens = other.resources[:1] if other.is_sequential else other.resources
-        for first, then in product(firsts, thens):
+    for one, other in order_links(order.sets):
+        for first, then in product(one.resources, other.resources):
             yield first, one.action, then, other.action

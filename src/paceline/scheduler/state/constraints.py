@@ -5,8 +5,7 @@ promotion). Colocations are entered with both resources, sets taken apart. Order
 between actions in `ordering`, when there are actions; here is only said what their words mean.
 """
 
-import itertools
-
+from paceline.cib.constraint_sets import colocation_links
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.rule_evaluation import RuleContext, expand_submatches, is_rule_true, pick_values
 from paceline.model.booleans import parse_flag
@@ -14,7 +13,6 @@ from paceline.model.configuration import (
     ColocationConstraint,
     LocationConstraint,
     OrderConstraint,
-    ResourceSet,
     Rule,
 )
 from paceline.model.node_name import find_name
@@ -264,46 +262,10 @@ def _coloc_role(word: str) -> Role:
 
 
 def _colocation_sets(work: Work, constraint: ColocationConstraint) -> None:
-    previous: ResourceSet | None = None
-    for each in constraint.sets:
-        _inside_set(work, constraint, each)
-        if previous is not None:
-            _between_sets(work, constraint, previous, each)
-        previous = each
-
-
-def _inside_set(work: Work, constraint: ColocationConstraint, each: ResourceSet) -> None:
-    score = constraint.score if each.score is None else each.score
-    if not each.is_sequential:
-        return
-    names = each.resources
-    id = each.id or constraint.id
-    if score > 0:
-        # Each member goes with the one before it.
-        for before, after in itertools.pairwise(names):
-            _colocate(work, constraint, id, score, after, before, each.role, each.role)
-        return
-    for index, name in enumerate(names):
-        for other in names[:index]:
-            _colocate(work, constraint, id, score, name, other, each.role, each.role)
-
-
-def _between_sets(
-    work: Work, constraint: ColocationConstraint, first: ResourceSet, second: ResourceSet
-) -> None:
-    """The earlier set goes with the later one."""
-    score = constraint.score
-    dependents = list(first.resources)
-    primaries = list(second.resources)
-    if first.is_sequential and dependents:
-        dependents = dependents[:1]
-    if second.is_sequential and primaries:
-        primaries = primaries[-1:]
-    for dependent in dependents:
-        for primary in primaries:
-            _colocate(
-                work, constraint, constraint.id, score, dependent, primary, first.role, second.role
-            )
+    for link in colocation_links(constraint, constraint.sets):
+        roles = link.dependent_role, link.primary_role
+        for dependent, primary in link.pairs():
+            _colocate(work, constraint, link.id, link.score, dependent, primary, *roles)
 
 
 # Orders

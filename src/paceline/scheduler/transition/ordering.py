@@ -7,6 +7,9 @@ or possible itself as its parts are (`spread`).
 
 import itertools
 
+from msgspec.structs import replace
+
+from paceline.cib.constraint_sets import order_links
 from paceline.model.configuration import OrderConstraint, ResourceSet
 from paceline.scheduler.actions import (
     DONE_TASK,
@@ -434,24 +437,14 @@ def _where(child: Resource, is_current: bool) -> list[Node]:
 
 
 def _order_sets(work: Work, constraint: OrderConstraint, kind: str, symmetrical: bool) -> None:
-    previous: ResourceSet | None = None
-    for each in constraint.sets:
-        _order_inside(work, each, kind, symmetrical)
-        if previous is not None:
-            _order_between(work, previous, each, kind, symmetrical)
-        previous = each
-
-
-def _order_inside(work: Work, each: ResourceSet, kind: str, symmetrical: bool) -> None:
-    task = each.action or "start"
-    members = _members(work, each)
-    if kind == "serialize":
-        # No two at once, whether their order matters or not.
-        pairs = list(itertools.combinations(members, 2))
-    else:
-        pairs = list(itertools.pairwise(members)) if each.is_sequential else []
-    for first, then in pairs:
-        order_pair(work, first, task, then, task, kind, symmetrical)
+    known = [
+        replace(
+            each, resources=tuple(x for x in each.resources if find_resource(work, x) is not None)
+        )
+        for each in constraint.sets
+    ]
+    for first, then in order_links(known, is_serialized=kind == "serialize"):
+        _order_between(work, first, then, kind, symmetrical)
 
 
 def _members(work: Work, each: ResourceSet) -> list[Resource]:
@@ -475,11 +468,6 @@ def _order_between(
                     work.orders.append((then, INVERSE[then_task], first, INVERSE[first_task]))
                     _order(work, then, INVERSE[then_task], first, INVERSE[first_task], flags, True)
         return
-    # Else all with all: who stays as it is between two others passes no order on.
-    if first_set.is_joined_by_ends:
-        firsts = firsts[-1:]
-    if then_set.is_joined_by_ends:
-        thens = thens[:1]
     for first in firsts:
         for then in thens:
             order_pair(work, first, first_task, then, then_task, kind, symmetrical)
