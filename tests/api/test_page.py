@@ -17,10 +17,11 @@ from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 from paceline.adapters.auth.pam_login import FAILURES_MAX, PamLogin
 from paceline.adapters.clients.peer_https import client_context
 from paceline.api.web import sessions
-from paceline.api.web.commands import ACTIONS
+from paceline.api.web.commands import ACTIONS, find_action
 from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
 from paceline.commands.dispatch.reading import own_options
 from paceline.commands.dispatch.table import all_commands
+from paceline.commands.service.kinds import RECIPES
 from paceline.model.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import Listener, Onlooker, Said
@@ -176,7 +177,11 @@ def test_unlisted_command_or_option_is_not_run(node: Served, line: str) -> None:
 
 def test_listed_actions_exist_and_run_in_the_service() -> None:
     commands = {each.words: each for each in all_commands()}
-    for words, options in ACTIONS.items():
+    recipes = {f"service add {kind}": ACTIONS["service add"] for kind in RECIPES}
+    assert all(find_action(words.split()) for words in recipes)
+    for words, options in {**ACTIONS, **recipes}.items():
+        if words == "service add":
+            continue
         assert not commands[words].is_in_place
         assert {each.partition("=")[0] for each in options} <= {"*", *own_options(commands[words])}
 

@@ -8,9 +8,9 @@ import pytest
 from lxml import etree
 from tests.commands.command_line import NOW_MS, CommandLine
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.fencing.devices import devices_for
 from paceline.cib.options import meta_attributes as meta
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.service_meta import SERVICE_META
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.health import health_of

@@ -113,11 +113,13 @@ def test_diverged_node_gets_a_base_backup_if_the_wal_since_the_fork_is_gone(
     database: Database,
 ) -> None:
     old, new = diverge_and_crash(database)
-    sql(new, "alter system set wal_keep_size = 0; select pg_reload_conf()")
+    for name in ("wal_keep_size", "max_slot_wal_keep_size"):
+        sql(new, f"alter system set {name} = '1MB'; select pg_reload_conf()")
     for _ in range(3):
         row = commit(database)
         sql(new, "select pg_switch_wal(); checkpoint")
-    sql(new, "alter system reset wal_keep_size; select pg_reload_conf()")
+    for name in ("wal_keep_size", "max_slot_wal_keep_size"):
+        sql(new, f"alter system reset {name}; select pg_reload_conf()")
     database.lab.boot(old.name)
     assert has_everywhere(database, row)
     wait_until_shown(new, f"Last rejoin of {old.name}: base backup")

@@ -21,7 +21,7 @@ from paceline.replica.log.entries import (
     encode_entry,
 )
 from paceline.replica.member.coordination import CLOSING_MS_MAX, COMPUTE_AGAIN_MAX
-from paceline.replica.member.settings import Settings
+from paceline.replica.member.settings import read_settings
 from paceline.replica.packed_plans import pack_plan
 from paceline.replica.requests import Outcome, SetAttributes, Shutdown
 
@@ -181,7 +181,7 @@ def test_configuration_is_completed_once_and_not_without_quorum():
 
 def test_lost_daemon_has_its_whole_grace_time_each_time_it_is_lost():
     bus = Script()
-    grace_ms = Settings().daemon_grace_ms
+    grace_ms = read_settings(b"").daemon_grace_ms
     for _ in range(2):
         bus.lose("worker3", why=Departure.PROCESS_DOWN)
         bus.tick(grace_ms - 1)
@@ -203,11 +203,11 @@ def test_grace_time_ends_under_the_next_coordinator_when_the_first_was_without_q
     ring = list(bus.nodes)
     bus.lose("worker5", why=Departure.PROCESS_DOWN)
     bus.dropped = lambda *_: isinstance(bus.sent[-1][1], GraceOver)
-    bus.tick(Settings().daemon_grace_ms)
+    bus.tick(read_settings(b"").daemon_grace_ms)
     bus.dropped = lambda *_: False
     bus["worker1"].replica = None
     bus.split(ring[1:4], ring_of=ring[1:])
-    bus.tick(Settings().daemon_grace_ms)
+    bus.tick(read_settings(b"").daemon_grace_ms)
     assert bus.node("worker5").is_unclean
 
 
@@ -217,7 +217,7 @@ def test_grace_time_ends_under_the_next_coordinator_when_the_first_was_without_q
 def test_wait_for_unseen_nodes_runs_once_and_only_with_quorum(absent, deadlines):
     bus = Script(absent=absent)
     for _ in range(2):
-        bus.tick(Settings().dc_deadtime_ms + 1)
+        bus.tick(read_settings(b"").dc_deadtime_ms + 1)
         bus.split(bus.groups[0])
     assert len(bus.said(SeenDeadline)) == deadlines
 
@@ -225,7 +225,7 @@ def test_wait_for_unseen_nodes_runs_once_and_only_with_quorum(absent, deadlines)
 def test_wait_for_unseen_nodes_begins_when_a_plan_wants_to_fence_one():
     bus = Script()
     bus.plan(fence(1, "only-configured"))
-    bus.tick(Settings().dc_deadtime_ms)
+    bus.tick(read_settings(b"").dc_deadtime_ms)
     assert len(bus.said(SeenDeadline)) == 1
 
 

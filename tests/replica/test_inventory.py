@@ -7,7 +7,7 @@ import pytest
 from test_option_effects import CASES
 from test_tool_option_effects import ROWS
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.known_option import Effect, known
 from paceline.cli.inventory import Section, inventory
 from paceline.scheduler.options import parse_options

@@ -1,6 +1,7 @@
 """When a member feeds its own watchdog, what it promises the others, and what it logs."""
 
 import pytest
+from msgspec import structs
 from replica_ledger import Ledger
 from replica_plans import action, fence
 from replica_script import NAMES, Script
@@ -10,7 +11,7 @@ from paceline.replica.events import Departure, WatchdogArmed
 from paceline.replica.log.entries import Guarded, Ping, Pong
 from paceline.replica.member.fencing.watchdog import ONCE_MS
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
-from paceline.replica.member.settings import Settings
+from paceline.replica.member.settings import read_settings
 from paceline.replica.requests import ConfirmOff
 
 
@@ -236,7 +237,10 @@ def test_promise_of_an_earlier_daemon_does_not_count():
 
     def why_not(timeout_ms=10_000):
         return why_not_counted(
-            ledger.state, ledger.log.view, Settings(watchdog_timeout_ms=timeout_ms), "n2"
+            ledger.state,
+            ledger.log.view,
+            structs.replace(read_settings(b""), watchdog_timeout_ms=timeout_ms),
+            "n2",
         )
 
     assert (why_not(), why_not(0)) == ("", "stonith-watchdog-timeout is not set")

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.adapters.process.run_command import run_bounded
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.fence_tests import find_schedule, schedule_text
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.tree import parse_cib
 from paceline.model.errors import InvalidRequestError
 

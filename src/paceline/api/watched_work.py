@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK
 from paceline.cib.options.service_meta import CHECK, SERVICE
+from paceline.cib.parse.option_names import FENCE_TESTS
 
 SIGNS = tuple(word.encode() for word in (MAIL, WEBHOOK, CHECK, SERVICE, FENCE_TESTS))
 

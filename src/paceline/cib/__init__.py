@@ -4,7 +4,7 @@ Begin with `tree`, the element tree that commands edit, and `parse`, which turns
 values that the scheduler reads. Each folder uses only those listed before it:
 
     parse      XML to typed values
-    options    tables of the known meta attributes and node attributes
+    options    tables of the cluster properties, meta attributes and node attributes
     agents     agents' metadata
     edit       find, check and change resources, constraints, rules and options
     diff       compare, patch and merge configurations; write the status

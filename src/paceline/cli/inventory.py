@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from paceline.adapters.host.pacemaker_environment import VARIABLES_WITH_EFFECT
 from paceline.cib.agents.fence_parameters import FENCER_PARAMETERS, UNLISTED_PARAMETERS
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, OWN_OPTIONS
 from paceline.cib.options import meta_attributes as meta
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, OWN_OPTIONS
 from paceline.cib.options.known_option import Effect, KnownOption, known
 from paceline.commands.tools.options import ACCEPTED, NO_EFFECT, OUTPUT, REFUSED, Option
 from paceline.commands.tools.table import TOOLS, load_usage

@@ -3,13 +3,6 @@
 import json
 from collections.abc import Collection, Sequence
 
-from paceline.cib.edit.cluster_options import (
-    CLUSTER_OPTIONS,
-    FORMAT,
-    ClusterOption,
-    allowed_words,
-    is_valid,
-)
 from paceline.cib.edit.operations import interval_ms_or_none
 from paceline.cib.edit.option_edits import find_property_set, get_property_set, set_options
 from paceline.cib.edit.option_messages import (
@@ -19,7 +12,9 @@ from paceline.cib.edit.option_messages import (
     quoted,
     quoted_sorted,
 )
+from paceline.cib.edit.property_values import allowed_words, is_valid
 from paceline.cib.nvsets import pairs_of
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, FORMAT, ClusterOption
 from paceline.cib.parse.option_names import names_of, new_name
 from paceline.cib.parse.options import (
     SET_TAG,

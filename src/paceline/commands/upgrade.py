@@ -8,9 +8,9 @@ its daemon says.
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from paceline.cib.edit.cluster_options import FORMAT
 from paceline.cib.edit.option_edits import set_options
 from paceline.cib.edit.remote_nodes import bundle_replicas, guest_nodes, remote_nodes
+from paceline.cib.options.cluster_options import FORMAT
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, parse_cib
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError

@@ -4,18 +4,12 @@ from collections.abc import Collection, Iterable, Sequence
 
 from paceline.display.dates import length_text
 from paceline.model.problem import Problem, Remedy, ServiceState, flattened
+from paceline.model.problem_kinds import PROBLEM_KINDS, InStatus
 
 ALL_IS_WELL = "No problems found"
 NAMES_MAX = 3
 """How many names a title lists before it says "and 5 more"."""
-STATUS_CODES = (
-    "interlock-refused", "no-progress", "corosync-blocked", "waiting-for-node", "adoption",
-    "node-silent", "recorded-active", "node-assumed-down", "no-fence-device", "watchdog-ignored",
-    "qdevice-not-voting", "watchdog-too-short", "remote-key-missing", "fence-test-failed",
-    "fence-test-overdue", "check-failed", "planning-failed", "agents-postponed",
-    "configuration-unconfirmed",
-)  # fmt: skip
-"""Scripts look for WARNINGS in `pcs status`, so it always lists these problems, and few others."""
+STATUS_CODES = tuple(code for code, x in PROBLEM_KINDS.items() if x.in_status is InStatus.LISTED)
 _PCS_WORDING = {"no-fence-device": "No stonith devices and stonith-enabled is not false"}
 _STATES = {
     ServiceState.DOWN: "DOWN",

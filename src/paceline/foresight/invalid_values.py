@@ -5,8 +5,9 @@ They do not keep a configuration from being stored or used, as in Pacemaker.
 
 from collections.abc import Iterator
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, allowed_words, is_valid
 from paceline.cib.edit.meta_values import find_invalid_meta
+from paceline.cib.edit.property_values import allowed_words, is_valid
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.known_option import Effect
 from paceline.cib.parse.options import find_value, values_in_force
 from paceline.cib.rule_evaluation import Moment

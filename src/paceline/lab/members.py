@@ -1,6 +1,7 @@
 """A node or the client as Python sees it: commands in it, files of it, probes from it."""
 
 import os
+import re
 import selectors
 import signal
 import sys
@@ -255,6 +256,7 @@ class Probe:
         self._text = b""
         self._is_stopped = False
         self.outages: tuple[Outage, ...] = ()
+        self.failed_count = 0
         while b"\n" not in self._text:
             chunk = os.read(self._running.stdout, 65536)
             if not chunk:
@@ -278,6 +280,7 @@ class Probe:
                 self._text += chunk
         events = (parse_event(line) for line in self._text.decode().splitlines())
         self.outages = tuple(event for event in events if event is not None)
+        self.failed_count = sum(map(int, re.findall(rb'"failed": (\d+)', self._text)))
         return self.outages
 
 

@@ -142,7 +142,7 @@ class Watch:
             silence_attempts=max(2, min(SILENCE_ATTEMPTS, int(silence_ms / interval_ms))),
         )
         self._outages: list[Outage] = []
-        self._attempts = 0
+        self._attempts = self._failures = 0
         self._is_announced = False
 
     async def run(self, stop: asyncio.Event) -> None:
@@ -188,6 +188,7 @@ class Watch:
 
     def _bad(self, started_ms: float, reason: str) -> None:
         self._announce(f"does not answer: {reason}")
+        self._failures += 1
         is_new = self._tracker.bad(started_ms=started_ms, reason=reason)
         if is_new and not self._is_json:
             _say(f"{_clock(self._tracker.since_ms)}  down: {reason}")
@@ -215,7 +216,9 @@ class Watch:
             self._outages.append(last)
             if self._is_json:
                 _say(last.line())
-        if not self._is_json:
+        if self._is_json:
+            _say(json.dumps({"attempts": self._attempts, "failed": self._failures}))
+        else:
             longest_ms = max((outage.duration_ms for outage in self._outages), default=0.0)
             still = ", the last one is ongoing" if last is not None else ""
             _say(

@@ -17,5 +17,6 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     obstacles    what a command that waits is waiting for
 
 To add problems, write a function from `Known` to problems in a module of its own, list it in
-`finder.CHECKS`, and describe its codes in docs/reference/problems.md.
+`finder.CHECKS`, declare its codes in `model.problem_kinds`, and describe them in
+docs/reference/problems.md.
 """

@@ -9,6 +9,7 @@ from paceline.history.lookup import find_down_since_ms
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
 from paceline.model.problem import Problem, problem_id
+from paceline.model.problem_kinds import PROBLEM_KINDS
 from paceline.model.service_checks import verdict_of
 from paceline.model.state import ResourceState
 from paceline.problems.known import Known
@@ -17,16 +18,7 @@ from paceline.problems.nodes import ABSENT, ids_of
 RECOVERY_MS = 60_000
 """A start that follows a failure or a fencing within this time is taken to be its recovery."""
 _GONE = ("node-lost", "node-left", "fence-asked")
-_SETTINGS = {
-    "node-standby": "standby",
-    "all-in-standby": "standby",
-    "node-maintenance": "maintenance",
-    "all-in-maintenance": "maintenance",
-    "maintenance-mode": "maintenance-mode=",
-    "stop-all-resources": "stop-all-resources=",
-    "fencing-disabled": "-enabled=",
-}
-"""By code, what the configuration change that begins such a problem mentions."""
+_SETTINGS = {code: kind.setting for code, kind in PROBLEM_KINDS.items() if kind.setting}
 
 
 def _newest_first(known: Known) -> Iterator[Episode]:

@@ -4,8 +4,10 @@ from collections.abc import Iterator
 from difflib import get_close_matches
 from shlex import join
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, HOLD, Kind, is_valid
+from paceline.cib.edit.property_values import is_valid
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, Kind
 from paceline.cib.options.known_option import Effect
+from paceline.cib.parse.option_names import HOLD
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.activations import record_groups, record_text
 from paceline.display.status.view import places, primitives

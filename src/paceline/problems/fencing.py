@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.fencing.ability import Obstacle, device_faults, find_unfenceable
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices, usable_by
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
 from paceline.display.status.view import places, primitives

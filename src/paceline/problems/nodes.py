@@ -5,8 +5,8 @@ from shlex import join
 
 from msgspec.structs import replace
 
-from paceline.cib.edit.cluster_options import HOLD
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.reasons.causes import cause_text
 from paceline.history.changes import find_change_of_device

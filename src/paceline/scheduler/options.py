@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 
 from msgspec import Struct
 
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.parse.attributes import duration_ms_or, number_or, score_or
 from paceline.cib.parse.option_names import new_name
 from paceline.cib.parse.options import values_in_force
@@ -15,15 +16,7 @@ from paceline.cib.rule_evaluation import Moment
 from paceline.model.booleans import parse_flag
 from paceline.model.configuration import AttributeSet, Configuration
 
-DEFAULT_FENCING_TIMEOUT_MS = 60_000
-DEFAULT_PENDING_TIMEOUT_MS = 0
-DC_DEADTIME_MS = 20_000
-RECHECK_MS = 15 * 60_000
-SHUTDOWN_ESCALATION_MS = 20 * 60_000
-"""Pacemaker's defaults (pacemaker-schedulerd and pacemaker-controld metadata)."""
-DAEMON_GRACE_MS = 30_000
-"""How long a daemon lost on a living node may take to return: longer than a supervisor needs to
-restart it and it needs to end or adopt what its predecessor left."""
+_DEFAULTS = {each.name: each.default for each in CLUSTER_OPTIONS}
 
 
 class Options(Struct, frozen=True, kw_only=True):
@@ -78,53 +71,59 @@ def parse_options(in_force: Mapping[str, str]) -> Options:
     """Return the result of `values_in_force` as typed values."""
     values = {new_name(name): value for name, value in in_force.items()}
 
-    def flag(name: str, default: bool) -> bool:
-        return parse_flag(values.get(name), default)
+    def word(name: str) -> str:
+        return values.get(name, _DEFAULTS[name])
 
-    def duration(name: str, default: int) -> int:
-        return duration_ms_or(values.get(name), default)
+    def flag(name: str) -> bool:
+        return parse_flag(values.get(name), _DEFAULTS[name] == "true")
 
-    def number(name: str, default: int) -> int:
-        return number_or(values.get(name), default)
+    def duration(name: str) -> int:
+        return duration_ms_or(values.get(name), duration_ms_or(_DEFAULTS[name], 0))
 
-    policy = values.get("no-quorum-policy", "stop").lower()
+    def number(name: str) -> int:
+        return number_or(values.get(name), int(_DEFAULTS[name]))
+
+    def score(name: str) -> int:
+        return score_or(values.get(name), score_or(_DEFAULTS[name], 0))
+
+    policy = word("no-quorum-policy").lower()
     if policy == "suicide":
         policy = "fence"
     if policy not in ("stop", "freeze", "ignore", "demote", "fence"):
         policy = "stop"
-    fencing_enabled = flag("fencing-enabled", True)
-    action = values.get("fencing-action", "reboot")
+    fencing_enabled = flag("fencing-enabled")
+    action = word("fencing-action")
     return Options(
         values=values,
         no_quorum_policy=policy if policy != "fence" or fencing_enabled else "stop",
-        is_symmetric=flag("symmetric-cluster", True),
+        is_symmetric=flag("symmetric-cluster"),
         fencing_enabled=fencing_enabled,
         fencing_action="off" if action == "poweroff" else action,
-        fencing_timeout_ms=duration("fencing-timeout", DEFAULT_FENCING_TIMEOUT_MS),
-        fencing_delay_ms=duration("priority-fencing-delay", 0),
-        is_fencing_concurrent=flag("concurrent-fencing", True),
-        startup_fencing=flag("startup-fencing", True),
-        stop_all=flag("stop-all-resources", False),
-        stop_removed=flag("stop-removed-resources", True),
-        cancel_removed=flag("cancel-removed-actions", True),
-        maintenance_mode=flag("maintenance-mode", False),
-        start_failure_is_fatal=flag("start-failure-is-fatal", True),
-        placement=values.get("placement-strategy", "default"),
-        health_strategy=values.get("node-health-strategy", "none"),
-        health_red=score_or(values.get("node-health-red"), -1_000_000),
-        health_yellow=score_or(values.get("node-health-yellow"), 0),
-        health_green=score_or(values.get("node-health-green"), 0),
-        health_base=score_or(values.get("node-health-base"), 0),
-        enable_startup_probes=flag("enable-startup-probes", True),
-        shutdown_lock=flag("shutdown-lock", False),
-        shutdown_lock_limit_ms=duration("shutdown-lock-limit", 0),
-        pending_timeout_ms=duration("node-pending-timeout", DEFAULT_PENDING_TIMEOUT_MS),
-        batch_limit=number("batch-limit", 0),
-        migration_limit=number("migration-limit", -1),
-        node_action_limit=max(0, number("node-action-limit", 0)),
-        watchdog_timeout_ms=max(0, duration("fencing-watchdog-timeout", 0)),
-        dc_deadtime_ms=duration("dc-deadtime", DC_DEADTIME_MS),
-        recheck_ms=duration("cluster-recheck-interval", RECHECK_MS),
-        shutdown_escalation_ms=duration("shutdown-escalation", SHUTDOWN_ESCALATION_MS),
-        daemon_grace_ms=duration("daemon-grace", DAEMON_GRACE_MS),
+        fencing_timeout_ms=duration("fencing-timeout"),
+        fencing_delay_ms=duration("priority-fencing-delay"),
+        is_fencing_concurrent=flag("concurrent-fencing"),
+        startup_fencing=flag("startup-fencing"),
+        stop_all=flag("stop-all-resources"),
+        stop_removed=flag("stop-removed-resources"),
+        cancel_removed=flag("cancel-removed-actions"),
+        maintenance_mode=flag("maintenance-mode"),
+        start_failure_is_fatal=flag("start-failure-is-fatal"),
+        placement=word("placement-strategy"),
+        health_strategy=word("node-health-strategy"),
+        health_red=score("node-health-red"),
+        health_yellow=score("node-health-yellow"),
+        health_green=score("node-health-green"),
+        health_base=score("node-health-base"),
+        enable_startup_probes=flag("enable-startup-probes"),
+        shutdown_lock=flag("shutdown-lock"),
+        shutdown_lock_limit_ms=duration("shutdown-lock-limit"),
+        pending_timeout_ms=duration("node-pending-timeout"),
+        batch_limit=number("batch-limit"),
+        migration_limit=number("migration-limit"),
+        node_action_limit=max(0, number("node-action-limit")),
+        watchdog_timeout_ms=max(0, duration("fencing-watchdog-timeout")),
+        dc_deadtime_ms=duration("dc-deadtime"),
+        recheck_ms=duration("cluster-recheck-interval"),
+        shutdown_escalation_ms=duration("shutdown-escalation"),
+        daemon_grace_ms=duration("daemon-grace"),
     )

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from msgspec import structs
 
-from paceline.cib.edit.cluster_options import FORMAT
+from paceline.cib.options.cluster_options import FORMAT
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.status import ChangeOrigin
 from paceline.replica.requests import (

@@ -6,7 +6,7 @@ import pytest
 from lxml import etree
 from tests.commands.tools.tool_bench import CIB, Bench
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.commands.tools.attrd_updater import attrd_updater, crm_failcount
 from paceline.commands.tools.contract import Said
 from paceline.commands.tools.crm_attribute import crm_attribute, crm_master, crm_standby

@@ -47,10 +47,7 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
     "node unstandby": ("all",),
     "node maintenance": ("all",),
     "node unmaintenance": ("all",),
-    "service add web": _RECIPE,
-    "service add unit": _RECIPE,
-    "service add nfs": _RECIPE,
-    "service add postgresql": _RECIPE,
+    "service add": _RECIPE,
     "service update": _RECIPE,
     "service start": (),
     "service stop": (),
@@ -92,10 +89,15 @@ def may_stage(words: Sequence[str]) -> bool:
 def find_action(words: Sequence[str]) -> Command | None:
     """Return the command if these arguments are a listed action with its listed options."""
     command, options = _parse(words)
-    if command is None or command.words not in ACTIONS:
+    if command is None:
         return None
-    allowed = set(ACTIONS[command.words])
-    if ACTIONS[command.words] is _RECIPE:
+    listed = ACTIONS.get(
+        "service add" if command.words.startswith("service add ") else command.words
+    )
+    if listed is None:
+        return None
+    allowed = set(listed)
+    if listed is _RECIPE:
         declared = map(option_name, command.options)
         allowed = {each for each in declared if each != "dry-run" and not each.endswith("file")}
     is_allowed = all({name, f"{name}={value}"} & allowed for name, value in options.items())

@@ -15,6 +15,7 @@ from paceline.cib.edit.remote_nodes import GUEST_ADDRESS, GUEST_NAME
 from paceline.cib.features import adoption_freeze as hold
 from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK
 from paceline.cib.fencing.devices import read_devices, usable_by
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.node_attributes import SHUTDOWN, TERMINATE, is_internal
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.parse.option_names import new_name
@@ -38,10 +39,7 @@ Sets = tuple[AttributeSet, ...]
 
 _SWITCHES = ("target-role", "is-managed", "maintenance")
 _GUEST_META = (GUEST_NAME, GUEST_ADDRESS, "remote-port", "container")
-_FENCING_PROPERTIES = (
-    "fencing-enabled", "fencing-action", "fencing-watchdog-timeout", "have-watchdog",
-    "startup-fencing", "node-pending-timeout",
-)  # fmt: skip
+_FENCING_PROPERTIES = sorted({new_name(x.name) for x in CLUSTER_OPTIONS if x.decides_fencing})
 _FENCING_WITHOUT_QUORUM = ("ignore", "suicide", "fence")
 
 

@@ -17,8 +17,8 @@ from paceline.cib.access.acl import Access, Permission, View
 from paceline.cib.access.effect_facts import Fact, State
 from paceline.cib.access.needs import Need
 from paceline.cib.access.own_names import FEATURES, Feature, Place
-from paceline.cib.edit.cluster_options import ACKNOWLEDGED
 from paceline.cib.features import acknowledgements
+from paceline.cib.options.cluster_options import ACKNOWLEDGED
 from paceline.cib.tree import find_section
 
 

@@ -11,18 +11,17 @@ from enum import Enum
 from functools import partial
 
 from paceline.cib.access.needs import Need
-from paceline.cib.edit.cluster_options import (
-    ACKNOWLEDGED,
-    FENCE_TESTS,
-    FORMAT,
-    HOLD,
-    MONITORING_FROM,
-    MONITORING_TOKENS,
-)
 from paceline.cib.features import acknowledgements, fence_tests, monitoring_access, services
 from paceline.cib.features.adoption_freeze import Origin
 from paceline.cib.options import service_meta
+from paceline.cib.options.cluster_options import (
+    ACKNOWLEDGED,
+    FORMAT,
+    MONITORING_FROM,
+    MONITORING_TOKENS,
+)
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql

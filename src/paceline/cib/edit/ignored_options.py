@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.cib.agents.fence_parameters import FENCER_PARAMETERS, UNLISTED_PARAMETERS
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.edit.meta_values import find_invalid_meta
 from paceline.cib.edit.operations import flag_digit, interval_ms_or_none
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.known_option import Effect, KnownOption
 from paceline.cib.options.meta_attributes import OLD_OPERATION_OPTIONS, OLD_RESOURCE_OPTIONS
 from paceline.cib.parse.legacy_syntax import in_todays_words

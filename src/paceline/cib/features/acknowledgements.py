@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from paceline.cib.edit.cluster_options import ACKNOWLEDGED
+from paceline.cib.options.cluster_options import ACKNOWLEDGED
 from paceline.cib.parse.options import own_value
 from paceline.model.configuration import AttributeSet
 from paceline.model.problem import Acknowledgement

@@ -12,8 +12,8 @@ from collections.abc import Iterator
 
 from msgspec import Struct, json
 
-from paceline.cib.edit.cluster_options import HOLD
 from paceline.cib.nvsets import add_set, pairs_of
+from paceline.cib.parse.option_names import HOLD
 from paceline.cib.tree import Element, get_configuration, get_section, parse_cib, remove, unique_id
 from paceline.model.booleans import parse_flag
 from paceline.model.errors import refusal

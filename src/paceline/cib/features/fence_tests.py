@@ -10,10 +10,10 @@ from datetime import UTC, datetime, timedelta, tzinfo
 from typing import NamedTuple
 
 from paceline.cib.dates import date_of_seconds, parse_date_ms
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.edit.rule_parsing import DateCompare
 from paceline.cib.edit.rules import add_rule
 from paceline.cib.nvsets import add_pair, add_set, set_plain_attributes
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, nodes, remove
 from paceline.model.durations import parse_duration_ms

@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 
-from paceline.cib.edit.cluster_options import MONITORING_FROM, MONITORING_TOKENS
+from paceline.cib.options.cluster_options import MONITORING_FROM, MONITORING_TOKENS
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element
 

@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from paceline.cib.edit.constraints import LOCATION, add_constraint, iterate_constraints
+from paceline.cib.edit.moves import ban_id
 from paceline.cib.edit.resources import RESOURCE_TAGS, find_resource
-from paceline.cib.names import clean_id
 from paceline.cib.nvsets import own_pairs, update_first_set
 from paceline.cib.tree import Element, remove, unique_id
 from paceline.commands.request.named_resources import unknown_resource
@@ -49,7 +49,7 @@ def find_obstacle(resource: str, node: str, primitives: "Iterable[ResourceState]
 
 def _by_ban(root: Element, resource: str, node: str, edit: Edit) -> TemporaryChange:
     """The ban has an id of its own, so that an existing ban from the promoted role is kept."""
-    ban = unique_id(root, clean_id(f"cli-ban-{resource}-on-{node}"))
+    ban = unique_id(root, ban_id(resource, node))
 
     def lift(root: Element) -> str:
         for each in list(iterate_constraints(root, (LOCATION,))):

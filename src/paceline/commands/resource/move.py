@@ -3,7 +3,17 @@
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from paceline.cib.edit.constraints import LOCATION, add_constraint, iterate_constraints
+from paceline.cib.edit.constraints import LOCATION, iterate_constraints
+from paceline.cib.edit.moves import (
+    add_ban,
+    add_move,
+    ban_id,
+    drop,
+    find_moves,
+    has_ended,
+    move_id,
+    node_of,
+)
 from paceline.cib.edit.option_messages import quoted
 from paceline.cib.edit.remote_nodes import find_node, node_names
 from paceline.cib.edit.resources import (
@@ -13,8 +23,7 @@ from paceline.cib.edit.resources import (
     outer_clone,
     parent_resource,
 )
-from paceline.cib.edit.rule_effects import Effect, effect_of_date
-from paceline.cib.tree import Element, add_element, parse_cib, remove
+from paceline.cib.tree import Element, parse_cib, remove
 from paceline.commands.node import unknown_node
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
@@ -41,7 +50,6 @@ from paceline.ports.cib_store import CibSnapshot
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState
 
-PREFER, BAN = "cli-prefer", "cli-ban"
 _IN_BUNDLE = {
     "move": "Resources cannot be moved out of their bundles. If you want to move a bundle, use the "
     "bundle id ({1})",
@@ -131,11 +139,8 @@ def ban(request: Request, ports: Ports) -> Outcome:
         _refuse_wrong_target(request, element, "ban")
         _check_node(request, root, node)
         where = node or _only_place(request, ports, element)
-        _drop(root, resource_id, (f"{BAN}-{resource_id}-on-{where}",))
-        _constrain(
-            request, root, f"{BAN}-{resource_id}-on-{where}", resource_id, where, "-INFINITY",
-            lifetime_ms, ports.now_ms(),
-        )  # fmt: skip
+        until = _until(request, root, resource_id, lifetime_ms, ports.now_ms())
+        add_ban(root, resource_id, where, _role(request), until)
         _announce_ban(request, resource_id, where)
         return ""
 
@@ -176,56 +181,23 @@ def _announce_ban(request: Request, resource_id: str, node: str) -> None:
     deed = "being promoted" if _role(request) == "Promoted" else "running"
     request.findings.warn(
         "constraint-stays",
-        f"Creating location constraint '{BAN}-{resource_id}-on-{node}' with a score of -INFINITY "
+        f"Creating location constraint '{ban_id(resource_id, node)}' with a score of -INFINITY "
         f"for resource {resource_id} on {node}.\n"
         f"\tThis will prevent {resource_id} from {deed} on {node} until the constraint is removed\n"
         f"\tThis will be the case even if {node} is the last node in the cluster",
     )
 
 
-def _drop(root: Element, resource_id: str, ids: tuple[str, ...]) -> None:
-    for one in list(iterate_constraints(root, (LOCATION,))):
-        if one.get("id") in ids and one.get("rsc") == resource_id:
-            remove(one)
-
-
-def _constrain(
-    request: Request,
-    root: Element,
-    wanted: str,
-    resource_id: str,
-    node: str,
-    score: str,
-    lifetime_ms: int | None,
-    now_ms: int,
-) -> None:
-    """Add the constraint; with a lifetime it is a rule that ends then. Those that ended go."""
+def _until(
+    request: Request, root: Element, resource_id: str, lifetime_ms: int | None, now_ms: int
+) -> str:
+    """Return when a new move or ban ends, or "". Those that have ended are removed."""
     _clear(root, resource_id, "", expired_ms=now_ms)
-    base = [("id", wanted), ("rsc", resource_id), ("role", _role(request))]
     if lifetime_ms is None:
-        add_constraint(root, LOCATION, [*base, ("node", node), ("score", score)])
-        return
-    shown = end_of_lifetime(lifetime_ms, now_ms)
-    request.findings.inform("lifetime", f"Migration will take effect until: {shown}")
-    constraint = add_constraint(root, LOCATION, base)
-    rule_id, expression_id, date_id = _lifetime_ids(wanted, resource_id)
-    rule = add_element(
-        constraint, "rule", (("id", rule_id), ("score", score), ("boolean-op", "and"))
-    )
-    expression = (("attribute", "#uname"), ("operation", "eq"), ("value", node))
-    add_element(rule, "expression", (("id", expression_id), *expression, ("type", "string")))
-    add_element(rule, "date_expression", (("id", date_id), ("operation", "lt"), ("end", shown)))
-
-
-def _lifetime_ids(wanted: str, resource_id: str) -> tuple[str, str, str]:
-    """Return the ids of a rule that ends, its expression and its date, as crm_resource has them."""
-    if wanted == f"{PREFER}-{resource_id}":
-        return (
-            f"{PREFER}-rule-{resource_id}",
-            f"{PREFER}-expr-{resource_id}",
-            f"{PREFER}-lifetime-end-{resource_id}",
-        )
-    return f"{wanted}-rule", f"{wanted}-expr", f"{wanted}-lifetime"
+        return ""
+    until = end_of_lifetime(lifetime_ms, now_ms)
+    request.findings.inform("lifetime", f"Migration will take effect until: {until}")
+    return until
 
 
 def move_with_constraint(request: Request, ports: Ports) -> Outcome:
@@ -262,14 +234,10 @@ def _move(
     element = _find(request, root, resource_id, node)
     _refuse_wrong_target(request, element, "move")
     _check_node(request, root, node)
-    if node:
-        _drop(root, resource_id, (f"{PREFER}-{resource_id}", f"{BAN}-{resource_id}-on-{node}"))
-        wanted, score, where = f"{PREFER}-{resource_id}", "INFINITY", node
-    else:
-        where = _only_place(request, ports, element)
-        _drop(root, resource_id, (f"{PREFER}-{resource_id}",))
-        wanted, score = f"{BAN}-{resource_id}-on-{where}", "-INFINITY"
-    _constrain(request, root, wanted, resource_id, where, score, lifetime_ms, ports.now_ms())
+    where = node or _only_place(request, ports, element)
+    drop(root, resource_id, move_id(resource_id))
+    until = _until(request, root, resource_id, lifetime_ms, ports.now_ms())
+    (add_move if node else add_ban)(root, resource_id, where, _role(request), until)
     return where
 
 
@@ -467,7 +435,7 @@ def _warn_of_inherited(request: Request, root: Element, resource_id: str, node: 
 def _refuse_unknown_place(root: Element, resource_id: str, node: str) -> None:
     """Raise InvalidRequestError if there is no such node, and nothing left behind for one."""
     known = node_names(root)
-    left_behind = {_node_of(one) for one in iterate_constraints(root, (LOCATION,))}
+    left_behind = {node_of(one) for one in iterate_constraints(root, (LOCATION,))}
     if known and find_name(node, known | left_behind) is None:
         message = f"cannot clear resource '{resource_id}'\nNode '{node}' not found"
         raise refusal("node-unknown", message)
@@ -482,7 +450,7 @@ def _clear(
     """
     removed: list[str] = []
     for one in _left_behind(root, resource_id, node):
-        if expired_ms is None or _lifetime_effect(one, expired_ms) is Effect.EXPIRED:
+        if expired_ms is None or has_ended(one, expired_ms):
             remove(one)
             removed.append(one.get("id", ""))
     return sorted(removed)
@@ -490,30 +458,12 @@ def _clear(
 
 def _left_behind(root: Element, resource_id: str, node: str) -> list[Element]:
     """Return the constraints that move and ban made for a resource, on one node or on any."""
-    found = []
-    for one in iterate_constraints(root, (LOCATION,)):
-        name = one.get("id", "")
-        is_prefer = name == f"{PREFER}-{resource_id}"
-        is_ban = name.startswith(f"{BAN}-{resource_id}-on-")
-        named = (_node_of(one), name.removeprefix(f"{BAN}-{resource_id}-on-"))
-        is_own = (is_prefer or is_ban) and one.get("rsc") == resource_id
-        if is_own and (not node or find_name(node, named) is not None):
-            found.append(one)
-    return found
 
+    def is_about_node(each: Element) -> bool:
+        named = (node_of(each), each.get("id", "").removeprefix(ban_id(resource_id, "")))
+        return not node or find_name(node, named) is not None
 
-def _lifetime_effect(constraint: Element, now_ms: int) -> Effect:
-    """Return whether the time of a constraint that move or ban made is over."""
-    dates = list(constraint.iter("date_expression"))
-    return effect_of_date(dates[0], now_ms) if len(dates) == 1 else Effect.UNKNOWN
-
-
-def _node_of(constraint: Element) -> str:
-    """Return the node that a constraint names, also in a rule with a lifetime."""
-    for expression in constraint.iter("expression"):
-        if expression.get("attribute") == "#uname":
-            return expression.get("value", "")
-    return constraint.get("node", "")
+    return list(filter(is_about_node, find_moves(root, resource_id)))
 
 
 _PLACE = "<resource id> [<node>] [lifetime=<duration>] [--promoted]"

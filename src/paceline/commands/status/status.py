@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.commands.peers.members import read_conf
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (

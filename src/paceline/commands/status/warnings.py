@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.commands.problems.gather import Depth, as_for_status, gather
 from paceline.commands.request.contract import (
     Ports,
@@ -11,16 +11,11 @@ from paceline.commands.request.contract import (
 from paceline.display.problems import STATUS_CODES, problem_line, status_warnings
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
 from paceline.model.problem import Problem, Severity
+from paceline.model.problem_kinds import InStatus, kind_of
 from paceline.model.ring_timers import has_setups_step
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
-
-_EVIDENT = (
-    *STATUS_CODES, "leftover-constraint", "fencing-disabled", "resource-failed", "unmanaged",
-    "node-offline", "node-standby", "node-maintenance", "all-in-maintenance", "maintenance-mode",
-)  # fmt: skip
-"""The warnings that the status itself shows, or that the user has chosen."""
 
 
 def read_warnings(request: Request, ports: Ports, read: CibSnapshot) -> tuple[Known, list[str]]:
@@ -61,4 +56,5 @@ def _warn_person(request: Request, problems: Sequence[Problem], known: Known) ->
 def _is_news(problem: Problem) -> bool:
     if problem.acknowledged or problem.severity is Severity.BUSY:
         return False
-    return problem.severity is Severity.OUTAGE or problem.code not in _EVIDENT
+    is_hinted = kind_of(problem.code).in_status is InStatus.HINTED
+    return problem.severity is Severity.OUTAGE or is_hinted

@@ -2,10 +2,10 @@
 
 from msgspec import to_builtins
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.edit.option_edits import get_property_set
 from paceline.cib.features.fence_tests import parse_schedule
 from paceline.cib.nvsets import update_set
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.tree import Element
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from paceline import __version__
 from paceline.cib.agents.fence_parameters import FENCER_PARAMETERS
 from paceline.cib.agents.metadata import AgentParameter
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.edit.meta_values import as_parameter
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.meta_attributes import RESOURCE_OPTIONS
 from paceline.cib.tree import Element, add_element
 from paceline.commands.tools.answers import Answer

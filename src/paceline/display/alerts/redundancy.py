@@ -12,17 +12,8 @@ from paceline.display.alerts.wording import link_to, message_of, problem_lines, 
 from paceline.display.dates import date_text
 from paceline.model.alert_message import AlertMessage
 from paceline.model.problem import Problem, flattened
+from paceline.model.problem_kinds import Alert, kind_of
 
-FAULTS = frozenset((
-    "link-down", "interface-down", "quorum-device-down", "qdevice-stopped", "qdevice-not-voting",
-    "disk-low", "file-differs", "remote-key-missing", "clock-skew", "certificate-expiring",
-    "api-down", "unfenceable", "fence-test-failed", "configuration-unconfirmed",
-))  # fmt: skip
-SETTINGS = frozenset((
-    "fencing-disabled", "not-at-boot", "program-missing", "unit-enabled",
-    "configuration-superseded",
-))  # fmt: skip
-"""These are sent when they begin, and not again at each start of the API service."""
 HOLD_MS = 5_000
 """A warning must last this long. The nodes' reports of one fault do not all arrive at once."""
 GONE_MS = 10_000
@@ -91,7 +82,7 @@ class RedundancyAlarm:
 
     def _raise(self, look: Troubles, quiet_ms: int, now_ms: int) -> Iterator[AlertMessage]:
         for each in warnings_of(look.problems):
-            if each.code not in FAULTS | SETTINGS:
+            if (alert := kind_of(each.code).alert) is Alert.NEVER:
                 continue
             warning = self._open[each.id] = self._open.get(each.id) or _Warning(
                 problem=each,
@@ -100,7 +91,7 @@ class RedundancyAlarm:
                 first_date_ms=each.since_ms or look.time_ms,
                 last_date_ms=look.time_ms,
                 unreported=frozenset(look.unreported),
-                is_old=each.code in SETTINGS and now_ms < self._settled_ms,
+                is_old=alert is Alert.SETTING and now_ms < self._settled_ms,
             )
             is_lasting = now_ms - warning.began_ms >= max(HOLD_MS, quiet_ms)
             if is_lasting and not (warning.is_told or warning.is_old or each.id in self._told_ms):

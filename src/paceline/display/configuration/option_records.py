@@ -1,6 +1,6 @@
 """What the cluster's options are, for programs: in the two forms that pcs has."""
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS, ClusterOption
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, ClusterOption
 from paceline.model.json import Json
 
 

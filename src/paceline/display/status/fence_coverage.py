@@ -5,10 +5,10 @@ from collections.abc import Iterator, Mapping
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.fence_tests import PROBLEM_ATTRIBUTE
 from paceline.cib.fencing.ability import device_faults
 from paceline.cib.fencing.devices import HostCheck, levels_for, read_devices
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
 from paceline.display.status.last_fenced import last_fenced_of

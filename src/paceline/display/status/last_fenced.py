@@ -4,8 +4,8 @@ from collections.abc import Mapping, Sequence
 
 from msgspec import Struct
 
-from paceline.cib.edit.cluster_options import FENCE_TESTS
 from paceline.cib.features.fence_tests import DAY_MS, PROBLEM_ATTRIBUTE, find_schedule
+from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.display.dates import date_text, length_text
 from paceline.display.status.view import StatusView
 from paceline.model.status import last_real_fencings

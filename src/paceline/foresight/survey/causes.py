@@ -6,6 +6,7 @@ from shlex import quote
 from msgspec import Struct
 
 from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.names import BY_HAND
 from paceline.display.dates import length_text
 from paceline.display.reasons.causes import HELD, cause_text, leaving_text
 from paceline.display.reasons.explanation import why_text
@@ -23,7 +24,6 @@ from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.work import Kind, Resource, Role
 
-LEFT_BY_MOVES = ("cli-ban-", "cli-prefer-")
 SENTENCES_MAX = 6
 DETECTION_SKEW_MS = 2_000
 """The two sides of a partition do not notice it at the same moment."""
@@ -404,10 +404,10 @@ def _find_old_ban(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason
     for each in found:
         for verdict, ban in each.bans:
             is_spoilt = any(copy.node == verdict.node for copy in broken)
-            if ban.source.startswith(LEFT_BY_MOVES) and not is_spoilt:
+            if ban.source.startswith(BY_HAND) and not is_spoilt:
                 return _left_by_move(ban.source, f"keeps it off {verdict.node}")
         for facts in (dict(cause.facts) for cause in each.explanation.causes):
-            if facts.get("source", "").startswith(LEFT_BY_MOVES) and "ban" in facts:
+            if facts.get("source", "").startswith(BY_HAND) and "ban" in facts:
                 return _left_by_move(facts["source"], f"prevents its promotion on {facts['node']}")
     return None
 

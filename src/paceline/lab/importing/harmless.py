@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from lxml import etree
 
-from paceline.cib.edit.cluster_options import CLUSTER_OPTIONS
+from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.tree import Element, add_element, attributes_of, get_configuration
 from paceline.foresight.survey.faults import RACK_ATTRIBUTES
 from paceline.model.errors import refusal

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from msgspec import Struct
 
-from paceline.cib.edit.cluster_options import FORMAT
+from paceline.cib.options.cluster_options import FORMAT
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.parse.document import read_configuration, read_options
 from paceline.cib.parse.options import own_value
@@ -16,42 +16,35 @@ from paceline.cib.rule_evaluation import Moment
 from paceline.model.configuration import AttributeSet, Configuration
 from paceline.model.errors import InvalidRequestError
 from paceline.replica.log.tables import State
-from paceline.scheduler.options import (
-    DAEMON_GRACE_MS,
-    DC_DEADTIME_MS,
-    DEFAULT_FENCING_TIMEOUT_MS,
-    RECHECK_MS,
-    SHUTDOWN_ESCALATION_MS,
-    options_at,
-)
+from paceline.scheduler.options import options_at
 
 
 class Settings(Struct, frozen=True, gc=False, kw_only=True):
-    """Cluster properties, with their defaults."""
+    """The values of cluster properties."""
 
-    is_fencing_on: bool = True
-    has_startup_fencing: bool = True
-    start_failure_is_fatal: bool = True
-    node_action_limit: int = 0
+    is_fencing_on: bool
+    has_startup_fencing: bool
+    start_failure_is_fatal: bool
+    node_action_limit: int
     """How many actions may run on a node at once; 0: as many as its executor finds good."""
-    no_quorum_policy: str = "stop"
+    no_quorum_policy: str
     """stop, freeze, ignore, demote or fence; `suicide` reads as `fence`."""
-    fence_action: str = "reboot"
-    is_in_maintenance: bool = False
-    has_startup_probes: bool = True
-    has_shutdown_lock: bool = False
-    shutdown_lock_limit_ms: int = 0
+    fence_action: str
+    is_in_maintenance: bool
+    has_startup_probes: bool
+    has_shutdown_lock: bool
+    shutdown_lock_limit_ms: int
     """How long a shutdown lock lasts; 0: without limit."""
-    node_pending_timeout_ms: int = 0
+    node_pending_timeout_ms: int
     """How long a node may be in Corosync's ring without its daemon; 0: without limit."""
-    dc_deadtime_ms: int = DC_DEADTIME_MS
-    recheck_ms: int = RECHECK_MS
-    shutdown_escalation_ms: int = SHUTDOWN_ESCALATION_MS
-    daemon_grace_ms: int = DAEMON_GRACE_MS
-    fence_timeout_ms: int = DEFAULT_FENCING_TIMEOUT_MS
-    watchdog_timeout_ms: int = 0
+    dc_deadtime_ms: int
+    recheck_ms: int
+    shutdown_escalation_ms: int
+    daemon_grace_ms: int
+    fence_timeout_ms: int
+    watchdog_timeout_ms: int
     """After this time a lost node's watchdog has reset it; 0: nobody counts on watchdogs."""
-    format: int = 1
+    format: int
     """The newest format that a person allowed to be written (`docs/guide/upgrading.md`)."""
 
 
@@ -105,7 +98,7 @@ class SettingsReader:
         self._sets: tuple[AttributeSet, ...] = ()
         self._has_rules = False
         self._read_at_ms = 0
-        self._settings = Settings()
+        self._settings = _settings_at((), 0)
         self._whole_of = b""
         self._whole: Configuration | None = None
 

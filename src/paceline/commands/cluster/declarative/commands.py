@@ -12,13 +12,13 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from paceline.cib.diff.compare import Thing, things_of
-from paceline.cib.edit.cluster_options import (
+from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
+from paceline.cib.options.cluster_options import (
     ACKNOWLEDGED,
     CLUSTER_OPTIONS,
     MONITORING_FROM,
     MONITORING_TOKENS,
 )
-from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
 from paceline.cib.tree import (
     Element,
     find_section,

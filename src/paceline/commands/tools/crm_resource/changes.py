@@ -2,11 +2,17 @@
 
 from collections.abc import Callable, Sequence
 
-from lxml import etree
-
-from paceline.cib.dates import add_calendar_ms, date_of_seconds, parse_date_ms
-from paceline.cib.names import clean_id
-from paceline.cib.tree import Element, get_section, parse_cib
+from paceline.cib.dates import add_calendar_ms, date_of_seconds
+from paceline.cib.edit.moves import (
+    add_ban,
+    add_move,
+    ban_id,
+    find_moves,
+    has_ended,
+    move_id,
+    node_of,
+)
+from paceline.cib.tree import Element, parse_cib, remove
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.tools.answers import Answer, failed
 from paceline.commands.tools.contract import ToolPorts, check_accepted
@@ -153,18 +159,11 @@ def _constrain(
 
     def change(root: Element) -> str:
         find_element(resource, root)
-        section = get_section(root, "constraints")
-        existing = {each.get("id", ""): each for each in section}
+        role, until = "Promoted" if given.has("promoted") else "Started", _moment(end_ms)
         if prefers:
-            for name in existing.keys() & {_move_id(resource), _ban_id(resource, prefers)}:
-                section.remove(existing[name])
-            section.append(_made(resource, prefers, given, is_ban=False, end_ms=end_ms))
+            add_move(root, resource, prefers, role, until)
         for node in bans:
-            made = _made(resource, node, given, is_ban=True, end_ms=end_ms)
-            if _ban_id(resource, node) in existing:
-                section.replace(existing[_ban_id(resource, node)], made)
-            else:
-                section.append(made)
+            add_ban(root, resource, node, role, until)
         return ""
 
     edit(ports, change)
@@ -173,36 +172,6 @@ def _constrain(
     if not given.has("quiet"):
         told += [BAN_WARNING.format(resource=resource, node=node, what=what) for node in bans]
     return Answer("\n".join(told))
-
-
-def _made(resource: str, node: str, given: Given, *, is_ban: bool, end_ms: int) -> Element:
-    role = "Promoted" if given.has("promoted") else "Started"
-    score = "-INFINITY" if is_ban else "INFINITY"
-    name = _ban_id(resource, node) if is_ban else _move_id(resource)
-    made = etree.Element("rsc_location", {"id": name, "rsc": resource, "role": role})
-    if not end_ms:
-        made.set("node", node)
-        made.set("score", score)
-        return made
-    ids = [f"{name}-{part}" for part in ("rule", "expr", "lifetime")]
-    if not is_ban:
-        ids = [
-            clean_id(f"cli-prefer-{part}-{resource}") for part in ("rule", "expr", "lifetime-end")
-        ]
-    rule = etree.SubElement(made, "rule", {"id": ids[0], "score": score, "boolean-op": "and"})
-    where = {"attribute": "#uname", "operation": "eq", "value": node, "type": "string"}
-    etree.SubElement(rule, "expression", {"id": ids[1], **where})
-    until = {"operation": "lt", "end": _moment(end_ms)}
-    etree.SubElement(rule, "date_expression", {"id": ids[2], **until})
-    return made
-
-
-def _ban_id(resource: str, node: str) -> str:
-    return clean_id(f"cli-ban-{resource}-on-{node}")
-
-
-def _move_id(resource: str) -> str:
-    return clean_id(f"cli-prefer-{resource}")
 
 
 def _end_ms(given: Given, ports: ToolPorts) -> int:
@@ -220,7 +189,7 @@ def _end_ms(given: Given, ports: ToolPorts) -> int:
 
 
 def _moment(time_ms: int) -> str:
-    return date_of_seconds(time_ms // 1000)
+    return date_of_seconds(time_ms // 1000) if time_ms else ""
 
 
 def clear(given: Given, ports: ToolPorts) -> Answer:
@@ -237,40 +206,23 @@ def clear(given: Given, ports: ToolPorts) -> Answer:
         node = get_node(node, view)
 
     def is_meant(element: Element) -> bool:
-        owner, name = resource or element.get("rsc", ""), element.get("id", "")
-        is_ban = name == _ban_id(owner, node) if node else name.startswith(_ban_id(owner, ""))
-        is_made = (is_ban or name == _move_id(owner)) and element.get("rsc") == owner
-        if not is_made or not _is_about(element, node, given):
+        own = (ban_id(element.get("rsc", ""), node), move_id(element.get("rsc", "")))
+        if node and not (
+            element.get("id") in own and (given.has("force") or node_of(element) == node)
+        ):
             return False
-        return not given.has("expired") or _has_ended(element, given, ports.now_ms())
+        is_of_role = not given.has("promoted") or element.get("role") in ("Promoted", "Master")
+        return not given.has("expired") or (is_of_role and has_ended(element, ports.now_ms()))
 
     def change(root: Element) -> str:
-        section = get_section(root, "constraints")
-        removed = sorted(filter(is_meant, section), key=lambda each: each.get("id", ""))
+        removed = sorted(
+            filter(is_meant, find_moves(root, resource)), key=lambda x: x.get("id", "")
+        )
         for each in removed:
-            section.remove(each)
+            remove(each)
         return "\n".join(f"Removing constraint: {each.get('id')}" for each in removed)
 
     return Answer(edit(ports, change))
-
-
-def _has_ended(element: Element, given: Given, now_ms: int) -> bool:
-    """Say whether a constraint's lifetime is over; with `--promoted` only one for that role."""
-    if given.has("promoted") and element.get("role") not in ("Promoted", "Master"):
-        return False
-    ends = [each.get("end", "") for each in element.iterfind("rule/date_expression")]
-    try:
-        return any(end and parse_date_ms(end) <= now_ms for end in ends)
-    except ValueError:
-        return False
-
-
-def _is_about(element: Element, node: str, given: Given) -> bool:
-    """Say whether a constraint is about the node, if one is named; `--force` clears every move."""
-    if not node or given.has("force"):
-        return True
-    named = [element.get("node"), *(e.get("value") for e in element.iterfind("rule/expression"))]
-    return node in named
 
 
 # Histories, waiting, restarting
