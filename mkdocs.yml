@@ -83,7 +83,6 @@ nav:
           - guide/monitoring.md
           - guide/web-ui.md
           - guide/web-editing.md
-          - guide/web-changes.md
           - guide/web-checks.md
           - guide/graph.md
           - guide/web-certificate.md
@@ -113,6 +112,7 @@ nav:
       - reference/differences-from-pcs.md
       - reference/security.md
       - reference/failures.md
+      - reference/agents.md
       - reference/api-service.md
       - reference/python-api.md
       - reference/glossary.md

@@ -9,7 +9,7 @@ import sys
 from paceline.moved import MovedModules
 
 __version__ = "0.4.0"
-"""The only place that has the version; `docs/guide/upgrading.md` says when it is raised."""
+"""The only place that has the version; `docs/internals/releasing.md` says when it is raised."""
 PCS_RELEASE = "0.12.0"
 """The release of pcs whose output and options ours are, for programs that ask."""
 PACEMAKER_RELEASE = "2.1.5"

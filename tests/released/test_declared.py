@@ -9,7 +9,7 @@ from old_release import TODAY, Release
 SCRIPT = Path(__file__).with_name("declared.py")
 
 GONE = {"crm_resource --element=VALUE": "it is a switch in Pacemaker; the value was ignored"}
-"""What is not taken any more, each with the reason; `docs/guide/upgrading.md` lists them."""
+"""What is not taken any more, each with the reason; the changelog lists them."""
 
 
 @pytest.fixture(scope="module")

@@ -125,7 +125,7 @@ def test_only_paceline_adds_the_commit_to_its_version() -> None:
 
 def test_changelog_begins_with_this_version() -> None:
     changelog = (CHECKOUT / "CHANGELOG.md").read_text()
-    assert re.findall(r"^## (\S+)", changelog, re.MULTILINE)[0] == __version__
+    assert re.findall(r"^## ([\d.]+), \d{4}-", changelog, re.MULTILINE)[0] == __version__
 
 
 def test_manual_names_commits_only_in_the_table_of_formats() -> None:
