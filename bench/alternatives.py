@@ -20,8 +20,8 @@ from stacks import Paceline
 from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import LabError
-from paceline.model.corosync_conf import parse_corosync_conf
-from paceline.model.ring_timers import read_timers
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.ring_timers import read_timers
 
 PAIRS_DEFAULT = 6
 """Even, so that each of two nodes is the victim equally often."""

@@ -18,8 +18,15 @@ import msgspec
 from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 
-from paceline.model.corosync_conf import parse_corosync_conf, render_corosync_conf
-from paceline.model.ring_timers import AS_SET_UP, STEPS, Step, as_tuned, read_timers, with_step
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, render_corosync_conf
+from paceline.model.corosync.ring_timers import (
+    AS_SET_UP,
+    STEPS,
+    Step,
+    as_tuned,
+    read_timers,
+    with_step,
+)
 
 if TYPE_CHECKING:
     from paceline.lab.lab import Member

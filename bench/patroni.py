@@ -33,8 +33,8 @@ from paceline.lab.postgresql.database import (
     connection_string,
     wait_for,
 )
-from paceline.model.corosync_conf import parse_corosync_conf
-from paceline.model.ring_timers import read_timers
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.ring_timers import read_timers
 
 INTRODUCTION = """\
 ## PostgreSQL, compared with Patroni

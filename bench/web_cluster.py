@@ -13,8 +13,8 @@ from stacks import Stack, logged_time
 from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import Member, Probe
-from paceline.model.corosync_conf import parse_corosync_conf
-from paceline.model.ring_timers import read_timers
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.ring_timers import read_timers
 
 TOKEN_MS = 1000
 WAIT_SECONDS_MAX = 120.0

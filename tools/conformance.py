@@ -185,7 +185,7 @@ def _run_cases(
 def _unexplained_scores(folder: Path, names: list[str]) -> list[str]:
     """Return the scores (case, resource, node) whose listed contributions are not their sum."""
     from paceline.cib.parse.document import snapshot_of_file
-    from paceline.model.scores import add_scores
+    from paceline.model.values.scores import add_scores
     from paceline.scheduler.explain.explanation import score_tables
 
     found = []

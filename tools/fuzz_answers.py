@@ -17,8 +17,8 @@ from typing import TypeVar
 from lxml import etree
 
 from paceline.cib.parse.document import snapshot_of_file
-from paceline.model.agent_name import SERVICES
 from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.values.agent_name import SERVICES
 from paceline.scheduler import schedule
 from paceline.sim.generators.containers import TRANSITION_S
 

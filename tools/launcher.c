@@ -3,7 +3,7 @@
  * Starting Python takes longer than a whole call of Pacemaker's tools. This program knows nothing
  * about any tool; src/paceline/api/quick_calls.py decides everything and describes the protocol.
  * tools/package_launcher.py compiles it once for each program, defining NAME, SCRIPT, and
- * what src/paceline/model/quick_programs.py says: FIRST_WORD, PROTOCOL and TRIED.
+ * what src/paceline/model/host/quick_programs.py says: FIRST_WORD, PROTOCOL and TRIED.
  * src/paceline/cli/launcher.py does the same in Python; change both together.
  */
 #include <errno.h>

@@ -11,8 +11,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from paceline.model import quick_programs
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
+from paceline.model.host import quick_programs
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 SOURCE = Path(__file__).with_name("launcher.c")
 SCRIPTS = "libexec"

@@ -10,7 +10,7 @@ from paceline.adapters.agents import metadata as agent_metadata
 from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.run_command import run_bounded
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError
 
 root_only = pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")

@@ -22,7 +22,7 @@ from paceline.adapters.alerts.worker import deliver
 from paceline.api.monitoring.watch import Outbox
 from paceline.cib.features.builtin_alerts import CHOICES, Receiver, read_receivers
 from paceline.cib.tree import parse_cib
-from paceline.model.alert_message import AlertMessage
+from paceline.model.health.alert_message import AlertMessage
 
 ALARM = AlertMessage(key="k", cluster="shop", node="a", is_over=False, title="Web", lines=("<ö>",))
 OVER = replace(ALARM, is_over=True)

@@ -4,7 +4,7 @@ import pytest
 
 from paceline.adapters.clients.live_cib import SUBMITS_MAX, LiveCib
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import VersionMovedError
 from paceline.ports.daemon import AnswerLostError, Daemon
 

@@ -8,8 +8,8 @@ from tests.cib.test_acl import CIB
 from paceline.adapters.auth.acl_lookup import ClusterRights
 from paceline.adapters.node_paths import node_paths
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon as DaemonPort
 
 LISTS_OFF = CIB.replace(b'value="true"', b'value="false"')

@@ -9,7 +9,7 @@ from tests.history.kept_cluster import KeptCluster
 
 from paceline.adapters.auth.certificates import NodeCertificates
 from paceline.adapters.node_paths import node_paths
-from paceline.model.service_checks import Observer, ServiceCheck
+from paceline.model.service.service_checks import Observer, ServiceCheck
 from paceline.model.status import last_real_fencings
 from paceline.replica.requests import SetAttributes
 

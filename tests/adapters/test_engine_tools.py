@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from paceline.adapters.programs.quorumtool import SEARCH_PATH, QuorumTool
-from paceline.model.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
+from paceline.model.corosync.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
 
 pytestmark = [
     pytest.mark.real_corosync,

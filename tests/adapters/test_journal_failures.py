@@ -27,7 +27,7 @@ from paceline.adapters.storage.journal_format import (
     first_digest,
 )
 from paceline.model.errors import InvariantError
-from paceline.model.histogram import Histogram
+from paceline.model.values.histogram import Histogram
 from paceline.replica.effects import KeepCib, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten
 from paceline.replica.identity import Stored

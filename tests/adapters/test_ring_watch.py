@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from paceline.adapters.corosync.ring_sampler import BEAT_MS, FILE_NAME, Lookout, Ticks, read_record
-from paceline.model.ring_record import LinkSeen, RingRecord, Seen, added
+from paceline.model.corosync.ring_record import LinkSeen, RingRecord, Seen, added
 
 
 class Ring:

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from paceline.adapters.storage.secret_values import MissingSecretError, with_secret_values
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.node_calls import secret_instance
 
 

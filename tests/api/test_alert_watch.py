@@ -13,8 +13,8 @@ from paceline.api.monitoring.watch import AlertWatch
 from paceline.cib.features.builtin_alerts import Receiver
 from paceline.display.alerts import redundancy
 from paceline.display.alerts.troubles import Troubles
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import Acknowledgement, Problem, Severity
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import Acknowledgement, Problem, Severity
 
 RECEIVER = Receiver(id="hook", path="paceline:webhook", address="http://hook.test/", options={})
 ERROR = Problem(code="service-down", severity=Severity.ERROR, title="web is down")

@@ -22,7 +22,7 @@ from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
 from paceline.commands.dispatch.reading import own_options
 from paceline.commands.dispatch.table import all_commands
 from paceline.commands.service.kinds import RECIPES
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import Listener, Onlooker, Said
 

@@ -9,8 +9,8 @@ from tests.commands.command_line import TerminalInMemory
 from tests.commands.told_waits import ToldWaits
 
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import SILENT
 from paceline.runtime.progress import ERASE, AwaitedDaemon, SpeakingTerminal, WaitText

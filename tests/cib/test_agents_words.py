@@ -6,7 +6,7 @@ from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.agents.parse import UnsupportedVersionError, parse_metadata
 from paceline.cib.edit.operations import check_operations
 from paceline.cib.edit.parameters import check_new_parameters
-from paceline.model.agent_name import parse_agent_name
+from paceline.model.values.agent_name import parse_agent_name
 
 BARE = "<parameters/><actions/>"
 

@@ -2,7 +2,7 @@
 
 from paceline.cib.agents.parse import parse_metadata
 from paceline.cib.edit.operations import check_operations, complete, default_operations, normalize
-from paceline.model.agent_name import parse_agent_name
+from paceline.model.values.agent_name import parse_agent_name
 
 METADATA = b"""<resource-agent name="Dummy"><version>1.1</version><parameters/><actions>
 <action name="start" timeout="20s"/><action name="stop" timeout="20s"/>

@@ -28,7 +28,7 @@ from paceline.api.quick_calls import FRAME, LENGTH
 from paceline.api.quick_workers import WORKERS_MAX
 from paceline.cib.parse.document import read_status
 from paceline.cib.tree import parse_cib
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="the service runs tools for root only"),

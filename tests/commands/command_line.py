@@ -6,8 +6,8 @@ from typing import NoReturn
 
 from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports
-from paceline.model.agent_name import AgentName
-from paceline.model.json import JsonRecord
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.json import JsonRecord
 from paceline.ports.agents import AgentMetadataError
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError

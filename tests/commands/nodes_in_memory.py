@@ -19,12 +19,12 @@ from paceline.adapters.history.reader import HistoryFileReader
 from paceline.api.node_calls import Caller, NodeCalls
 from paceline.cib.access.authorize import Reading, remote_hosts
 from paceline.commands.request.contract import Ports, Request, Style, UsageError
-from paceline.model.corosync_conf import is_package_example
+from paceline.model.corosync.corosync_conf import is_package_example
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
+from paceline.model.values.node_name import find_name
 from paceline.ports.daemon import Daemon
 from paceline.ports.log_calls import LogsRead
 from paceline.ports.node import (

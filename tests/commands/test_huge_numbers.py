@@ -7,7 +7,7 @@ from tests.commands.command_line import CommandLine
 from tests.commands.status_cib import CIB
 
 from paceline.model.errors import InvalidRequestError
-from paceline.model.numbers import INTEGER_MAX, clamped_int
+from paceline.model.values.numbers import INTEGER_MAX, clamped_int
 from paceline.ports.daemon_protocol import parse_request
 
 HUGE = "9" * 5000

@@ -8,7 +8,7 @@ from paceline.cib.tree import parse_cib
 from paceline.commands.cluster.patch.cycle import draining_commands
 from paceline.commands.cluster.patch.order import choose_next
 from paceline.commands.cluster.patch.progress import Phase, Progress, read_progress, write_progress
-from paceline.model.masked_command import masked_command
+from paceline.model.secrecy.masked_command import masked_command
 from paceline.scheduler import schedule
 
 NODES = ("n1", "n2", "n3")

@@ -22,7 +22,7 @@ from tests.commands.command_line import CommandLine
 from tests.commands.nodes_in_memory import ContentEngine
 from tests.commands.status_cib import CIB
 
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 
 SESSIONS = Path(__file__).with_name("sessions")

@@ -7,7 +7,7 @@ from tests.commands.command_line import AgentsInMemory, CommandLine
 
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 
 FENCE = "stonith create power fence_lab ip=10.0.0.1"
 SHARE = "storage gfs2 web device=/dev/sdb directory=/srv/web"

@@ -5,8 +5,8 @@ import json
 from tests.commands.command_line import CibInMemory, CommandLine
 
 from paceline.model.identifiers import NodeId, NodeName
-from paceline.model.json import JsonRecord
 from paceline.model.status import ClusterStatus, NodeStatus
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon
 

@@ -17,7 +17,7 @@ from paceline.daemon.permissions import (
     may_have_effect,
     readable_by,
 )
-from paceline.model.check_result import CheckResult
+from paceline.model.service.check_result import CheckResult
 from paceline.model.status import ClusterStatus, NodeStatus
 from paceline.ports.daemon_protocol import AskConfigure, AskSetAttributes
 

@@ -22,7 +22,7 @@ from paceline.adapters.host.interfaces import Interface, InterfaceMemory, read_i
 from paceline.adapters.node_paths import node_paths
 from paceline.daemon import reports
 from paceline.daemon.reports import REPEAT_MS, Reporter, ReportExchange
-from paceline.model.node_report import MIB, REPORT_ATTRIBUTE, DeadInterface, NodeReport
+from paceline.model.health.node_report import MIB, REPORT_ATTRIBUTE, DeadInterface, NodeReport
 from paceline.replica.identity import Identity
 from paceline.replica.member.status import SharedReports
 

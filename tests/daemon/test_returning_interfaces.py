@@ -3,7 +3,7 @@
 import pytest
 
 from paceline.daemon.self_check import LINK_RETURN_MS_MAX, ReturningInterfaces
-from paceline.model.node_report import DeadInterface, Link, NodeReport
+from paceline.model.health.node_report import DeadInterface, Link, NodeReport
 
 DEAD = (DeadInterface(name="eth1", networks=("10.0.1.0/24",), since_ms=5),)
 

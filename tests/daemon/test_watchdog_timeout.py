@@ -3,7 +3,7 @@
 import pytest
 
 from paceline.daemon.checking import check_watchdog_timeout
-from paceline.model.watchdog_times import ring_ms
+from paceline.model.corosync.watchdog_times import ring_ms
 
 WITH_DEVICE_MS = ring_ms(1000, device_ms=30_000)
 

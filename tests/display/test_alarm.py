@@ -6,8 +6,8 @@ from msgspec.structs import replace
 from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Downtime, Troubles
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import (
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import (
     Acknowledgement,
     Impact,
     Problem,

@@ -4,13 +4,13 @@ import pytest
 
 from paceline.display.diagnosis.fencing import diagnose_fencing
 from paceline.display.diagnosis.operations import diagnose_operation
+from paceline.model.agents.symptoms import CHARACTERS_MAX, LINES_MAX, explaining_lines
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
 from paceline.model.configuration import AttributeSet, Configuration, Operation, Primitive
 from paceline.model.operation import FenceResult
 from paceline.model.plan import Agent
 from paceline.model.state import FailedOperation
 from paceline.model.status import FencingRecord, OperationOutcome
-from paceline.model.symptoms import CHARACTERS_MAX, LINES_MAX, explaining_lines
 from paceline.replica.member.fencing.summary import account, answer_text
 
 REASON = "ocf-exit-reason:"

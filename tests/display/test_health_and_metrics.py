@@ -13,9 +13,9 @@ from paceline.display.metrics.families import metric_lines
 from paceline.display.metrics.own import daemon_families, fail_over_families
 from paceline.display.status.health import health_of
 from paceline.display.status.view import view_of
-from paceline.model.histogram import Histogram
 from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.histogram import Histogram
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.finder import find_problems, known_from
 

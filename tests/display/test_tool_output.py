@@ -1,6 +1,6 @@
 """What other people's tools print is read into values."""
 
-from paceline.model import tool_output
+from paceline.model.text import tool_output
 
 QUORUM = """Quorum information
 ------------------

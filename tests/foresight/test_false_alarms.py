@@ -5,7 +5,7 @@ import random
 import pytest
 
 from paceline.foresight.false_alarms import YEAR_MS, by_loss_a_year
-from paceline.model.ring_timers import Timers
+from paceline.model.corosync.ring_timers import Timers
 
 PINGS = 200_000
 

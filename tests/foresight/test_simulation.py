@@ -11,7 +11,7 @@ from paceline.commands.tools.running import guard
 from paceline.foresight.events import BadEventError, parse_result
 from paceline.foresight.report import summary_lines
 from paceline.foresight.summary import Change
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.daemon import Daemon
 

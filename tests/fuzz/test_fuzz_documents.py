@@ -13,8 +13,7 @@ from paceline.cib.agents.parse import parse_metadata
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.cib.tree import parse_cib, serialize
 from paceline.cib.validate import validate
-from paceline.model.agent_name import AgentName
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     is_package_example,
     parse_corosync_conf,
     read_names,
@@ -22,6 +21,7 @@ from paceline.model.corosync_conf import (
     render_corosync_conf,
 )
 from paceline.model.errors import InvalidRequestError
+from paceline.model.values.agent_name import AgentName
 
 TAGS = st.sampled_from(
     ["configuration", "crm_config", "nodes", "resources", "constraints", "status", "primitive",

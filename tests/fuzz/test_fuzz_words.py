@@ -19,7 +19,7 @@ from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.dispatch.table import all_commands
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.ports.daemon_protocol import parse_request
 from paceline.ports.node import TokenHolder

@@ -19,11 +19,11 @@ from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
 from paceline.history.builder import HistoryBuilder
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.plan import Plan
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ChangeOrigin, ClusterStatus
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
 from paceline.ports.daemon import Daemon
 from paceline.replica import Replica

@@ -16,7 +16,7 @@ from paceline.lab import page
 from paceline.lab.cluster import PASSWORD
 from paceline.lab.lab import Lab
 from paceline.lab.page import PageDoors
-from paceline.model.web_certificate import WEB_PORT
+from paceline.model.secrecy.web_certificate import WEB_PORT
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paceline.model.agent_name import AgentName, is_chosen_by_path, parse_agent_name
 from paceline.model.errors import InvalidRequestError
-from paceline.model.plain_name import as_plain_name, is_plain_name
+from paceline.model.values.agent_name import AgentName, is_chosen_by_path, parse_agent_name
+from paceline.model.values.plain_name import as_plain_name, is_plain_name
 
 PATHS = ("../../tmp/probe", "/tmp/probe", "..", ".hidden", "a/b", "a\nb", "a\x1b[31m", "a\0")
 

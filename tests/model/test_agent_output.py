@@ -1,6 +1,6 @@
 """Finding a failed tool call in an agent's output."""
 
-from paceline.model.agent_output import find_tool_error, tool_call_line
+from paceline.model.agents.agent_output import find_tool_error, tool_call_line
 
 
 def test_last_real_failure_is_found_without_its_arguments() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paceline.model.booleans import is_false, is_true, parse_flag
+from paceline.model.values.booleans import is_false, is_true, parse_flag
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paceline.model.command_line import split_command
+from paceline.model.text.command_line import split_command
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ClusterConf,
     ConfNode,
     Section,

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     parse_corosync_conf,
     read_nodes,
     render_corosync_conf,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paceline.model.file_text import text_of
+from paceline.model.text.file_text import text_of
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])

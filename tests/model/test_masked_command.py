@@ -4,7 +4,7 @@ import shlex
 
 import pytest
 
-from paceline.model.masked_command import masked_command
+from paceline.model.secrecy.masked_command import masked_command
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import MASK
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import MASK
 
 AWKWARD = "Can<ary> & 'so' \"on\" \\ $é😀/+%end"
 SPELLINGS: dict[str, Callable[[str], str]] = {

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paceline.model.node_name import find_name, is_host_name_of, is_node_name
+from paceline.model.values.node_name import find_name, is_host_name_of, is_node_name
 
 
 @pytest.mark.parametrize("name", ["n1", "DB-A", "web1.example.com", "192.0.2.1", "fd00::1", "a_b"])

@@ -10,7 +10,7 @@ import paceline
 SOURCE = Path(paceline.__file__).parent
 HOMES = {
     "adapters/clients/command_socket.py": r'/api\.sock"',
-    "model/booleans.py": r'"(yes|no)",\s+("\w+",\s+)*"o(n|ff)"',
+    "model/values/booleans.py": r'"(yes|no)",\s+("\w+",\s+)*"o(n|ff)"',
     "model/identifiers.py": r"""\.partition\(["']:["']\)\[0\]""",
     "ports/daemon.py": r'(?<!    )\{"do":|\{\n +"do":',
 }

@@ -2,8 +2,8 @@
 
 import pytest
 
-from paceline.model.packet_filter import read_stance
-from paceline.model.readiness import Firewall, Readiness, find_obstacles
+from paceline.commands.service.packet_filter import read_stance
+from paceline.model.service.readiness import Firewall, Readiness, find_obstacles
 
 CHAIN = "table t {{\n\tchain c {{\n\t\ttype filter hook {} priority 0; policy {};\n\t\t{}\n\t}}\n}}"
 

@@ -5,7 +5,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from lxml import etree
 
-from paceline.model.plain_text import (
+from paceline.model.text.plain_text import (
     as_plain_json,
     as_plain_record,
     as_plain_text,

@@ -2,15 +2,15 @@
 
 import pytest
 
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ClusterConf,
     ConfNode,
     Section,
     build_corosync_conf,
     parse_corosync_conf,
 )
-from paceline.model.ring_record import DAY_MS, DAYS_KEPT, RingRecord, Seen
-from paceline.model.ring_timers import (
+from paceline.model.corosync.ring_record import DAY_MS, DAYS_KEPT, RingRecord, Seen
+from paceline.model.corosync.ring_timers import (
     JOIN_MS,
     STEPS,
     Step,

@@ -2,8 +2,8 @@
 
 import pytest
 
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import is_secret_name, secret_values
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import is_secret_name, secret_values
 
 
 @pytest.mark.parametrize(

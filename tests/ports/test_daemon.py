@@ -8,7 +8,7 @@ from typing import get_args
 import pytest
 
 from paceline.daemon.answers import refusal, to_record
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports import daemon_protocol as wire
 from paceline.ports.daemon import ChangeAnswer, Daemon, GoalName, PartName
 from paceline.replica.requests import Outcome, RequestAnswer

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import paceline.foresight.design
 import paceline.problems
-from paceline.model.problem_kinds import PROBLEM_KINDS
+from paceline.model.health.problem_kinds import PROBLEM_KINDS
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference/problems.md"
 

@@ -1,6 +1,6 @@
 """Problems are grouped under their root cause, and ordered by impact."""
 
-from paceline.model.problem import Acknowledgement, Impact, Problem, Remedy, Severity
+from paceline.model.health.problem import Acknowledgement, Impact, Problem, Remedy, Severity
 from paceline.problems.incidents import group_by_cause
 
 

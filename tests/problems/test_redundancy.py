@@ -9,7 +9,7 @@ from paceline.cib.fencing.ability import find_unfenceable
 from paceline.cib.parse.document import read_configuration
 from paceline.display.problems import headline
 from paceline.display.status.view import view_of
-from paceline.model.node_report import (
+from paceline.model.health.node_report import (
     COROSYNC_KEY,
     REMOTE_KEY,
     DeadInterface,
@@ -20,7 +20,7 @@ from paceline.model.node_report import (
     QuorumDevice,
     SharedFile,
 )
-from paceline.model.problem import Problem
+from paceline.model.health.problem import Problem
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, FencingRecord, HistoryEntry, NodeStatus
 from paceline.problems.finder import find_problems

@@ -9,7 +9,7 @@ import pytest
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.display.reasons.explanation import node_text, short_reason, why_text
 from paceline.model.explanation import Explanation
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run

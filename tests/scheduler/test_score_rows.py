@@ -3,7 +3,7 @@
 from situations import NOW_MS, document
 
 from paceline.cib.parse.document import snapshot_of_file
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.run import run
 
 

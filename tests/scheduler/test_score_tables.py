@@ -11,8 +11,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.display.reasons.scores import CONTRIBUTIONS, contribution_text, score_blocks
 from paceline.model.explanation import ScoreTable
-from paceline.model.scores import add_scores
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.scores import add_scores
 from paceline.scheduler.explain.explanation import score_tables
 from paceline.scheduler.run import run
 from paceline.sim.generators.mixed import make_cib

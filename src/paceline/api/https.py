@@ -31,7 +31,7 @@ from paceline.api.pcsd.tasks import PcsdTasks
 from paceline.api.server import NodeServer
 from paceline.api.tls import ServerTls
 from paceline.api.web.site import make_page
-from paceline.model.web_certificate import WEB_PORT
+from paceline.model.secrecy.web_certificate import WEB_PORT
 from paceline.ports.node import Node
 from paceline.ports.node_calls import FileName
 from paceline.runtime.node_actions import perform

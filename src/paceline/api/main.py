@@ -20,7 +20,7 @@ from paceline.api.command_server import CommandServer
 from paceline.api.listeners import is_served, listen_tcp, listen_unix
 from paceline.api.parts import Lifeline, Part, PartFailedError
 from paceline.api.watched_work import WatchedWork
-from paceline.model.plain_text import as_plain_text
+from paceline.model.text.plain_text import as_plain_text
 from paceline.ports.peers import PORT
 
 LOG = logging.getLogger("paceline.api")

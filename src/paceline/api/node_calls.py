@@ -10,7 +10,7 @@ import msgspec
 
 from paceline.cib.access import authorize as door
 from paceline.model.errors import InvalidRequestError
-from paceline.model.node_name import is_same_name
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.node import TokenBook, TokenHolder
 from paceline.ports.node_calls import (
     CALLS,

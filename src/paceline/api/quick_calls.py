@@ -38,11 +38,11 @@ from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
 from paceline.commands.tools.options import HelpAsked, ToolError, parse_options
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import HELP_WORDS, TOOLS, load_tool, tells_waits
-from paceline.model.agent_output import tool_call_line
+from paceline.model.agents.agent_output import tool_call_line
 from paceline.model.errors import InPlaceError
-from paceline.model.json import JsonRecord
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
-from paceline.model.safe_output import safe_output
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
+from paceline.model.text.safe_output import safe_output
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, Daemon
 from paceline.ports.waits import SILENT
 from paceline.runtime.installed_schema import answer_pcs_in_its_version

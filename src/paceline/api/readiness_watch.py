@@ -17,7 +17,7 @@ from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.watched_work import WatchedWork
 from paceline.cib.options.service_meta import SERVICE
 from paceline.model.errors import UnreachableError
-from paceline.model.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
+from paceline.model.service.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon

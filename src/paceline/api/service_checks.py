@@ -1,9 +1,10 @@
 """Run the end-to-end checks that fall to this node, and publish their results.
 
-`model.service_checks` says which those are. Without a check in the configuration this only looks at
-one file's date every two seconds. With one, it sleeps until the cluster's state changes, and each
-check that runs here has a thread. A result is published only when it changes. What the results
-mean for this node is left to `service_failover`.
+`model.service.service_checks` says which those are.
+
+Without a check in the configuration this only looks at one file's date every two seconds. With one,
+it sleeps until the cluster's state changes, and each check that runs here has a thread. A result is
+published only when it changes. What the results mean for this node is left to `service_failover`.
 """
 
 import logging
@@ -25,11 +26,11 @@ from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
-from paceline.model.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
 from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
-from paceline.model.service_checks import (
+from paceline.model.service.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
+from paceline.model.service.service_checks import (
     Observer,
     ServiceCheck,
     choose_checkers,
@@ -37,7 +38,7 @@ from paceline.model.service_checks import (
     results_of,
     verdict_of,
 )
-from paceline.model.service_failover import find_unplugged
+from paceline.model.service.service_failover import find_unplugged
 from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind

@@ -1,4 +1,4 @@
-"""Keep this node's marks up to date, by which services avoid it (`model.service_failover`)."""
+"""Keep the marks by which services avoid this node (`model.service.service_failover`)."""
 
 import time
 from collections.abc import Mapping, Sequence
@@ -8,9 +8,9 @@ from dataclasses import replace
 from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.cib.features.services import Checked
 from paceline.model.errors import UnreachableError
-from paceline.model.readiness import find_obstacles
-from paceline.model.service_checks import parse_target, results_of, verdict_of
-from paceline.model.service_failover import (
+from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.service_checks import parse_target, results_of, verdict_of
+from paceline.model.service.service_failover import (
     AVOID_PREFIX,
     Evidence,
     Mark,

@@ -11,8 +11,8 @@ from pathlib import Path
 from paceline.adapters.auth.certificates import name_of
 from paceline.adapters.auth.web_certificate import bundle, server_context
 from paceline.adapters.node_paths import NodePaths
-from paceline.model.node_name import is_same_name
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
+from paceline.model.values.node_name import is_same_name
 
 LOG = logging.getLogger("paceline.api")
 

@@ -20,7 +20,7 @@ MODULES = (
     "paceline.adapters.programs.drbd",
     "paceline.commands.status.warnings",
     "paceline.commands.tools.stored_attributes",
-    "paceline.model.file_text",
+    "paceline.model.text.file_text",
 )
 """Packages and modules that those commands import only when they run."""
 

@@ -21,8 +21,8 @@ from paceline.model.configuration import (
     ResourceExpression,
     Rule,
 )
-from paceline.model.numbers import clamped_int
 from paceline.model.plan import Agent
+from paceline.model.values.numbers import clamped_int
 
 NUMBER_DIGITS_MAX = 400
 """More than a double holds. Further digits are ignored: a remote node may send any number."""

@@ -6,7 +6,7 @@ Source: small configurations, each tried against every schema of Pacemaker 2.1.
 import re
 
 from paceline.cib.tree import Element
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 Version = tuple[int, ...]
 

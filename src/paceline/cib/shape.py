@@ -11,9 +11,9 @@ from functools import cache
 from typing import NamedTuple
 
 from paceline.cib.tree import Element
-from paceline.model.booleans import BOOLEANS
-from paceline.model.numbers import clamped_int
 from paceline.model.reports import Report
+from paceline.model.values.booleans import BOOLEANS
+from paceline.model.values.numbers import clamped_int
 
 _ID = re.compile(r"[^\W\d][\w.\-]*")
 ROLES = ("Stopped", "Started", "Slave", "Master", "Unpromoted", "Promoted")

@@ -10,9 +10,9 @@ from itertools import islice
 from paceline.cib.schemas import names_known_schema
 from paceline.cib.shape import find_misshapen, report_of
 from paceline.cib.tree import Element, iterate_ids
-from paceline.model.durations import parse_duration_ms
 from paceline.model.reports import Report, Severity
-from paceline.model.scores import parse_score
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.scores import parse_score
 
 RESOURCE_TAGS = ("primitive", "group", "clone", "master", "bundle", "template")
 REPORTS_MAX = 200

@@ -9,7 +9,7 @@ import sys
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
 from paceline.cli.short_life import open_closed_streams, report_failed_output, report_lost_call
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
 
 PATIENCE_S = 0.25
 """Until a worker takes the call. Each call loses this much to a service that hangs."""

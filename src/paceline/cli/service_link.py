@@ -84,7 +84,7 @@ def _limit_ms(words: Sequence[str]) -> int:
     given = [word.partition("=")[2] for word in options if word.startswith("--wait=")]
     if not given:
         return 0
-    from paceline.model.durations import parse_duration_ms  # slow to load
+    from paceline.model.values.durations import parse_duration_ms  # slow to load
 
     try:
         return min(parse_duration_ms(given[-1]), LIMIT_MS_MAX)

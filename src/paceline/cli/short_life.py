@@ -9,7 +9,7 @@ import io
 import os
 import sys
 
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
 
 TYPE_CHECKING = False  # as in `typing`, which the thin client does without
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from paceline.commands.tools.contract import Said
 from paceline.commands.tools.options import HelpAsked, ToolError
 from paceline.commands.tools.paceline_simulate import USAGE, paceline_simulate, simulate_words
 from paceline.commands.tools.running import guard
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
 
 
 def main(words: list[str]) -> int:

@@ -16,9 +16,9 @@ from paceline.commands.tools.options import Given, HelpAsked, Option, ToolError,
 from paceline.foresight.conformance import conformance_json
 from paceline.foresight.input import problems_text, snapshot_of_input
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.file_text import unpacked_name
-from paceline.model.safe_output import safe_output
 from paceline.model.snapshot import Snapshot
+from paceline.model.text.file_text import unpacked_name
+from paceline.model.text.safe_output import safe_output
 
 OPTIONS = (
     Option("json"), Option("batch"), Option("now", "", "TIME"), Option("times", "", "FILE"),

@@ -62,7 +62,7 @@ def _run_in_operation(name: str, words: list[str], path: str) -> int:
     sys.stderr = errors
     status = run_tool(name, words)
     if status:
-        from paceline.model.agent_output import tool_call_line
+        from paceline.model.agents.agent_output import tool_call_line
 
         line = tool_call_line(name, " ".join(words), status, errors.last)
         tool_calls.note_failed_call(path, line)

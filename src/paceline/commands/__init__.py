@@ -71,7 +71,7 @@ To add a rule of the scheduler: begin with a case that shows it (`tests/schedule
 phase it belongs to is found from `scheduler/__init__.py`. A new phase is called by `decide`
 in `scheduler/run.py`.
 
-To add a class of agents: name it in `STANDARDS` in `model/agent_name.py`, find its agents in
+To add a class of agents: name it in `STANDARDS` in `model/values/agent_name.py`, find its agents in
 `adapters/agents/metadata.py`, and run them: for the cluster by `_run_agent` in
 `adapters/executor/runner.py`, for a person by `_command` in `adapters/agents/manual_run.py`.
 """

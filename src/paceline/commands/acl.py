@@ -29,8 +29,8 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.notices import deprecate
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
+from paceline.model.values.json import Json, JsonRecord
 
 KINDS, SCOPES = ("deny", "read", "write"), ("id", "xpath")
 USER, GROUP, ROLE, PERMISSION = "acl_target", "acl_group", "acl_role", "acl_permission"

@@ -31,8 +31,8 @@ from paceline.display.configuration.commands import alert_commands
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import set_lines
 from paceline.model.errors import refusal
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 
 SETS = (("options", "instance_attributes"), ("meta", "meta_attributes"))
 

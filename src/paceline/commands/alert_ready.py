@@ -18,10 +18,10 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib, read_cib
-from paceline.model.alert_message import AlertMessage
 from paceline.model.errors import refusal
-from paceline.model.masking import Secrets
+from paceline.model.health.alert_message import AlertMessage
 from paceline.model.rights import Right
+from paceline.model.secrecy.masking import Secrets
 
 
 def mail(request: Request, ports: Ports) -> Outcome:

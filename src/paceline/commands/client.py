@@ -7,8 +7,8 @@ password.
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.model.errors import refusal
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.node import LoginVerdict
 
 PORT_MAX = 65_535

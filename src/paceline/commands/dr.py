@@ -15,11 +15,11 @@ from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.corosync_conf import parse_corosync_conf, read_nodes
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 from paceline.ports.node_calls import (
     Done,
     File,

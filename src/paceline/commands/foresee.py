@@ -21,9 +21,9 @@ from paceline.foresight.survey.table import table_record, table_text
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import Timings
 from paceline.model.identifiers import base_name
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.node_name import find_name
 from paceline.ports.processors import Item, Processors, Result
 
 BAR_WIDTH = 25

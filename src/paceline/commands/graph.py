@@ -16,8 +16,8 @@ from paceline.display.graph.text import graph_text
 from paceline.display.overview.situation import situation_of, situation_without_reasons
 from paceline.display.status.view import view_of
 from paceline.model.errors import refusal
-from paceline.model.plain_text import as_plain_record
 from paceline.model.rights import Right
+from paceline.model.text.plain_text import as_plain_record
 
 
 def _graph_json(found: Graph) -> str:

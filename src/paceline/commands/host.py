@@ -24,10 +24,10 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import find_name, is_host_name_of
-from paceline.model.numbers import clamped_int
 from paceline.model.reports import Report
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name, is_host_name_of
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.node_calls import (
     NAMES_MAX,
     Done,

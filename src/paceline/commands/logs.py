@@ -14,9 +14,9 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.history import time_text
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.identifiers import base_name
-from paceline.model.json import JsonRecord
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.values.json import JsonRecord
+from paceline.model.values.node_name import find_name
 from paceline.ports.log_calls import LINES_MAX, RUNS_MAX, LogsRead, ReadLogs
 from paceline.ports.node_calls import NAMES_MAX
 from paceline.ports.peers import PeerProblem

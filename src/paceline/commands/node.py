@@ -25,9 +25,9 @@ from paceline.display.configuration.commands import node_commands
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import set_lines
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.json import Json
 from paceline.model.reports import Report
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 
 ATTRIBUTES = "instance_attributes"
 ABSENT = 2

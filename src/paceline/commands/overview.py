@@ -43,14 +43,14 @@ from paceline.display.overview.summary import overview_of, overview_without_clus
 from paceline.foresight.failover import YES
 from paceline.foresight.lost_node import foresee_loss
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.health.problem import Remedy
 from paceline.model.history import HistoryEvent
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
-from paceline.model.node_name import find_name
-from paceline.model.plain_text import as_plain_json, as_plain_text
-from paceline.model.problem import Remedy
 from paceline.model.rights import Right
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.state import NodeState
+from paceline.model.text.plain_text import as_plain_json, as_plain_text
+from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.history import RECORDS_MAX, HistoryStore
 from paceline.ports.node_calls import ReadStatus, StatusRead

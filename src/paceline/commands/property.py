@@ -44,9 +44,9 @@ from paceline.display.configuration.commands import property_commands
 from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote, set_lines
+from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
 
 _NO_WATCHDOG = (
     "  This requires a watchdog that reports its timeout and keeps running if the process "

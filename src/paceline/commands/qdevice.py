@@ -15,7 +15,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
-from paceline.model.tool_output import arbiter_record
+from paceline.model.text.tool_output import arbiter_record
 from paceline.ports.node import Node
 from paceline.ports.node_calls import Service, ServiceAction
 

@@ -20,8 +20,8 @@ from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.named_resources import ANY_RESOURCE, unknown_text
 from paceline.commands.request.output_format import as_json, output_format
 from paceline.display.configuration.commands import tag_commands
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 
 
 def all_tags(root: Element) -> list[Element]:

@@ -28,16 +28,16 @@ from paceline.display.status.records import failure_record
 from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import StatusView, find_resources, primitives
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.exit_status import rc_text
 from paceline.model.explanation import Explanation, ScoreTable
+from paceline.model.health.problem import Kind, Subject
 from paceline.model.identifiers import ResourceId, base_name
-from paceline.model.json import JsonRecord
-from paceline.model.problem import Kind, Subject
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.status import Repetition
+from paceline.model.values.json import JsonRecord
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
 from paceline.scheduler.explain.explanation import explain_all, score_tables

@@ -16,8 +16,8 @@ from paceline.display.status.activations import blocking_records
 from paceline.display.status.records import fencing_record
 from paceline.history.lookup import find_fencing
 from paceline.model.errors import InvalidRequestError
+from paceline.model.health.problem import Kind, Subject
 from paceline.model.history import Fencing
-from paceline.model.problem import Kind, Subject
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
 from paceline.scheduler.explain.explanation import explain_nodes

@@ -37,12 +37,12 @@ from paceline.daemon.permissions import (
 )
 from paceline.daemon.terminate import askers_of, with_asker
 from paceline.model.errors import InvalidRequestError
+from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeName, RequestId
-from paceline.model.node_name import find_name
-from paceline.model.node_report import NodeReport
-from paceline.model.plain_text import as_plain_json, as_plain_text
 from paceline.model.rights import ENABLE, Right
 from paceline.model.status import ChangeOrigin, ClusterStatus
+from paceline.model.text.plain_text import as_plain_json, as_plain_text
+from paceline.model.values.node_name import find_name
 from paceline.ports.clock import Clock
 from paceline.ports.daemon_protocol import (
     Ask,

@@ -9,8 +9,8 @@ from paceline.cib.access.own_values import new_invalid_values
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
+from paceline.model.corosync.watchdog_times import why_too_short
 from paceline.model.errors import InvalidRequestError
-from paceline.model.watchdog_times import why_too_short
 from paceline.replica.member.settings import read_settings
 
 

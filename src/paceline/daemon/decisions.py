@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from paceline.model.agent_output import find_tool_error, shortened
+from paceline.model.agents.agent_output import find_tool_error, shortened
 from paceline.model.operation import FenceOperation, FenceResult, Operation, OperationResult
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import OperationOutcome

@@ -12,7 +12,7 @@ from paceline.cib.fencing.device_checks import choose_device_checks
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.driver import Driver
 from paceline.model.errors import InvalidRequestError
-from paceline.model.node_report import DeviceFault
+from paceline.model.health.node_report import DeviceFault
 from paceline.model.operation import FenceOperation
 from paceline.model.status import ClusterStatus, OperationOutcome
 from paceline.replica.member.fencing.run import STATUS_OFF

@@ -19,7 +19,7 @@ from contextvars import Context
 from typing import TYPE_CHECKING, NamedTuple, TypeVarTuple
 
 from paceline.adapters.process.loop_turns import LoopTurns
-from paceline.model.histogram import Histogram
+from paceline.model.values.histogram import Histogram
 from paceline.ports.clock import Clock
 
 if TYPE_CHECKING:

@@ -20,8 +20,8 @@ from logging.handlers import RotatingFileHandler
 from typing import NamedTuple
 
 from paceline.daemon.settings import LEVELS, Settings
-from paceline.model.plain_text import as_plain_text
-from paceline.model.resource_log import DAEMON_LOG_FILE
+from paceline.model.agents.resource_log import DAEMON_LOG_FILE
+from paceline.model.text.plain_text import as_plain_text
 from paceline.ports.clock import Clock
 from paceline.replica.effects import Note
 

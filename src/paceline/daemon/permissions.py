@@ -37,9 +37,9 @@ from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.model.errors import InvalidRequestError
 from paceline.model.failures import DECLARED_TASK, Failures
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
 from paceline.model.status import ClusterStatus, TicketStatus
+from paceline.model.values.node_name import find_name, is_same_name
 from paceline.ports.daemon_protocol import (
     Ask,
     AskClearHistory,

@@ -10,7 +10,7 @@ from itertools import count
 
 from paceline.daemon.driver import Driver
 from paceline.model.identifiers import RequestId
-from paceline.model.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
 from paceline.replica.identity import Identity
 from paceline.replica.requests import SetAttributes
 

@@ -16,9 +16,9 @@ from msgspec.structs import replace
 
 from paceline.daemon.driver import Driver
 from paceline.daemon.self_check import SelfCheck
+from paceline.model.health.node_report import CLOCK_APART_MS, REPORT_ATTRIBUTE, NodeReport
 from paceline.model.identifiers import RequestId
-from paceline.model.node_report import CLOCK_APART_MS, REPORT_ATTRIBUTE, NodeReport
-from paceline.model.stored_json import parse_stored
+from paceline.model.values.stored_json import parse_stored
 from paceline.ports.clock import Clock
 from paceline.replica.identity import Identity
 from paceline.replica.member.status import SharedReports

@@ -25,7 +25,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.foresight.design.software import Needs, needs_of
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.node_report import (
+from paceline.model.health.node_report import (
     COROSYNC_CONF,
     COROSYNC_KEY,
     REMOTE_KEY,

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from paceline.display.dates import length_text
 from paceline.display.history import first_few, time_text
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
-from paceline.model.plain_text import one_line
-from paceline.model.problem import Remedy
-from paceline.model.secret_names import MASK
+from paceline.model.health.problem import Remedy
+from paceline.model.secrecy.secret_names import MASK
+from paceline.model.text.plain_text import one_line
 
 _MARKS = {"added": "+", "removed": "-", "changed": "~"}
 

@@ -8,8 +8,8 @@ from msgspec import to_builtins
 
 from paceline.display.dates import length_text, local_time
 from paceline.model.history import DECIDE, NOTICE, PROBE, Episode, HistoryEvent, Outage, Step
-from paceline.model.json import JsonRecord
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.json import JsonRecord
 
 NAMED_MAX = 3
 """Causes, changes, deeds and resources that one line names; the others are counted."""

@@ -3,8 +3,8 @@
 from collections.abc import Collection, Iterable, Sequence
 
 from paceline.display.dates import length_text
-from paceline.model.problem import Problem, Remedy, ServiceState, flattened
-from paceline.model.problem_kinds import PROBLEM_KINDS, InStatus
+from paceline.model.health.problem import Problem, Remedy, ServiceState, flattened
+from paceline.model.health.problem_kinds import PROBLEM_KINDS, InStatus
 
 ALL_IS_WELL = "No problems found"
 NAMES_MAX = 3

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from paceline.display.status.view import StatusView, find_resources, primitives
-from paceline.model.check_result import CheckResult
 from paceline.model.identifiers import base_name
+from paceline.model.service.check_result import CheckResult
 from paceline.model.serving import is_serving
 
 

@@ -17,13 +17,13 @@ from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
 from paceline.foresight.world import Step, carry_out, without_fenced_guests
 from paceline.model.activation import ActiveRole
+from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
-from paceline.model.votes import Votes
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan
 from paceline.scheduler.work import Work

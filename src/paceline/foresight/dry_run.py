@@ -26,12 +26,12 @@ from paceline.foresight.summary import Change as Action
 from paceline.foresight.summary import changes
 from paceline.foresight.survey.ring import present_ring
 from paceline.model.configuration import Configuration
+from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import base_name
 from paceline.model.plan import PlannedAction
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
-from paceline.model.votes import Votes
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan

@@ -20,9 +20,9 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.identifiers import NodeName, ResourceId, base_name
-from paceline.model.scores import INFINITY, add_scores, format_score
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome, TicketStatus
+from paceline.model.values.scores import INFINITY, add_scores, format_score
 from paceline.scheduler.options import Options, read_options
 
 _TASKS = "monitor|start|stop|promote|demote|migrate_to|migrate_from|notify|reload-agent|reload"

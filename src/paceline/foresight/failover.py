@@ -11,13 +11,13 @@ from paceline.foresight.course import Course
 from paceline.foresight.databases import find_unfit_successors
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.known_failures import RC_ERROR
+from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
-from paceline.model.readiness import find_obstacles
-from paceline.model.service_failover import Mark, marks_of
-from paceline.model.services import Service
+from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.service_failover import Mark, marks_of
+from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
-from paceline.model.votes import Votes
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
 

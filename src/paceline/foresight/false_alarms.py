@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from itertools import groupby
 from math import comb, prod
 
-from paceline.model.ring_record import DAY_MS, PAUSE_MS_MIN, LinkSeen, Seen
-from paceline.model.ring_timers import JOIN_MS, RETRANSMITS, Timers
+from paceline.model.corosync.ring_record import DAY_MS, PAUSE_MS_MIN, LinkSeen, Seen
+from paceline.model.corosync.ring_timers import JOIN_MS, RETRANSMITS, Timers
 
 YEAR_MS = 365 * DAY_MS
 MARGIN = 2

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from paceline.foresight.dry_run import Forecast
 from paceline.foresight.outage import ExpectedOutage
 from paceline.foresight.summary import Change, changes
-from paceline.model.json import Json, JsonRecord
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.json import Json, JsonRecord
 from paceline.scheduler.run import run
 
 

@@ -16,7 +16,7 @@ from paceline.foresight.simulation import Simulation, status_of
 from paceline.foresight.summary import Change
 from paceline.foresight.world import Step
 from paceline.model.plan import ActionKind
-from paceline.model.scores import format_score
+from paceline.model.values.scores import format_score
 from paceline.scheduler.work import Work
 
 NAME_WIDTH = 15

@@ -24,11 +24,11 @@ from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
-from paceline.model.check_result import CheckResult
 from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
+from paceline.model.service.check_result import CheckResult
 from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
 from paceline.replica.log.entries import Flight

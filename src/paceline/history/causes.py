@@ -6,10 +6,11 @@ from paceline.cib.diff.compare import Difference, Facts, Thing
 from paceline.cib.features.fence_tests import NOT_OVER, PROBLEM_ATTRIBUTE
 from paceline.display.dates import length_text
 from paceline.display.history import first_few
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
+from paceline.model.agents.symptoms import find_symptoms
 from paceline.model.history import HistoryEvent
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -19,7 +20,6 @@ from paceline.model.status import (
     OperationOutcome,
     Reach,
 )
-from paceline.model.symptoms import find_symptoms
 from paceline.replica.log.entries import HistoryCleared
 
 SWITCHES = frozenset({

@@ -14,12 +14,12 @@ from paceline.cib.tree import Element, parse_cib
 from paceline.history.undo import undo_command
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive, find_with_parents
-from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import MASK
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import MASK
 from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
+from paceline.model.values.durations import parse_duration_ms
 
 BEFORE_FAILURE_MS_MAX = 3_600_000
 """A start that is retried after a cleanup fails long after the change that broke it."""

@@ -14,8 +14,8 @@ from paceline.cib.diff.write_status import cib_with_status
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.model.history import Moment
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.model.status import ClusterStatus, HistoryEntry
 
 Secret = tuple[str, str]

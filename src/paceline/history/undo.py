@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from paceline.cib.diff.compare import Facts
 from paceline.model.config_change import ChangedThing, ChangedValue
-from paceline.model.secret_names import MASK
+from paceline.model.secrecy.secret_names import MASK
 
 _STRUCTURE = ("class", "provider", "type", "template", "members", "description")
 """Attributes of a resource's element, which `update` does not set as parameters."""

@@ -7,7 +7,7 @@ Counts and times of failures are transient attributes of the node that saw them,
 from msgspec import Struct
 
 from paceline.model.identifiers import base_name
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 COUNTS = ("fail-count-", "last-failure-")
 DECLARED_TASK = "asyncmon"

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from zlib import crc32
 
 from paceline.model.plan import Agent
-from paceline.model.secret_names import holds_secret, secret_spans
+from paceline.model.secrecy.secret_names import holds_secret, secret_spans
 
 Fingerprint = tuple[tuple[str, int], ...]
 """The name and a checksum of each parameter that holds no secret, sorted by name."""

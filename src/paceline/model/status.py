@@ -13,12 +13,12 @@ from enum import StrEnum
 from msgspec import Struct
 
 from paceline.model.activation import Activation, Refusal
-from paceline.model.check_result import CheckResult
+from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
-from paceline.model.node_report import NodeReport
 from paceline.model.plan import NotifiedOperation
 from paceline.model.postgresql.report import Report
-from paceline.model.readiness import Readiness
+from paceline.model.service.check_result import CheckResult
+from paceline.model.service.readiness import Readiness
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
 """The transient node attribute that says when the node was unfenced, in seconds since 1970."""
@@ -110,7 +110,7 @@ class HistoryEntry(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=Tr
     """The call that started what a one-time operation was done to, 0 where that is not known."""
     position: int = 0
     evidence: tuple[str, ...] = ()
-    """Of a failure: the lines of the agent's output that explain it (`model.symptoms`)."""
+    """Of a failure: the lines of the agent's output that explain it (`model.agents.symptoms`)."""
     is_unverified: bool = False
     """Of a failed stop: the agent rejects the recorded definition. That is no reason to fence."""
 

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
-from paceline.model.agent_name import AgentName
 from paceline.model.errors import PacelineError
+from paceline.model.values.agent_name import AgentName
 
 
 class AgentMetadataError(PacelineError):

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Protocol
 
 from paceline.cib.features.builtin_alerts import Receiver
-from paceline.model.alert_message import AlertMessage
+from paceline.model.health.alert_message import AlertMessage
 
 EXIT_REFUSED = 3
 """The exit status of the sending process if the receiver refused; its output has the details."""

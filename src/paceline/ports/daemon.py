@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Literal
 
 from paceline.model.errors import UnreachableError
-from paceline.model.json import Json, JsonRecord
+from paceline.model.values.json import Json, JsonRecord
 
 TIMEOUT_MS = 60_000
 """Longer than the 50 s after which the daemon answers that a change's outcome is unknown."""

@@ -72,7 +72,7 @@ import msgspec
 from msgspec import Struct
 
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.plain_text import is_plain_text, one_line
+from paceline.model.text.plain_text import is_plain_text, one_line
 
 CONFIGURATION_BYTES_MAX = 32 * 1024 * 1024
 """The largest configuration that is taken: 5000 resources need about 10 MB."""

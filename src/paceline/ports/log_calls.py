@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from paceline.model.resource_log import AgentRun, LogLine
+from paceline.model.agents.resource_log import AgentRun, LogLine
 
 RUNS_MAX, LINES_MAX = 20, 200
 """One answer has the newest so many. A run has at most 16 KiB."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from paceline.cib.access.authorize import Reading
 from paceline.model.rights import Right
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
 from paceline.ports.history import HistoryStore

@@ -9,10 +9,10 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from paceline.model.node_report import Disk as ShortDisk
+from paceline.model.corosync.ring_record import Seen
+from paceline.model.health.node_report import Disk as ShortDisk
 from paceline.model.rights import Right
-from paceline.model.ring_record import Seen
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
 from paceline.ports.log_calls import LogsRead, ReadLogs
 from paceline.ports.setup_calls import (
@@ -259,7 +259,7 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     quorum: str = ""
     """The output of `corosync-quorumtool -s`, where Corosync runs."""
     platform: str = ""
-    """What the node runs on (`model.platforms`); older releases do not say."""
+    """What the node runs on (`model.corosync.platforms`); older releases do not say."""
     remote_key: str | None = None
     """The digest of the key for remote nodes, "" if it is missing; older releases do not say."""
     web_certificate: WebCertificate | None = None

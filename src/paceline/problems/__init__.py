@@ -1,6 +1,6 @@
 """Find what is wrong with a cluster. Pure: `commands.problems.gather` collects the input.
 
-Begin with `finder`. The result is a list of `model.problem.Problem`, one for each root cause.
+Begin with `finder`. The result has a `model.health.problem.Problem` for each root cause.
 
     known        the input: everything that is known about the cluster
     finder       `find_problems`, and the list of checks
@@ -17,6 +17,6 @@ Begin with `finder`. The result is a list of `model.problem.Problem`, one for ea
     obstacles    what a command that waits is waiting for
 
 To add problems, write a function from `Known` to problems in a module of its own, list it in
-`finder.CHECKS`, declare its codes in `model.problem_kinds`, and describe them in
+`finder.CHECKS`, declare its codes in `model.health.problem_kinds`, and describe them in
 docs/reference/problems.md.
 """

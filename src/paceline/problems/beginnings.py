@@ -6,11 +6,11 @@ from msgspec.structs import replace
 
 from paceline.display.status.view import places, primitives
 from paceline.history.lookup import find_down_since_ms
+from paceline.model.health.problem import Problem, problem_id
+from paceline.model.health.problem_kinds import PROBLEM_KINDS
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, problem_id
-from paceline.model.problem_kinds import PROBLEM_KINDS
-from paceline.model.service_checks import verdict_of
+from paceline.model.service.service_checks import verdict_of
 from paceline.model.state import ResourceState
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of

@@ -12,8 +12,7 @@ from paceline.cib.features.services import (
 )
 from paceline.display.services import check_text, serving_nodes
 from paceline.display.status.view import find_resources, primitives
-from paceline.model.check_result import CheckResult
-from paceline.model.problem import (
+from paceline.model.health.problem import (
     Impact,
     Problem,
     Remedy,
@@ -22,10 +21,11 @@ from paceline.model.problem import (
     problem_id,
     resource,
 )
-from paceline.model.readiness import find_obstacles
-from paceline.model.service_checks import ServiceCheck, parse_target, results_of, verdict_of
-from paceline.model.service_failover import AVOID_MS, WORTH_TRYING, Mark, marks_of
-from paceline.model.services import Service
+from paceline.model.service.check_result import CheckResult
+from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.service_checks import ServiceCheck, parse_target, results_of, verdict_of
+from paceline.model.service.service_failover import AVOID_MS, WORTH_TRYING, Mark, marks_of
+from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
 

@@ -11,10 +11,10 @@ from paceline.cib.parse.option_names import HOLD
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.activations import record_groups, record_text
 from paceline.display.status.view import places, primitives
-from paceline.model.booleans import is_true
+from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id, resource
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity, node, problem_id, resource
-from paceline.model.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.values.booleans import is_true
 from paceline.problems.known import Known
 from paceline.problems.services import services
 

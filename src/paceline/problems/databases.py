@@ -5,9 +5,7 @@ from collections.abc import Iterator
 from paceline.cib.features.databases import CONNECT_S, Database, read_databases
 from paceline.display.databases import activity_text, size_text
 from paceline.display.problems import names_text
-from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.report import AT_WORK, STALLED
-from paceline.model.problem import (
+from paceline.model.health.problem import (
     Impact,
     Problem,
     Remedy,
@@ -16,6 +14,8 @@ from paceline.model.problem import (
     problem_id,
     resource,
 )
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.report import AT_WORK, STALLED
 from paceline.problems.known import Known
 from paceline.problems.nodes import ids_of
 

@@ -4,8 +4,16 @@ from collections.abc import Iterator
 
 from paceline.display.status.view import places, primitives
 from paceline.foresight.design.mistake import Mistake
+from paceline.model.health.problem import (
+    Impact,
+    Kind,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    Subject,
+)
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Impact, Kind, Problem, Remedy, ServiceState, Severity, Subject
 from paceline.problems.known import Known
 
 CAUSES_OF_FAILURES = ("bad-address", "unsafe-clone", "clone-options")

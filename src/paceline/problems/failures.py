@@ -8,11 +8,11 @@ from paceline.display.problems import names_text
 from paceline.display.reasons.causes import failure_text
 from paceline.display.status.view import places, primitives
 from paceline.history.changes import find_change_before
-from paceline.model.diagnosis import Diagnosis
+from paceline.model.agents.diagnosis import Diagnosis
+from paceline.model.health.problem import Problem, Severity, problem_id, resource
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Severity, problem_id, resource
-from paceline.model.scores import INFINITY
 from paceline.model.state import FailedOperation, ResourceState
+from paceline.model.values.scores import INFINITY
 from paceline.problems.design import CAUSES_OF_FAILURES
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_under

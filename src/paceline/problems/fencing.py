@@ -13,11 +13,10 @@ from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
 from paceline.display.status.view import places, primitives
-from paceline.model.booleans import is_true
 from paceline.model.configuration import Configuration, LocationConstraint, Primitive
-from paceline.model.identifiers import NodeName
-from paceline.model.node_name import find_name
-from paceline.model.problem import (
+from paceline.model.corosync.ring_timers import has_quick_timers, unfenced_warning
+from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.health.problem import (
     Impact,
     Problem,
     Remedy,
@@ -26,9 +25,10 @@ from paceline.model.problem import (
     node,
     problem_id,
 )
-from paceline.model.ring_timers import has_quick_timers, unfenced_warning
+from paceline.model.identifiers import NodeName
 from paceline.model.state import NodeState
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.values.booleans import is_true
+from paceline.model.values.node_name import find_name
 from paceline.problems.failures import diagnose
 from paceline.problems.known import Known
 from paceline.problems.services import services

@@ -2,7 +2,7 @@
 
 from paceline.cib.features.acknowledgements import read_acknowledgements
 from paceline.display.overview.situation import situation_of
-from paceline.model.problem import Problem
+from paceline.model.health.problem import Problem
 from paceline.model.snapshot import Snapshot
 from paceline.problems import (
     checks,

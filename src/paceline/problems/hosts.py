@@ -6,7 +6,7 @@ from shlex import join
 
 from paceline.display.dates import date_text, length_text
 from paceline.display.problems import names_text
-from paceline.model.node_report import (
+from paceline.model.health.node_report import (
     COROSYNC_CONF,
     COROSYNC_KEY,
     DISK_LOW_PERCENT,
@@ -15,7 +15,7 @@ from paceline.model.node_report import (
     NodeReport,
     SharedFile,
 )
-from paceline.model.problem import Problem, Remedy, Severity, node
+from paceline.model.health.problem import Problem, Remedy, Severity, node
 from paceline.problems.known import Known
 
 DAY_MS = 86_400_000

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from paceline.model.problem import Acknowledgement, Impact, Problem, ServiceState, Severity
+from paceline.model.health.problem import Acknowledgement, Impact, Problem, ServiceState, Severity
 
 _STATES = tuple(ServiceState)
 

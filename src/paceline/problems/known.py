@@ -7,9 +7,9 @@ from paceline.display.overview.situation import Situation
 from paceline.display.status.view import StatusView
 from paceline.foresight.design.mistake import DesignCheck
 from paceline.model.config_change import ConfigChange
-from paceline.model.corosync_conf import Section
+from paceline.model.corosync.corosync_conf import Section
+from paceline.model.health.problem import Acknowledgement, Problem
 from paceline.model.history import Episode, Fencing
-from paceline.model.problem import Acknowledgement, Problem
 from paceline.model.snapshot import Snapshot
 
 SAME_FENCING_MS = 60_000

@@ -11,10 +11,9 @@ from paceline.cib.features.services import find_failover_rules
 from paceline.display.problems import names_text
 from paceline.display.status.view import places, primitives
 from paceline.foresight.design.members import members_of
-from paceline.model.corosync_conf import UDP_PORT, read_link_ports
-from paceline.model.identifiers import base_name
-from paceline.model.node_report import DeadInterface, Link, NodeReport, interface_of
-from paceline.model.problem import (
+from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports
+from paceline.model.health.node_report import DeadInterface, Link, NodeReport, interface_of
+from paceline.model.health.problem import (
     CLUSTER,
     Impact,
     Problem,
@@ -24,6 +23,7 @@ from paceline.model.problem import (
     node,
     problem_id,
 )
+from paceline.model.identifiers import base_name
 from paceline.problems.known import Known
 
 _ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}

@@ -10,11 +10,11 @@ from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.reasons.causes import cause_text
 from paceline.history.changes import find_change_of_device
+from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity, node, problem_id
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.state import NodeState
 from paceline.model.status import FencingRecord
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.problems.fencing import cannot_be_fenced
 from paceline.problems.known import Known
 

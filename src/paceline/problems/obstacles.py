@@ -9,8 +9,8 @@ from paceline.display.reasons.explanation import node_text
 from paceline.display.status.history import task_text
 from paceline.display.status.view import view_of
 from paceline.model.explanation import Explanation, NodeExplanation
+from paceline.model.health.problem import Problem, flattened
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, flattened
 from paceline.model.reports import Report
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome

@@ -5,7 +5,7 @@ from shlex import join
 
 from paceline.cib.features.fence_tests import TEST_CLIENT
 from paceline.display.dates import date_text
-from paceline.model.problem import Problem, Remedy, Severity, node
+from paceline.model.health.problem import Problem, Remedy, Severity, node
 from paceline.model.status import ClusterStatus, FencingRecord
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of

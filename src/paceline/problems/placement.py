@@ -14,10 +14,10 @@ from paceline.display.reasons.scores import contribution_text
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.configuration import ColocationConstraint, Constraint, LocationConstraint
 from paceline.model.explanation import NodeVerdict, ScoreReason
+from paceline.model.health.problem import Problem, Remedy, Severity, problem_id, resource
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity, problem_id, resource
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.state import ResourceState
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.problems.databases import find_causes_of_outage
 from paceline.problems.known import Known
 from paceline.problems.nodes import ids_of

@@ -6,7 +6,7 @@ from paceline.cib.features.services import read_services
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text
 from paceline.display.services import is_disabled, serving_nodes
-from paceline.model.problem import (
+from paceline.model.health.problem import (
     Impact,
     Problem,
     Remedy,
@@ -15,8 +15,8 @@ from paceline.model.problem import (
     problem_id,
     resource,
 )
-from paceline.model.readiness import Obstacle, Readiness, find_differences, find_obstacles
-from paceline.model.services import Service
+from paceline.model.service.readiness import Obstacle, Readiness, find_differences, find_obstacles
+from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
 

@@ -9,8 +9,7 @@ from paceline.display.overview.situation import Part
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
 from paceline.display.status.view import places, primitives
-from paceline.model.identifiers import base_name
-from paceline.model.problem import (
+from paceline.model.health.problem import (
     Impact,
     Problem,
     Remedy,
@@ -19,6 +18,7 @@ from paceline.model.problem import (
     problem_id,
     resource,
 )
+from paceline.model.identifiers import base_name
 from paceline.model.state import ResourceState
 from paceline.problems.beginnings import down_since_ms, faults_behind
 from paceline.problems.known import Known

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from paceline.display.problems import names_text
 from paceline.display.status.connectivity import Ping, pings_of
 from paceline.model.configuration import Expression, LocationConstraint, NodeExpression, Rule
-from paceline.model.problem import Remedy
-from paceline.model.secret_names import is_secret_name
+from paceline.model.health.problem import Remedy
+from paceline.model.secrecy.secret_names import is_secret_name
 from paceline.problems.known import Known
 
 

@@ -7,10 +7,10 @@ from typing import assert_never
 import msgspec
 
 from paceline.cib.access.authorize import no_token_for
-from paceline.model.corosync_conf import parse_corosync_conf, read_names
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_names
 from paceline.model.errors import UnreachableError, refusal
+from paceline.model.host.sbd_devices import devices_in, parse
 from paceline.model.rights import Right
-from paceline.model.sbd_devices import devices_in, parse
 from paceline.ports.host_calls import ChangeHost, InspectHost
 from paceline.ports.log_calls import ReadLogs
 from paceline.ports.node import LoginVerdict, Node

@@ -20,9 +20,9 @@ from paceline.cib.access.masking import find_secrets
 from paceline.cib.tree import parse_cib
 from paceline.display.overview.records import Subject
 from paceline.model.errors import UnreachableError
-from paceline.model.masking import Secrets
-from paceline.model.plain_text import as_plain_text
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import ClusterStatus
+from paceline.model.text.plain_text import as_plain_text
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import PREFIX
 

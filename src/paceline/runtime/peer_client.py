@@ -23,7 +23,7 @@ from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import read_if_there
 from paceline.cib.access.authorize import no_token_for
 from paceline.model.errors import InvalidRequestError, check
-from paceline.model.node_name import find_name, is_address, is_same_name
+from paceline.model.values.node_name import find_name, is_address, is_same_name
 from paceline.ports.node import NodeFiles, TokenBook
 from paceline.ports.node_calls import (
     CALLS,

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from paceline.model.errors import PacelineError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
 from paceline.ports.waits import PREFIX, Look, Reasons, Waits
 
@@ -62,7 +62,7 @@ class WaitText:
         """Return what is to be printed now; often nothing."""
         # Slow to load, and few commands wait.
         from paceline.commands.dispatch.rendering import with_program
-        from paceline.model.plain_text import as_plain_text, one_line
+        from paceline.model.text.plain_text import as_plain_text, one_line
 
         sentences, text = [], ""
         for each in reasons:
@@ -191,7 +191,7 @@ class SpeakingTerminal:
                     return
 
     def _overdue_text(self) -> str:
-        from paceline.model.plain_text import one_line  # slow to load
+        from paceline.model.text.plain_text import one_line  # slow to load
 
         reason = f"  last status: {one_line(self._last_reason)}\n" if self._last_reason else ""
         return OVERDUE.format(limit_s=self._limit_ms / 1000, reason=reason, program=self._program)

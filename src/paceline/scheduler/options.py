@@ -13,8 +13,8 @@ from paceline.cib.parse.attributes import duration_ms_or, number_or, score_or
 from paceline.cib.parse.option_names import new_name
 from paceline.cib.parse.options import values_in_force
 from paceline.cib.rule_evaluation import Moment
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import AttributeSet, Configuration
+from paceline.model.values.booleans import parse_flag
 
 _DEFAULTS = {each.name: each.default for each in CLUSTER_OPTIONS}
 

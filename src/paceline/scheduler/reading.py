@@ -6,8 +6,8 @@ What decides (`run`) goes on from here; what only shows the state needs no more 
 from msgspec.structs import replace
 
 from paceline.cib.rule_evaluation import Moment, RuleContext, is_rule_true
-from paceline.model.scores import INFINITY
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.options import read_options
 from paceline.scheduler.reasons import Reasons
 from paceline.scheduler.state.configured_resources import make_resources

@@ -7,7 +7,7 @@ or setting) and the total after it, so that the contributions, added in their or
 from collections.abc import Mapping
 
 from paceline.model.explanation import ScoreReason
-from paceline.model.scores import INFINITY, MINUS_INFINITY
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 
 Marks = dict[str, int]
 """How many contributions there were, by node."""

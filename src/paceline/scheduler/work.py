@@ -18,9 +18,9 @@ from paceline.model.configuration import (
 )
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent, Finding, NotifiedOperation
-from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, Reach
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.scheduler.constraint_index import ConstraintIndex
 from paceline.scheduler.options import Options
 from paceline.scheduler.reasons import Marks, Reasons

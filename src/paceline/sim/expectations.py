@@ -11,7 +11,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 
 from paceline.cib.parse.attributes import score_or
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     ColocationConstraint,
     Constraint,
@@ -21,8 +20,9 @@ from paceline.model.configuration import (
 )
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import Plan
-from paceline.model.scores import INFINITY
 from paceline.model.status import ClusterStatus
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import INFINITY
 from paceline.sim.copy_judge import FENCE_DEVICE
 from paceline.sim.rulebook import Rulebook
 from paceline.sim.services import Services

@@ -13,9 +13,9 @@ kept only among nodes that are in contact, and only if the orders do not contrad
 
 from collections.abc import Callable, Iterator
 
-from paceline.model.booleans import parse_flag
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import PlannedAction
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.agents import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from paceline.sim.plan_rules.order_pairs import INVERSE, RISING, Pair
 from paceline.sim.services import Copy, Services

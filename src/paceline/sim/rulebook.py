@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from paceline.cib.parse.attributes import number_or
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -24,6 +23,7 @@ from paceline.model.configuration import (
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.plan_rules.order_pairs import Pair, find_pairs
 from paceline.sim.plan_rules.resources import Resources
 from paceline.sim.plan_rules.settings import Options, read_values

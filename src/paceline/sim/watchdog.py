@@ -9,7 +9,7 @@ The device counts on while its machine stands still.
 
 from collections.abc import Callable
 
-from paceline.model.watchdog_times import ring_ms
+from paceline.model.corosync.watchdog_times import ring_ms
 from paceline.replica.events import WatchdogArmed
 from paceline.sim.clock import MS, Act, Clock, Moment
 from paceline.sim.quorum_device import SYNC_TIMEOUT_MS

@@ -19,7 +19,7 @@ from paceline.adapters.corosync.engine import GATHER_KEY
 from paceline.adapters.corosync.library import CorosyncError, RingIdStructure
 from paceline.adapters.corosync.redundancy import Redundancy
 from paceline.adapters.corosync.ring_figures import RingFigures
-from paceline.model.ring_record import LinkSeen
+from paceline.model.corosync.ring_record import LinkSeen
 
 OK = 1
 LOG = Path("/var/log/corosync/corosync.log")

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from tests.adapters.corosync.corosync_nodes import Node, Nodes, can_run
 
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ClusterConf,
     ConfNode,
     build_corosync_conf,

@@ -24,7 +24,7 @@ from paceline.adapters.process import spawn as processes
 from paceline.adapters.process.diagnosis import DiagnosisFolder, describe_tree, find_process
 from paceline.adapters.process.spawn import Command, Ended, RunningProcess, spawn_worker
 from paceline.adapters.storage.boot_files import BootFiles
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import OperationOutcome
 
 

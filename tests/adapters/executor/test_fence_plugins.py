@@ -12,10 +12,10 @@ from paceline.adapters.agents.manual_run import AgentsByHand
 from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.cib.agents.parse import parse_metadata
 from paceline.cib.fencing.devices import FenceDevice
-from paceline.model.agent_name import AgentName
 from paceline.model.identifiers import NodeName, OperationId, ResourceId
 from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import OperationOutcome
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError, AgentRun
 from paceline.replica.events import FenceFinished, OperationFinished
 

@@ -11,7 +11,7 @@ import pytest
 from tests.full_disk import small_disk
 
 from paceline.adapters.executor import runner
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.node_calls import secret_instance
 
 

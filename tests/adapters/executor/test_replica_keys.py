@@ -10,7 +10,7 @@ from executor_site import Site
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.identifiers import NodeName, OperationId
 from paceline.model.operation import Operation
-from paceline.model.remote_keys import node_key_file
+from paceline.model.secrecy.remote_keys import node_key_file
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import OperationFinished
 from paceline.scheduler import schedule

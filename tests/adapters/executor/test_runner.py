@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from paceline.adapters.executor import service
 from paceline.model.operation import Operation
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.events import OperationFinished
 

@@ -14,7 +14,7 @@ from paceline.adapters.process.diagnosis import (
     describe_tree,
     find_process,
 )
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masking import Secrets
 
 SCRIPT = """sleep 1001 &
 (setsid sleep 1002 &)

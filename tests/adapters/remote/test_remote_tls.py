@@ -6,7 +6,7 @@ from contextlib import suppress
 import pytest
 
 from paceline.adapters.remote.tls import member_context, node_context
-from paceline.model.remote_keys import node_key_file
+from paceline.model.secrecy.remote_keys import node_key_file
 
 OURS, THEIRS = b"o" * 32, b"t" * 32
 

@@ -5,7 +5,7 @@ from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.command_line import AgentsInMemory, CibInMemory, FilesInMemory
 
 from paceline.commands.booth.config_file import parse_booth
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.ports.node_calls import FileName
 

@@ -3,7 +3,7 @@
 import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 
-from paceline.model.remote_keys import node_key_file
+from paceline.model.secrecy.remote_keys import node_key_file
 from paceline.ports.node_calls import FileName
 
 

@@ -4,7 +4,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine
 from tests.commands.nodes_in_memory import PASSWORD, MemoryNetwork
 
-from paceline.model.corosync_conf import read_names
+from paceline.model.corosync.corosync_conf import read_names
 from paceline.ports.node_calls import FileName
 
 HOSTS = ("worker1", "worker2")

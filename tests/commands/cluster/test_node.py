@@ -17,7 +17,7 @@ from paceline.commands.cluster.setup import set_up
 from paceline.commands.dispatch.rendering import render_report
 from paceline.commands.host import auth_hosts
 from paceline.commands.request.contract import UsageError
-from paceline.model.corosync_conf import ConfNode, parse_corosync_conf, read_nodes
+from paceline.model.corosync.corosync_conf import ConfNode, parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError
 from paceline.ports.daemon import Daemon

@@ -9,7 +9,7 @@ from tests.commands.examples.example_cluster import ExampleCluster
 
 from paceline.commands.cluster.patch import command, cycle
 from paceline.commands.cluster.patch.progress import Phase
-from paceline.model.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 
 PATCH = "paceline cluster patch --yes -- update"
 NAMES = ("a", "b", "c")

@@ -4,7 +4,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.command_line import CommandLine
 
-from paceline.model.corosync_conf import parse_corosync_conf, read_cluster_name, read_nodes
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_cluster_name, read_nodes
 from paceline.ports.node_calls import FileName, Service
 
 NAMED = """<cib epoch="1"><configuration><crm_config/><nodes>

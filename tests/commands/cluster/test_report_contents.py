@@ -11,8 +11,8 @@ from tests.commands.status_cib import CIB
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
 from paceline.model.identifiers import NodeName
-from paceline.model.json import JsonRecord
 from paceline.model.status import ClusterStatus, NodeStatus
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 
 PASSWORD = "hunter2"

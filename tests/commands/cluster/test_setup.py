@@ -15,7 +15,7 @@ from paceline.commands.dispatch.rendering import render_report
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.host import auth_hosts
 from paceline.commands.request.contract import UsageError
-from paceline.model.corosync_conf import parse_corosync_conf, read_link_ports, read_nodes
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_link_ports, read_nodes
 from paceline.model.findings import ErrorsHaveOccurredError
 from paceline.ports.node_calls import FileName, Service
 

@@ -16,10 +16,10 @@ from paceline.commands.host import auth_hosts
 from paceline.commands.quorum.config import quorum_update
 from paceline.commands.quorum.votes import set_expected_votes, unblock
 from paceline.commands.request.contract import Ports
-from paceline.model.corosync_conf import Section, parse_corosync_conf, read_link_numbers
+from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, read_link_numbers
+from paceline.model.corosync.ring_timers import AS_SET_UP
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError
-from paceline.model.ring_timers import AS_SET_UP
 from paceline.ports.daemon import Daemon as DaemonPort
 from paceline.ports.node_calls import FileName
 

@@ -44,11 +44,11 @@ from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import TOOLS, load_tool
 from paceline.daemon.answers import Answerer, Peer
 from paceline.daemon.checking import check_configuration
-from paceline.model.agent_name import AgentName
-from paceline.model.corosync_conf import read_names
+from paceline.model.corosync.corosync_conf import read_names
+from paceline.model.corosync.ring_record import DAY_MS, Seen
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
-from paceline.model.ring_record import DAY_MS, Seen
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.json import JsonRecord
 from paceline.ports.agents import AgentAnswer
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome

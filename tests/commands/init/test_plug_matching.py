@@ -4,7 +4,7 @@ import pytest
 
 from paceline.commands.init.fencing.matching import distinct_uuids, find_plug
 from paceline.model.errors import InvalidRequestError
-from paceline.model.machine_uuid import is_same_uuid
+from paceline.model.host.machine_uuid import is_same_uuid
 from paceline.ports.setup_calls import Plug
 
 A, B, C = (f"0011223{n}-4455-6677-8899-aabbccddeeff" for n in "345")

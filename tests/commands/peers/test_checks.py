@@ -12,7 +12,7 @@ from paceline.commands.peers.checks import (
     was_reached,
 )
 from paceline.commands.peers.trouble import clock_words, is_clock_apart
-from paceline.model.corosync_conf import ConfNode
+from paceline.model.corosync.corosync_conf import ConfNode
 from paceline.model.findings import Findings
 from paceline.ports.node_calls import (
     Interface,

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 
-from paceline.model.corosync_conf import Section, parse_corosync_conf
+from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf
 from paceline.ports.node_calls import FileName, Service
 
 ADD = "quorum device add model net host=arbiter algorithm=ffsplit"

@@ -4,7 +4,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.nodes_in_memory import ContentEngine
 
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.ports.node_calls import FileName
 
 ADD_DEVICE = "quorum device add model net host=arbiter algorithm=ffsplit"

@@ -7,9 +7,9 @@ from tests.commands.status_cib import CIB
 
 from paceline.commands.request.snapshots import cluster_of
 from paceline.model.identifiers import NodeName
-from paceline.model.json import JsonRecord
 from paceline.model.reports import Report
 from paceline.model.status import FencingRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon
 from paceline.problems.obstacles import obstacles

@@ -6,7 +6,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 from tests.commands.command_line import AgentsInMemory, CibInMemory
 
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 
 
 @pytest.mark.parametrize(("rc", "force", "pushes"), [(0, "", 1), (1, "", 0), (1, "--force", 1)])

@@ -7,7 +7,7 @@ import msgspec
 import pytest
 from tests.commands.service.test_add import STATUS_PAGE, WEB, Cluster
 
-from paceline.model.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 from paceline.ports.host_calls import UnitState
 
 

@@ -13,7 +13,7 @@ from tests.history.kept_cluster import KeptCluster, Prompt
 from paceline.cib.features.fence_tests import DAY_MS, parse_schedule
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.node_calls import Service, ServicesRead, ServiceState
 from paceline.replica.requests import DeclareFailed
 

@@ -4,7 +4,7 @@ import pytest
 from tests.commands.cluster_line import ClusterLine, make_cluster
 
 from paceline.commands.stonith.sbd_settings import read_words, render
-from paceline.model.sbd_devices import parse
+from paceline.model.host.sbd_devices import parse
 from paceline.ports.node_calls import FileName, Service
 
 DISK = "/dev/sdb"

@@ -3,7 +3,7 @@
 import pytest
 from tests.commands.command_line import CibInMemory, CommandLine
 
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 
 CIB = """<cib epoch="1" have-quorum="1"><configuration><crm_config/><nodes>

@@ -7,7 +7,7 @@ from tests.commands.tools.tool_bench import Bench, FakeDaemon, FakeStore
 
 from paceline.commands.tools.crm_resource.tool import crm_resource
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_TIMEOUT
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import PushOutcome
 
 STATUS = CIB[CIB.index(b"<status>") :]

@@ -10,7 +10,7 @@ from tests.commands.tools.tool_bench import Bench, FakeDaemon
 from paceline.commands.request.notices import RESOURCE_META
 from paceline.commands.tools.contract import Said
 from paceline.commands.tools.crm_resource.tool import crm_resource
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 
 ROLE = "-m -p target-role -v"
 SECOND_MEMBER = CIB.replace(b"</group>", b'<primitive id="B2" class="lsb" type="b"/></group>')

@@ -9,7 +9,7 @@ from paceline.adapters.clients.live_cib import LiveCib
 from paceline.commands.tools.contract import Said
 from paceline.commands.tools.table import load_tool
 from paceline.daemon.answers import to_record
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.replica.requests import Outcome, RequestAnswer
 

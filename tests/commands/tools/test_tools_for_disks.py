@@ -10,8 +10,8 @@ from paceline.commands.tools.contract import Said, Tool
 from paceline.commands.tools.crmadmin import crmadmin
 from paceline.commands.tools.dlm_stonith import HEAD_START_MS, POLL_MS, dlm_stonith
 from paceline.model.identifiers import NodeId, NodeName
-from paceline.model.json import JsonRecord
 from paceline.model.status import ClusterStatus, FencingRecord, NodeStatus
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import AnswerLostError, Daemon
 
 GONE = NodeStatus(name=NodeName("n2"), node_id=NodeId(2), boot_id="first")

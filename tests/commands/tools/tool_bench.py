@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.running import guard
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
 from paceline.ports.daemon import Daemon
 

@@ -10,9 +10,9 @@ from tests.commands.quorum_reports import ReportingEngine
 from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import load_tool
-from paceline.model.corosync_conf import parse_corosync_conf
-from paceline.model.ring_record import DAY_MS, Seen
-from paceline.model.ring_timers import read_timers
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.ring_record import DAY_MS, Seen
+from paceline.model.corosync.ring_timers import read_timers
 from paceline.model.status import ClusterStatus
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.daemon import Daemon

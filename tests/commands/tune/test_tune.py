@@ -17,10 +17,10 @@ from paceline.commands.host import auth_hosts
 from paceline.commands.quorum.config import quorum_update
 from paceline.commands.request.contract import Handler, UsageError
 from paceline.commands.tune.tune import tune
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.ring_record import DAY_MS, LinkSeen, Seen
+from paceline.model.corosync.ring_timers import read_timers
 from paceline.model.errors import InvalidRequestError
-from paceline.model.ring_record import DAY_MS, LinkSeen, Seen
-from paceline.model.ring_timers import read_timers
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import FileName, RingRead
 

@@ -4,7 +4,7 @@ import pytest
 from designs import ARBITER, TWO, Design
 
 from paceline.foresight.survey.ring import find_ring
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 
 
 @pytest.mark.parametrize(

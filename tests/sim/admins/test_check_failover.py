@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from paceline.api.service_failover import evidence_of
 from paceline.cib.features.services import read_checked
-from paceline.model.check_result import CheckResult
+from paceline.model.health.node_report import DeadInterface
 from paceline.model.identifiers import RequestId
-from paceline.model.node_report import DeadInterface
-from paceline.model.service_failover import AVOID_PREFIX, Memory, decide
+from paceline.model.service.check_result import CheckResult
+from paceline.model.service.service_failover import AVOID_PREFIX, Memory, decide
 from paceline.model.snapshot import Snapshot
 from paceline.replica.requests import SetAttributes
 

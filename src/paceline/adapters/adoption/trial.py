@@ -22,13 +22,13 @@ from paceline.adapters.host.installation import is_our_program
 from paceline.adapters.process import tool_calls
 from paceline.cib.access.acl_status import with_attributes
 from paceline.foresight.input import snapshot_of_input
-from paceline.model.agent_output import find_tool_error
-from paceline.model.durations import format_duration
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.agent_output import find_tool_error
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Agent, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
+from paceline.model.values.durations import format_duration
 from paceline.ports.agents import AgentMetadataError, AgentRun
 from paceline.ports.managers import TriedProbe
 from paceline.replica.log.history_rows import counted, is_probe, is_stopped, rows_by_resource

@@ -9,7 +9,7 @@ from paceline.adapters.executor.environment import SYSTEM_PATH, AgentFolders
 from paceline.adapters.executor.fence_plugins import PROGRAM
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, script_path
 from paceline.adapters.own_agents import locate_agent
-from paceline.model.agent_name import AgentName, is_fence_plugin, parse_agent_name
+from paceline.model.values.agent_name import AgentName, is_fence_plugin, parse_agent_name
 
 BUILT_IN = "ocf:pacemaker:remote"
 """The daemon does this agent's work itself."""

@@ -27,8 +27,8 @@ from paceline.adapters.storage.secret_values import (
 )
 from paceline.model.identifiers import ActionId, NodeName, OperationId, ResourceId
 from paceline.model.operation import Operation
-from paceline.model.plain_text import without_colours
 from paceline.model.plan import ActionKind, Agent, PlannedAction
+from paceline.model.text.plain_text import without_colours
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun
 from paceline.ports.waits import SILENT, Waits
 

@@ -25,8 +25,8 @@ from paceline.adapters.process.as_user import UserIds, words_as_user
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
 from paceline.adapters.storage.local_files import read_bytes, replace_file
-from paceline.model.agent_name import AgentName, is_fence_plugin
-from paceline.model.plain_name import as_plain_name, is_plain_name
+from paceline.model.values.agent_name import AgentName, is_fence_plugin
+from paceline.model.values.plain_name import as_plain_name, is_plain_name
 from paceline.ports.agents import AgentMetadataError
 
 OCF_ROOT_DEFAULT = "/usr/lib/ocf"

@@ -20,12 +20,12 @@ from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK, is_enabled
 from paceline.cib.nvsets import pairs_of
 from paceline.cib.parse.attributes import Element, References, ranked_sets
 from paceline.cib.tree import parse_cib
-from paceline.model.durations import parse_duration_ms
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.errors import InvalidRequestError
-from paceline.model.exit_status import rc_text
-from paceline.model.masking import Secrets
-from paceline.model.plain_text import as_plain_text
-from paceline.model.secret_names import is_web_url, secret_values, webhook_secrets
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import is_web_url, secret_values, webhook_secrets
+from paceline.model.text.plain_text import as_plain_text
+from paceline.model.values.durations import parse_duration_ms
 from paceline.replica.effects import RaiseAlert
 
 TIMEOUT_MS_DEFAULT = 30_000

@@ -11,9 +11,9 @@ import paceline
 from paceline.adapters.alerts.agents import alert_environment, read_recipients, run_program
 from paceline.adapters.process.run_command import CHUNK_BYTES, run_bounded
 from paceline.cib.features.builtin_alerts import Receiver, find_fault
-from paceline.model.alert_message import AlertMessage
+from paceline.model.health.alert_message import AlertMessage
 from paceline.model.identifiers import NodeName
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
 from paceline.ports.alerts import EXIT_REFUSED, refused
 from paceline.replica.effects import RaiseAlert
 

@@ -24,10 +24,10 @@ from msgspec.structs import replace
 
 from paceline.cib.features.builtin_alerts import MAIL, Receiver
 from paceline.display.alerts.forms import plain_message, post_of
-from paceline.model.alert_message import AlertMessage
-from paceline.model.masking import Secrets
-from paceline.model.numbers import clamped_int
-from paceline.model.secret_names import secret_values, webhook_secrets
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import secret_values, webhook_secrets
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.alerts import EXIT_REFUSED, Refused, refused
 from paceline.ports.peers import PORT
 

@@ -18,7 +18,7 @@ from paceline.adapters.auth.expiry import FIRST_RELEASE_S
 from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import read_if_there, replace_file
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
 
 YEARS_VALID = 20
 """As long as a cluster lives: an expired certificate must never be what stops one. Keys are

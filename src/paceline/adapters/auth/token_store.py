@@ -18,7 +18,7 @@ from msgspec import Struct
 from paceline.adapters.auth.pcsd_hosts import read_addresses, write_copy
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.storage.durable_files import make_folder, read_if_there, replace_file
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 from paceline.ports.node import TokenHolder
 from paceline.ports.node_calls import KnownHost
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
 
 ANSWER_BYTES_MAX = 256 * 1024 * 1024

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import (
     NO_QUORUM,
     CibSnapshot,

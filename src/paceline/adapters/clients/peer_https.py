@@ -16,7 +16,7 @@ import msgspec
 
 from paceline.adapters.auth.certificates import fingerprint
 from paceline.adapters.clients.resolver import resolve_all
-from paceline.model.plain_text import as_plain_json
+from paceline.model.text.plain_text import as_plain_json
 from paceline.ports.node_calls import CallRefused, Hello, NodeAnswer
 from paceline.ports.peers import CONNECT_MS_MAX, Greeting, PeerProblem, Place, Trouble
 

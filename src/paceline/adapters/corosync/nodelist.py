@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Protocol
 
+from paceline.model.corosync.watchdog_times import device_wait_ms, ring_ms
 from paceline.model.identifiers import NodeId, NodeName
-from paceline.model.watchdog_times import device_wait_ms, ring_ms
 from paceline.replica.events import NodesConfigured
 
 NODE_PREFIX = "nodelist.node."

@@ -9,8 +9,8 @@ from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.nodelist import read_link_addresses
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.corosync.votequorum import VoteQuorum
+from paceline.model.health.node_report import Link, QuorumDevice
 from paceline.model.identifiers import NodeId
-from paceline.model.node_report import Link, QuorumDevice
 
 _TRACKED = ("nodelist.", "quorum.device.", "totem.", "runtime.members.")
 """The prefixes of all keys whose change `has_changed` reports."""

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.library import CorosyncError
 from paceline.adapters.corosync.nodelist import read_link_addresses
-from paceline.model.ring_record import LinkSeen
+from paceline.model.corosync.ring_record import LinkSeen
 
 _MEMBERS = "runtime.members."
 

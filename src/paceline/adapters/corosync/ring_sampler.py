@@ -17,8 +17,15 @@ import msgspec
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.storage.durable_files import read_if_there, replace_file
 from paceline.adapters.thread_pool import start_threads
+from paceline.model.corosync.ring_record import (
+    FORMAT,
+    PAUSE_MS_MIN,
+    LinkSeen,
+    RingRecord,
+    Seen,
+    rounded_up,
+)
 from paceline.model.errors import UnreachableError
-from paceline.model.ring_record import FORMAT, PAUSE_MS_MIN, LinkSeen, RingRecord, Seen, rounded_up
 from paceline.ports.clock import Clock
 
 FILE_NAME = "ring-record.json"

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from paceline.adapters.corosync.client import Client
 from paceline.adapters.corosync.library import Handle, Library, Result, check_result
+from paceline.model.corosync.votes import daemon_votes_needed
 from paceline.model.identifiers import NodeId
-from paceline.model.votes import daemon_votes_needed
 
 _DEVICE_NAME_BYTES = 255
 _FLAG_TWO_NODE = 1

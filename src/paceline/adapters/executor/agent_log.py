@@ -15,9 +15,9 @@ from pathlib import Path
 
 from paceline.adapters.executor.results import Answer
 from paceline.adapters.thread_pool import start_threads
-from paceline.model.agent_output import AGENT_LOG_FILES, LEFT_OUT, shortened
-from paceline.model.plain_text import as_plain_text
-from paceline.model.symptoms import explaining_lines
+from paceline.model.agents.agent_output import AGENT_LOG_FILES, LEFT_OUT, shortened
+from paceline.model.agents.symptoms import explaining_lines
+from paceline.model.text.plain_text import as_plain_text
 
 FILE_BYTES_MAX = 8 * 1024 * 1024
 """A larger file replaces the previous one, and a new one begins."""

@@ -12,8 +12,8 @@ from pathlib import Path
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
 from paceline.adapters.executor.fence_plugins import PROGRAM, PROGRAM_IN_WORDS, PluginCall
 from paceline.adapters.process.spawn import OUTPUT_BYTES_MAX, Command
-from paceline.model.agent_name import is_fence_plugin
 from paceline.model.identifiers import NodeName
+from paceline.model.values.agent_name import is_fence_plugin
 
 CONTROL_PREFIX = "pcmk_"
 """Parameters for the manager, not for the agent."""

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 
 if TYPE_CHECKING:  # Commands use this module too, and need no asyncio.
     from paceline.adapters.process.spawn import Ended

@@ -14,8 +14,8 @@ from collections.abc import Callable, Iterator, Mapping
 from itertools import islice
 from pathlib import Path
 
-from paceline.model.diagnosis import FailureKind
-from paceline.model.symptoms import INSPECTED, explaining_lines, find_port, find_symptoms
+from paceline.model.agents.diagnosis import FailureKind
+from paceline.model.agents.symptoms import INSPECTED, explaining_lines, find_port, find_symptoms
 
 SECONDS_MAX = 3.0
 """How long the recovery may wait for this. Listing all open files of a busy node takes seconds."""

@@ -11,7 +11,7 @@ from pathlib import Path
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
 from paceline.adapters.own_agents import locate_agent
 from paceline.adapters.process.spawn import Command
-from paceline.model.agent_output import EXIT_REASON_PREFIX
+from paceline.model.agents.agent_output import EXIT_REASON_PREFIX
 from paceline.model.operation import Operation
 
 EXIT_REASON_CHARACTERS_MAX = 500

@@ -14,9 +14,9 @@ import msgspec
 
 from paceline.adapters.executor.results import Answer
 from paceline.cib.agents.parse import parse_metadata
-from paceline.model.agent_name import AgentName
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import OperationOutcome
+from paceline.model.values.agent_name import AgentName
 from paceline.scheduler.state.digests import digest_of, only
 
 RELOAD = "reload-agent"

@@ -35,7 +35,7 @@ def with_own_key(operation: Operation, replica: str, folders: AgentFolders) -> O
 
     Raises OSError, and ValueError where this node does not have the cluster's key.
     """
-    from paceline.model.remote_keys import node_key_file  # `cryptography` loads slowly
+    from paceline.model.secrecy.remote_keys import node_key_file  # `cryptography` loads slowly
 
     path = folders.runtime / KEYS_FOLDER / replica
     replace_file(path, node_key_file(folders.remote_key.read_bytes(), replica), mode=0o400)

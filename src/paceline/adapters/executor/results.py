@@ -5,14 +5,14 @@ import msgspec
 from paceline.adapters.executor.lsb import ocf_status
 from paceline.adapters.executor.ocf import EXIT_REASON_CHARACTERS_MAX, find_exit_reason
 from paceline.adapters.process.spawn import Ended
-from paceline.model.agent_output import LEFT_OUT, find_tool_error, shortened
-from paceline.model.durations import format_duration
-from paceline.model.masking import Secrets
+from paceline.model.agents.agent_output import LEFT_OUT, find_tool_error, shortened
+from paceline.model.agents.symptoms import explaining_lines
 from paceline.model.operation import Operation, OperationResult
-from paceline.model.plain_text import without_colours
 from paceline.model.plan import PlannedAction
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.model.symptoms import explaining_lines
+from paceline.model.text.plain_text import without_colours
+from paceline.model.values.durations import format_duration
 
 GENERIC_ERROR = 1
 NOT_IMPLEMENTED = 3

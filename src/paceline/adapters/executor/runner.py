@@ -68,14 +68,14 @@ from paceline.adapters.storage.secret_values import (
 from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.agents import read_fence_agent
 from paceline.cib.parse.attributes import number_or
-from paceline.model.agent_name import is_fence_plugin
-from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
-from paceline.model.masking import Secrets
 from paceline.model.operation import FenceOperation, Operation
-from paceline.model.plain_text import without_colours
 from paceline.model.plan import Agent
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import OperationOutcome
+from paceline.model.text.plain_text import without_colours
+from paceline.model.values.agent_name import is_fence_plugin
+from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.clock import Clock
 from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.identity import Started

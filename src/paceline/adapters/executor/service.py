@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from paceline.adapters.storage.boot_files import BootFiles
-from paceline.model.plain_name import as_plain_name
+from paceline.model.values.plain_name import as_plain_name
 
 UNIT_FOLDERS = (
     Path("/etc/systemd/system"),

@@ -20,7 +20,7 @@ from paceline.adapters.history.database import (
 from paceline.adapters.history.marks import DAMAGE_MARK, read_quiet_mark_ms
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.history import Episode, HistoryEvent, Moment, Span, Step, Timings, Version
-from paceline.model.plain_text import as_plain_record
+from paceline.model.text.plain_text import as_plain_record
 from paceline.ports.history import RECORDS_MAX
 
 T = TypeVar("T")

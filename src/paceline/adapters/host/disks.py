@@ -5,7 +5,12 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from paceline.model.node_report import DISK_FULL_BYTES, DISK_LOW_BYTES, DISK_LOW_PERCENT, Disk
+from paceline.model.health.node_report import (
+    DISK_FULL_BYTES,
+    DISK_LOW_BYTES,
+    DISK_LOW_PERCENT,
+    Disk,
+)
 
 INODES_FREE_MIN = 16
 

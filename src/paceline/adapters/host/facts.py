@@ -26,10 +26,10 @@ from paceline.adapters.host.settings_file import read_settings_file
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.programs.quorumtool import QuorumTool
-from paceline.model.corosync_conf import read_names
+from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
-from paceline.model.node_name import is_address, is_host_name_of
-from paceline.model.web_certificate import WebCertificate
+from paceline.model.secrecy.web_certificate import WebCertificate
+from paceline.model.values.node_name import is_address, is_host_name_of
 from paceline.ports.node import NodeFiles, ServiceControl
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,

@@ -15,7 +15,7 @@ from paceline import PACEMAKER_RELEASE
 from paceline.adapters.node_paths import EXIT_RESTART
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.model.errors import refusal
-from paceline.model.quick_programs import LAUNCHER_PROTOCOL
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL
 
 MANIFEST = "var/lib/paceline/installed.json"
 UNIT_FOLDER = "usr/local/lib/systemd/system"

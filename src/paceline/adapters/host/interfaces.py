@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import ip_address, ip_network
 
-from paceline.model.node_report import DeadInterface, interface_of
+from paceline.model.health.node_report import DeadInterface, interface_of
 
 _UP, _LOOPBACK, _RUNNING = 0x1, 0x8, 0x40
 _ADDRESS_BYTES: dict[int, slice] = {socket.AF_INET: slice(4, 8), socket.AF_INET6: slice(8, 24)}

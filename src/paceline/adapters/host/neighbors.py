@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Sequence
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
 
-from paceline.model.json import Json
+from paceline.model.values.json import Json
 
 WAITS_S = (0.1, 0.4, 0.7)
 """Together they cover the kernel's second ARP request, a second after the first."""

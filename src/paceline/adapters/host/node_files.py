@@ -17,8 +17,8 @@ from paceline.adapters.storage.durable_files import (
     sync_folder,
 )
 from paceline.adapters.storage.offline_cib import StoppedCib
-from paceline.model.corosync_conf import is_package_example
-from paceline.model.plain_name import is_plain_name
+from paceline.model.corosync.corosync_conf import is_package_example
+from paceline.model.values.plain_name import is_plain_name
 from paceline.ports.node_calls import FILE_BYTES_MAX, INSTANCE_LENGTH_MAX, FileName
 
 OTHERS = 0o077

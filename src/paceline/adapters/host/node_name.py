@@ -4,13 +4,13 @@ import contextlib
 import socket
 
 from paceline.adapters.clients.resolver import resolve_all
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ConfNode,
     is_package_example,
     parse_corosync_conf,
     read_nodes,
 )
-from paceline.model.node_name import is_address, is_same_name
+from paceline.model.values.node_name import is_address, is_same_name
 
 _ANY_PORT = 9
 

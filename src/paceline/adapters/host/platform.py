@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from paceline.model.platforms import DMI_FIELDS, detect_platform
+from paceline.model.corosync.platforms import DMI_FIELDS, detect_platform
 
 _GUEST_CPU = re.compile(
     r"^(flags\s*:.*\bhypervisor\b|vendor_id\s*: (User Mode Linux|IBM/S390)|platform\s*: pSeries)",
@@ -14,7 +14,7 @@ _GUEST_FILES = ("sys/hypervisor/type", "proc/device-tree/hypervisor/compatible")
 
 
 def read_platform(root: Path = Path("/")) -> str:
-    """Return one of `model.platforms.PLATFORMS`."""
+    """Return one of `model.corosync.platforms.PLATFORMS`."""
     dmi = {name: _read(root / "sys/class/dmi/id" / name) for name in DMI_FIELDS}
     has_hypervisor = bool(_GUEST_CPU.search(_read(root / "proc/cpuinfo"))) or any(
         _read(root / name) for name in _GUEST_FILES

@@ -17,10 +17,10 @@ from paceline.adapters.storage.durable_files import write_private
 from paceline.adapters.storage.local_files import read_bytes
 from paceline.cib.access.masking import find_secrets, secrets_of_document
 from paceline.cib.tree import Element, parse_cib
-from paceline.model.agent_output import AGENT_LOG_FILES
+from paceline.model.agents.agent_output import AGENT_LOG_FILES
+from paceline.model.agents.resource_log import DAEMON_LOG_FILE, find_lines, find_runs
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.masking import Secrets
-from paceline.model.resource_log import DAEMON_LOG_FILE, find_lines, find_runs
+from paceline.model.secrecy.masking import Secrets
 from paceline.ports.log_calls import LINES_MAX, RUNS_MAX, LogsRead, ReadLogs
 
 FILE_BYTES_MAX = 20 * 1024 * 1024

@@ -16,10 +16,10 @@ from paceline.adapters.storage.secret_values import Pairs, secrets_of_run
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.parse.status import STATUS_CODES
 from paceline.cib.tree import Element
-from paceline.model.durations import format_duration
 from paceline.model.operation import Operation
 from paceline.model.plan import Agent
 from paceline.model.status import OperationOutcome
+from paceline.model.values.durations import format_duration
 
 QUEUED_MS_MAX = 600_000
 """How long a run may wait there behind another of its resource; it keeps the time limit itself."""

@@ -9,9 +9,9 @@ import msgspec
 from paceline.adapters.pacemaker_remoted.cib_calls import CibCallError, change_cib, query_cib
 from paceline.adapters.pacemaker_remoted.wire import element
 from paceline.cib.tree import Element
-from paceline.model.durations import parse_duration_ms
-from paceline.model.node_name import is_same_name
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.daemon_protocol import (
     Ask,
     AskClearHistory,

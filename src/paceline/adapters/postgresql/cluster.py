@@ -11,9 +11,7 @@ from xml.etree import ElementTree
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings, log
-from paceline.model.booleans import is_true
 from paceline.model.errors import UnreachableError
-from paceline.model.json import JsonRecord
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, PROBLEM, STANDBYS
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
@@ -27,6 +25,8 @@ from paceline.model.postgresql.report import (
     format_standbys,
 )
 from paceline.model.postgresql.standby import NO_SCORE
+from paceline.model.values.booleans import is_true
+from paceline.model.values.json import JsonRecord
 
 ANSWER_WAIT_MS = 5_000
 _Record = TypeVar("_Record", Report, Fault, Slot, Standby)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from paceline.adapters.storage.durable_files import write_private
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masking import Secrets
 
 FILES_MAX = 50
 """How many diagnoses are kept; the oldest go first."""

@@ -20,7 +20,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypedDict
 
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 
 DAEMON_PRIORITY, LOADING_PRIORITY = 2, 1
 """Real-time; the daemon's is the higher, so that on a single processor, too, it goes on at once."""

@@ -22,8 +22,8 @@ from dataclasses import dataclass, field
 from paceline.adapters.process.diagnosis import DiagnosisFolder, find_process, list_processes
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
 from paceline.adapters.process.tool_calls import take_failed_calls
-from paceline.model.agent_output import EXIT_REASON_PREFIX
-from paceline.model.masking import Secrets
+from paceline.model.agents.agent_output import EXIT_REASON_PREFIX
+from paceline.model.secrecy.masking import Secrets
 
 OUTPUT_BYTES_MAX = 64 * 1024
 """How much of the end of an output is kept."""

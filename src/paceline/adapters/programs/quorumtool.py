@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from paceline.adapters.process.run_command import Completed, run_bounded
-from paceline.model.corosync_conf import Section, parse_corosync_conf, render_corosync_conf
+from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, render_corosync_conf
 from paceline.model.errors import UnreachableError
 from paceline.ports.waits import SILENT, Waits
 

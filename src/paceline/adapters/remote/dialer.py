@@ -135,7 +135,7 @@ class Dialer:
     def _prepare(self, dial: Dial) -> tuple[_Keys, ssl.SSLContext, list[str]]:
         # They bring `cryptography`, which a cluster without remote nodes need not load.
         from paceline.adapters.remote.tls import member_context
-        from paceline.model.remote_keys import node_key_file
+        from paceline.model.secrecy.remote_keys import node_key_file
 
         key = self._read_key()
         if key is None:

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from paceline.adapters.storage.durable_files import write_private
 from paceline.adapters.storage.secret_values import MissingSecretError, with_secret_values
-from paceline.model.plain_name import is_plain_name
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.plain_name import is_plain_name
 from paceline.ports.node_calls import secret_instance
 from paceline.replica.effects import Dial, HangUp, Say
 from paceline.replica.remote.messages import Run

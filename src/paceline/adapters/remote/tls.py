@@ -3,7 +3,7 @@
 import os
 import ssl
 
-from paceline.model.remote_keys import Credentials, member_credentials, node_credentials
+from paceline.model.secrecy.remote_keys import Credentials, member_credentials, node_credentials
 
 PROTOCOLS = ("paceline-remote/1",)
 """The formats of a line that this release speaks, the newest first; TLS agrees on one (ALPN)."""

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from paceline.adapters.setup.programs import Programs
 from paceline.model.errors import refusal
-from paceline.model.firewall import FIREWALLD, UFW, in_ufw_syntax, opening_commands
-from paceline.model.plain_text import one_line
+from paceline.model.host.firewall import FIREWALLD, UFW, in_ufw_syntax, opening_commands
+from paceline.model.text.plain_text import one_line
 
 _UFW_RULE = re.compile(r"^(\d+(?:[:,]\d+)*)(?:/(\w+))?(?: \([^()]*\))?(?<!\(v6\)) +ALLOW IN", re.M)
 """An incoming IPv4 rule of `ufw status verbose`: `80,443/tcp (WWW Full)  ALLOW IN  Anywhere`."""

@@ -14,8 +14,8 @@ from paceline.adapters.node_paths import node_paths
 from paceline.adapters.setup import firewall, hardware, plugs, web_plugs
 from paceline.adapters.setup.programs import Programs
 from paceline.model.errors import refusal
-from paceline.model.firewall import PORT_PATTERN
-from paceline.model.machine_uuid import is_uuid
+from paceline.model.host.firewall import PORT_PATTERN
+from paceline.model.host.machine_uuid import is_uuid
 from paceline.ports.node_calls import FileName
 from paceline.ports.setup_calls import (
     PARAMETER_PATTERNS,

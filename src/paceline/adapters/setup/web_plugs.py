@@ -18,8 +18,8 @@ from urllib.parse import quote, urlencode
 from msgspec.structs import replace
 
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.json import Json
-from paceline.model.machine_uuid import is_same_uuid
+from paceline.model.host.machine_uuid import is_same_uuid
+from paceline.model.values.json import Json
 from paceline.ports.setup_calls import DeviceError, Plug, PlugsRead, ReadPlugs
 
 REQUEST_S_MAX = 15

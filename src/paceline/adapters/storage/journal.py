@@ -42,7 +42,7 @@ from paceline.adapters.storage.journal_format import (
 )
 from paceline.adapters.thread_pool import start_threads
 from paceline.model.errors import InvariantError
-from paceline.model.histogram import Histogram
+from paceline.model.values.histogram import Histogram
 from paceline.ports.journal import JournalEventHandler
 from paceline.replica.effects import KeepCib, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten

@@ -26,7 +26,9 @@ class LocalFiles:
 
     def read(self, path: str, *, bytes_max: int | None = None) -> str:
         """Return the file's text. Raises OSError, and ValueError where it is no text."""
-        from paceline.model.file_text import text_of  # small tools read bytes, and load no `re`
+        from paceline.model.text.file_text import (
+            text_of,  # small tools read bytes, and load no `re`
+        )
 
         return text_of(read_bytes(self.absolute(path), bytes_max))
 

@@ -7,10 +7,10 @@ reads. `cibsecret` writes the files; whoever runs an agent puts the values in at
 from collections.abc import Iterable
 from pathlib import Path
 
-from paceline.model.masking import Secrets
-from paceline.model.plain_name import is_plain_name
-from paceline.model.secret_names import secret_values
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import secret_values
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.plain_name import is_plain_name
 from paceline.ports.node_calls import secret_instance
 
 Pairs = tuple[tuple[str, str], ...]

@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from paceline.display.overview.records import Level
 from paceline.display.overview.text import Line, Span
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
 
 TICK_S = 0.25
 """How soon a new size, or that news stay away, is noticed."""

@@ -23,8 +23,8 @@ from paceline.cib.features.builtin_alerts import Receiver, find_fault
 from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import flattened
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import flattened
 from paceline.ports.alerts import Refused
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import FRESH_S, watch

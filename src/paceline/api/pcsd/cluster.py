@@ -3,7 +3,7 @@
 from paceline import PCS_RELEASE
 from paceline.api.pcsd.contract import Call, as_json
 from paceline.commands.peers.readiness import find_missing_in_cluster
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.model.errors import UnreachableError, refusal
 from paceline.ports.node_calls import (
     ControlServices,

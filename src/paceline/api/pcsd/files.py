@@ -6,7 +6,7 @@ import hmac
 from msgspec import Struct
 
 from paceline.api.pcsd.contract import Call, as_json, read_json
-from paceline.model.corosync_conf import read_names
+from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import refusal
 from paceline.ports.node_calls import (
     DeviceKeysHandled,

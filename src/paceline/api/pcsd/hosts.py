@@ -12,7 +12,7 @@ from msgspec import Struct
 from paceline.adapters.auth.pcsd_hosts import PcsdHost, PcsdHosts
 from paceline.api.pcsd.contract import Call, as_json, read_json
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
     NAMES_MAX,
     Authenticate,

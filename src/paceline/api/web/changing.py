@@ -34,8 +34,8 @@ from paceline.commands.config.proposal import Result
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.request.contract import Command
 from paceline.commands.request.options import find_unprintable
-from paceline.model.command_line import split_command
-from paceline.model.masked_command import masked_command
+from paceline.model.secrecy.masked_command import masked_command
+from paceline.model.text.command_line import split_command
 from paceline.runtime.overview_client import Onlooker, Said
 
 LOG = logging.getLogger("paceline.api")

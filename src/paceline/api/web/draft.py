@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from paceline.model.masked_command import masked_command
+from paceline.model.secrecy.masked_command import masked_command
 
 COMMANDS_MAX = 200
 """All of them are played again for each preview."""

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import UsageError
-from paceline.model.agent_name import is_chosen_by_path
+from paceline.model.values.agent_name import is_chosen_by_path
 
 READS: Mapping[str, tuple[str, ...]] = {
     "config checkpoint diff": ("mask-secrets",),

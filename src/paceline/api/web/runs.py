@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from paceline.model.masked_command import command_secrets, masked_command
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masked_command import command_secrets, masked_command
+from paceline.model.secrecy.masking import Secrets
 from paceline.ports.waits import PREFIX
 from paceline.runtime.overview_client import Said
 

@@ -20,7 +20,7 @@ from paceline.cib.access.acl_paths import find_problem, names_status
 from paceline.cib.parse.legacy_syntax import in_todays_words
 from paceline.cib.parse.options import option_sets_of, possible_values
 from paceline.cib.tree import REFERENCE_TAGS, Element, get_section
-from paceline.model.booleans import parse_flag
+from paceline.model.values.booleans import parse_flag
 
 STAMPS = frozenset({
     "epoch", "num_updates", "cib-last-written", "update-origin", "update-client", "update-user",

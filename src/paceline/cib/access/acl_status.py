@@ -20,13 +20,13 @@ from paceline.cib.options.node_attributes import find_sharing_clone, resource_of
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, iterate_ids
-from paceline.model.check_result import RESULT_PREFIX
+from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId, base_name
-from paceline.model.node_report import REPORT_ATTRIBUTE
-from paceline.model.plain_text import as_plain_record
-from paceline.model.readiness import READINESS_PREFIX
-from paceline.model.service_failover import AVOID_PREFIX
+from paceline.model.service.check_result import RESULT_PREFIX
+from paceline.model.service.readiness import READINESS_PREFIX
+from paceline.model.service.service_failover import AVOID_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
+from paceline.model.text.plain_text import as_plain_record
 
 _PAIRS = "transient_attributes/instance_attributes/nvpair"
 _BOXES = "lrm/lrm_resources/lrm_resource"

@@ -21,8 +21,8 @@ from paceline.cib.access.acl_paths import names_status
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
 from paceline.cib.tree import Element, nodes, parse_cib
 from paceline.model.errors import InvalidRequestError
-from paceline.model.node_name import find_name, is_host_name_of
 from paceline.model.rights import ENABLE, Right
+from paceline.model.values.node_name import find_name, is_host_name_of
 
 ROOT = "root"
 UNRESTRICTED = frozenset({ROOT, "hacluster"})

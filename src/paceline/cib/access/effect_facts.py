@@ -20,7 +20,6 @@ from paceline.cib.options.node_attributes import SHUTDOWN, TERMINATE, is_interna
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.parse.option_names import new_name
 from paceline.cib.tree import Element
-from paceline.model.agent_name import is_chosen_by_path
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -33,6 +32,7 @@ from paceline.model.configuration import (
 from paceline.model.failures import DECLARED_TASK
 from paceline.model.identifiers import base_name
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.agent_name import is_chosen_by_path
 
 Fact = tuple[str, object]
 Sets = tuple[AttributeSet, ...]

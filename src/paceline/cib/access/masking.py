@@ -8,8 +8,8 @@ from msgspec.structs import replace
 from paceline.cib.features.builtin_alerts import URL, WEBHOOK
 from paceline.cib.options.node_attributes import resource_of
 from paceline.cib.tree import Element
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import (
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import (
     MASK,
     embedded_secrets,
     is_secret_name,
@@ -17,7 +17,7 @@ from paceline.model.secret_names import (
     secret_values,
     webhook_secrets,
 )
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.model.status import ClusterStatus, HistoryEntry
 
 _NAMED_VALUES = {

@@ -22,14 +22,14 @@ from paceline.cib.options.cluster_options import (
 )
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
-from paceline.model.check_result import RESULT_PREFIX, CheckResult
-from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql
 from paceline.model.postgresql.report import REPORT_PREFIX, Report
-from paceline.model.readiness import READINESS_PREFIX, Readiness
-from paceline.model.service_checks import parse_host_name, parse_target
-from paceline.model.service_failover import AVOID_PREFIX
-from paceline.model.stored_json import parse_stored
+from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service.readiness import READINESS_PREFIX, Readiness
+from paceline.model.service.service_checks import parse_host_name, parse_target
+from paceline.model.service.service_failover import AVOID_PREFIX
+from paceline.model.values.stored_json import parse_stored
 
 PREFIX = "paceline-"
 WORD, LINE, RECORD = 256, 16 << 10, 256 << 10

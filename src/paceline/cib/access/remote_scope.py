@@ -10,9 +10,9 @@ from paceline.cib.access.masking import find_secrets, mask_document, masked_attr
 from paceline.cib.edit.remote_nodes import find_node
 from paceline.cib.options.node_attributes import find_sharing_clone, is_internal
 from paceline.cib.tree import Element, get_section, parse_cib, remove, serialize
-from paceline.model.masking import Secrets
-from paceline.model.node_name import is_same_name
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import ClusterStatus
+from paceline.model.values.node_name import is_same_name
 
 _HIDDEN = ("alerts", "acls", "resources//instance_attributes")
 """Left out: an agent gets its own parameters with each operation. Other secrets are masked."""

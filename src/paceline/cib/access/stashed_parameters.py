@@ -1,7 +1,7 @@
 """Find the parameters whose values `cibsecret` keeps on the nodes."""
 
 from paceline.cib.tree import Element
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 
 
 def stashed_parameters(root: Element) -> list[tuple[str, str]]:

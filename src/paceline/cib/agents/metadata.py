@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 
 STATELESS_ACTIONS = frozenset({"meta-data", "status", "validate-all"})
 """Actions that are never made operations of a resource by default."""

@@ -5,8 +5,8 @@ from dataclasses import replace
 from lxml import etree
 
 from paceline.cib.agents.metadata import AgentAction, AgentMetadata, AgentParameter
-from paceline.model.agent_name import AgentName
-from paceline.model.booleans import is_true
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.booleans import is_true
 
 PRINTING_PARAMETERS = ("help", "version")
 """Parameters that make a fence agent print something and do nothing else."""

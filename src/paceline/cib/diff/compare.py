@@ -10,8 +10,8 @@ from typing import NamedTuple
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.edit.resources import OLD_CLONE_META, RESOURCE_TAGS, clone_meta, inner_resources
 from paceline.cib.tree import Element, attributes_of, find_section
-from paceline.model.booleans import BOOLEANS, is_true
-from paceline.model.json import Json
+from paceline.model.values.booleans import BOOLEANS, is_true
+from paceline.model.values.json import Json
 
 SECTIONS = (
     "crm_config", "nodes", "resources", "constraints", "fencing-topology", "rsc_defaults",

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from lxml import etree
 
 from paceline.cib.tree import Element
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 FORMAT = "2"
 VERSION_NAMES = ("admin_epoch", "epoch", "num_updates")

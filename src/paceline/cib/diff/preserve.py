@@ -8,7 +8,7 @@ from lxml import etree
 
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.xml_text import parse_text
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 VERSION_NAMES = ("admin_epoch", "epoch", "num_updates")
 COMMENT_BEGINS = b"<!--"

@@ -6,8 +6,8 @@ from paceline.cib.diff.preserve import count_up, keep_comments
 from paceline.cib.diff.write_status import status_element
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, parse_cib, serialize
-from paceline.model.plain_text import as_plain_record
 from paceline.model.status import ClusterStatus
+from paceline.model.text.plain_text import as_plain_record
 
 ORIGIN = "crm_simulate"
 SIMULATED_UUID = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"

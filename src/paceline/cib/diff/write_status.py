@@ -9,7 +9,6 @@ from paceline.cib.diff.preserve import keep_comments
 from paceline.cib.parse.attributes import Element
 from paceline.cib.tree import parse_cib
 from paceline.model.configuration import Configuration
-from paceline.model.plain_text import as_plain_record
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -17,6 +16,7 @@ from paceline.model.status import (
     NodeStatus,
     OperationOutcome,
 )
+from paceline.model.text.plain_text import as_plain_record
 
 FEATURE_SET = "3.20.0"
 """The feature set that results are marked with where the status names none.

@@ -10,7 +10,7 @@ from paceline.cib.options.known_option import Effect, KnownOption
 from paceline.cib.options.meta_attributes import OLD_OPERATION_OPTIONS, OLD_RESOURCE_OPTIONS
 from paceline.cib.parse.legacy_syntax import in_todays_words
 from paceline.cib.tree import Element
-from paceline.model.booleans import BOOLEANS
+from paceline.model.values.booleans import BOOLEANS
 
 _DEVICE_PAIRS = "resources//primitive[@class='stonith']/instance_attributes/nvpair"
 _PLACES: tuple[tuple[str, Sequence[KnownOption]], ...] = (

@@ -8,8 +8,8 @@ from paceline.cib.edit.operations import ON_FAIL, interval_ms_or_none
 from paceline.cib.options.known_option import KnownOption
 from paceline.cib.options.meta_attributes import CLONE_OPTIONS, GROUP_OPTIONS, RESOURCE_OPTIONS
 from paceline.cib.tree import Element
-from paceline.model.booleans import BOOLEANS
-from paceline.model.scores import parse_score
+from paceline.model.values.booleans import BOOLEANS
+from paceline.model.values.scores import parse_score
 
 CHOICES = {
     "multiple-active": ("block", "stop_only", "stop_start", "stop_unexpected"),

@@ -15,9 +15,9 @@ from paceline.cib.nvsets import add_set
 from paceline.cib.options.meta_attributes import OPERATION_OPTIONS
 from paceline.cib.shared import own_operations
 from paceline.cib.tree import Element, add_element, unique_id
-from paceline.model.booleans import SCHEMA_BOOLEANS, is_true
-from paceline.model.durations import parse_duration_ms
 from paceline.model.reports import Report, Severity
+from paceline.model.values.booleans import SCHEMA_BOOLEANS, is_true
+from paceline.model.values.durations import parse_duration_ms
 
 OperationOptions = dict[str, str]
 """What was given for one operation: `name`, `interval`, `timeout`, ... as words."""

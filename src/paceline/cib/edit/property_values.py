@@ -3,8 +3,8 @@
 from paceline.cib.edit.operations import interval_ms_or_none
 from paceline.cib.edit.option_messages import quoted_sorted
 from paceline.cib.options.cluster_options import ClusterOption, Kind
-from paceline.model.booleans import BOOLEANS
-from paceline.model.scores import parse_score
+from paceline.model.values.booleans import BOOLEANS
+from paceline.model.values.scores import parse_score
 
 _RECENT_CHOICES = {"no-quorum-policy": ("fence",)}
 """Values that are understood beside those that are offered."""

@@ -7,9 +7,9 @@ from paceline.cib.edit.resources import agent_of, iterate_resources
 from paceline.cib.nvsets import set_values
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.tree import Element, add_element, get_section, has_id, nodes
-from paceline.model.agent_name import AgentName
-from paceline.model.node_name import NAME_WORDS, find_name, is_node_name
 from paceline.model.reports import Report
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.node_name import NAME_WORDS, find_name, is_node_name
 
 REMOTE_AGENT = AgentName(standard="ocf", provider="pacemaker", type="remote")
 GUEST_OPTIONS = ("remote-addr", "remote-connect-timeout", "remote-port")

@@ -9,9 +9,9 @@ from paceline.cib.edit.operations import add_operation
 from paceline.cib.nvsets import add_pair, add_set
 from paceline.cib.parse.attributes import References, read_sets
 from paceline.cib.tree import Element, add_element, find_section, get_section, unique_id
-from paceline.model.agent_name import AgentName
-from paceline.model.booleans import parse_flag
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.booleans import parse_flag
 
 RESOURCE_TAGS = ("primitive", "group", "clone", "master", "bundle")
 CLONE_TAGS = ("clone", "master")

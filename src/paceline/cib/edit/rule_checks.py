@@ -13,8 +13,8 @@ from paceline.cib.edit.rule_parsing import (
     DateSpec,
     Joined,
 )
-from paceline.model.numbers import clamped_int
 from paceline.model.reports import Report
+from paceline.model.values.numbers import clamped_int
 
 _DATE = re.compile(r"\d{4}(-?\d\d(-?\d\d)?|-?\d{3}|-?W\d\d(-?\d)?)?([T ]\d\d(:?\d\d)*.*)?")
 _RANGE = re.compile(r"(\d+)(?:-(\d+))?")

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import NoReturn
 
-from paceline.model.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms
 
 COMPARISONS = ("eq", "ne", "lt", "gt", "lte", "gte")
 VALUE_TYPES = ("string", "integer", "number", "version")

@@ -10,8 +10,8 @@ import msgspec
 from paceline.cib.options.cluster_options import ACKNOWLEDGED
 from paceline.cib.parse.options import own_value
 from paceline.model.configuration import AttributeSet
-from paceline.model.problem import Acknowledgement
-from paceline.model.stored_json import parse_stored
+from paceline.model.health.problem import Acknowledgement
+from paceline.model.values.stored_json import parse_stored
 
 DURATION_MS_MAX = 366 * 86_400_000
 """Every acknowledgement comes up for review at least once a year."""

@@ -15,10 +15,10 @@ from msgspec import Struct, json
 from paceline.cib.nvsets import add_set, pairs_of
 from paceline.cib.parse.option_names import HOLD
 from paceline.cib.tree import Element, get_configuration, get_section, parse_cib, remove, unique_id
-from paceline.model.booleans import parse_flag
 from paceline.model.errors import refusal
 from paceline.model.status import TicketStatus
-from paceline.model.stored_json import parse_stored
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.stored_json import parse_stored
 
 CLIENT = "adopt"
 """The one client that may end the hold."""

@@ -8,8 +8,8 @@ from urllib.parse import unquote, urlsplit
 from paceline.cib.edit.option_messages import quoted
 from paceline.cib.nvsets import set_values
 from paceline.cib.tree import Element
-from paceline.model.booleans import parse_flag
-from paceline.model.durations import parse_duration_ms
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.durations import parse_duration_ms
 
 MAIL, WEBHOOK = "paceline:mail", "paceline:webhook"
 URL = "secret-url"

@@ -16,7 +16,7 @@ from paceline.cib.nvsets import add_pair, add_set, set_plain_attributes
 from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, nodes, remove
-from paceline.model.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms
 
 PROBLEM_ATTRIBUTE = "paceline-fence-test"
 TEST_CLIENT = "stonith test"

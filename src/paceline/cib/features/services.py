@@ -15,7 +15,6 @@ from paceline.cib.options.service_meta import (
     SERVICE,
 )
 from paceline.cib.parse.options import own_value
-from paceline.model.booleans import is_false, is_true
 from paceline.model.configuration import (
     Bundle,
     Clone,
@@ -26,10 +25,9 @@ from paceline.model.configuration import (
     NodeExpression,
     Primitive,
 )
-from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import refusal
 from paceline.model.identifiers import ResourceId
-from paceline.model.service_checks import (
+from paceline.model.service.service_checks import (
     DURATION_MS_MAX,
     DURATION_MS_MIN,
     INTERVAL_MS,
@@ -37,8 +35,10 @@ from paceline.model.service_checks import (
     ServiceCheck,
     parse_target,
 )
-from paceline.model.service_failover import AVOID_PREFIX, BONUS
-from paceline.model.services import Service
+from paceline.model.service.service_failover import AVOID_PREFIX, BONUS
+from paceline.model.service.services import Service
+from paceline.model.values.booleans import is_false, is_true
+from paceline.model.values.durations import parse_duration_ms
 
 
 def with_inner(resources: Iterable[ConfiguredResource]) -> Iterator[ConfiguredResource]:

@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from paceline.cib.fencing.devices import levels_for
 from paceline.model.configuration import Configuration
+from paceline.model.health.node_report import DeviceFault
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.node_report import DeviceFault
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,

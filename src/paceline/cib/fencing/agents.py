@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from paceline.cib.agents.metadata import AgentMetadata, unknown_agent
 from paceline.cib.agents.parse import parse_metadata
 from paceline.cib.fencing.devices import FenceDevice
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 
 Levels = tuple[tuple[FenceDevice, ...], ...]
 """The devices to try, level by level; each level's go together."""

@@ -15,7 +15,6 @@ from msgspec import Struct
 
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.parse.options import possible_values
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -27,13 +26,14 @@ from paceline.model.configuration import (
     LocationConstraint,
     Primitive,
 )
-from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import NodeName, ResourceId
-from paceline.model.node_name import find_name, is_same_name
-from paceline.model.numbers import clamped_int
-from paceline.model.patterns import parse_pattern
-from paceline.model.scores import add_scores
 from paceline.model.status import FencingRecord
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.node_name import find_name, is_same_name
+from paceline.model.values.numbers import clamped_int
+from paceline.model.values.patterns import parse_pattern
+from paceline.model.values.scores import add_scores
 
 RETRIES = 2
 """How often a device is tried in all, where the device does not say (pcmk_TASK_retries)."""

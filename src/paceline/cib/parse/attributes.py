@@ -16,9 +16,9 @@ from paceline.model.configuration import (
     ResourceExpression,
     Rule,
 )
-from paceline.model.durations import parse_duration_ms
-from paceline.model.numbers import clamped_int
-from paceline.model.scores import parse_score
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.numbers import clamped_int
+from paceline.model.values.scores import parse_score
 
 _CALENDAR_END_MS = 253_402_128_000_000
 """9999-12-30: a date in every time zone."""

@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from lxml import etree
 
 from paceline.cib.parse.attributes import Element, References, read_rule, score_or
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     ColocationConstraint,
     Constraint,
@@ -16,6 +15,7 @@ from paceline.model.configuration import (
     TicketConstraint,
 )
 from paceline.model.identifiers import NodeName, ResourceId
+from paceline.model.values.booleans import parse_flag
 
 Names = Mapping[str, tuple[ResourceId, ...]]
 """What a tag or a template stands for."""

@@ -21,7 +21,6 @@ from paceline.cib.parse.resources import read_resources
 from paceline.cib.parse.status import Histories, read_node_states, read_tickets
 from paceline.cib.tree import parse_cib
 from paceline.cib.xml_text import find_first
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -36,6 +35,7 @@ from paceline.model.configuration import (
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ChangeOrigin, ClusterStatus, NodeKind
+from paceline.model.values.booleans import parse_flag
 
 
 def read_configuration(xml: bytes | Element) -> Configuration:

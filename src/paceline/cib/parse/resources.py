@@ -3,7 +3,6 @@
 from lxml import etree
 
 from paceline.cib.parse.attributes import Element, References, duration_ms_or, number_or, read_sets
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -17,6 +16,7 @@ from paceline.model.configuration import (
 )
 from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
+from paceline.model.values.booleans import parse_flag
 
 _ENGINES = ("docker", "podman", "rkt")
 _SET_TAGS = ("instance_attributes", "meta_attributes", "utilization")

@@ -7,7 +7,6 @@ from typing import NamedTuple, TypeAlias
 from msgspec import Struct
 
 from paceline.cib.parse.attributes import Element, number_or
-from paceline.model.booleans import is_true, parse_flag
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.status import (
     HistoryEntry,
@@ -16,6 +15,7 @@ from paceline.model.status import (
     OperationOutcome,
     TicketStatus,
 )
+from paceline.model.values.booleans import is_true, parse_flag
 
 STATUS_CODES = {
     -1: OperationOutcome.PENDING,

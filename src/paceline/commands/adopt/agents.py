@@ -6,7 +6,7 @@ from paceline.cib.features.adoption_freeze import released
 from paceline.cib.tree import parse_cib, serialize
 from paceline.commands.adopt.looking import find_status, status_in
 from paceline.commands.request.contract import Request
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import base_name
 from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome
 from paceline.ports.managers import Managers, RingNode, Side

@@ -21,7 +21,7 @@ from paceline.commands.adopt.looking import (
 )
 from paceline.commands.request.contract import Outcome, Ports, Request
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.managers import Managers, Side
 
 

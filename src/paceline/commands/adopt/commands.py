@@ -11,8 +11,8 @@ from paceline.commands.adopt.looking import COMMAND_TO, get_running, open_manage
 from paceline.commands.adopt.node import to_paceline, to_pacemaker
 from paceline.commands.request.contract import Alias, Command, Needs, Outcome, Ports, Request
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 from paceline.ports.managers import RingNode, Side
 
 

@@ -41,8 +41,8 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
+from paceline.model.values.json import JsonRecord
 from paceline.ports.node_calls import (
     File,
     FileName,

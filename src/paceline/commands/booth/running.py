@@ -23,7 +23,7 @@ from paceline.commands.resource.delete import delete as delete_resources
 from paceline.commands.resource.restart import restart as restart_resource
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
-from paceline.model.tool_output import booth_record
+from paceline.model.text.tool_output import booth_record
 from paceline.ports.node_calls import Service, ServiceAction
 
 _DONE = {

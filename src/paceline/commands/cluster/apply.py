@@ -34,9 +34,9 @@ from paceline.commands.request.waiting import (
 )
 from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
-from paceline.model.file_text import unpacked_name
-from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
+from paceline.model.text.file_text import unpacked_name
+from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot
 
 YAML_ENDINGS = (".yaml", ".yml")

@@ -36,8 +36,8 @@ from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.stonith.level import check_levels
 from paceline.foresight.findings import findings_of
 from paceline.model.errors import refusal
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.cib_store import VersionMovedError
 
 SCOPES = (

@@ -31,12 +31,12 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import output_format
-from paceline.model.corosync_conf import ConfNode, Section, read_cluster_name, read_nodes
+from paceline.model.corosync.corosync_conf import ConfNode, Section, read_cluster_name, read_nodes
+from paceline.model.corosync.ring_timers import without_step
 from paceline.model.findings import Findings
-from paceline.model.json import Json
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
-from paceline.model.ring_timers import without_step
+from paceline.model.values.json import Json
+from paceline.model.values.numbers import clamped_int
 
 FIXED_WHILE_RUNNING = ("ip_version", "netmtu")
 """Transport options that Corosync reads only when it starts. Source: corosync.conf(5)."""

@@ -16,10 +16,15 @@ from paceline.commands.peers.trouble import report_problem
 from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.corosync_conf import Section, parse_corosync_conf, read_cluster_name, read_nodes
+from paceline.model.corosync.corosync_conf import (
+    Section,
+    parse_corosync_conf,
+    read_cluster_name,
+    read_nodes,
+)
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
+from paceline.model.values.json import JsonRecord
 from paceline.ports.engine_tools import reload_corosync
 from paceline.ports.node_calls import (
     CertificateRequested,

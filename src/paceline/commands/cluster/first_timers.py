@@ -2,10 +2,9 @@
 
 from collections.abc import Mapping
 
-from paceline.model.corosync_conf import Section, read_nodes
-from paceline.model.findings import Findings
-from paceline.model.platforms import CLOUDS, token_floor_ms, why_not_quick
-from paceline.model.ring_timers import (
+from paceline.model.corosync.corosync_conf import Section, read_nodes
+from paceline.model.corosync.platforms import CLOUDS, token_floor_ms, why_not_quick
+from paceline.model.corosync.ring_timers import (
     AS_SET_UP,
     STEPS,
     TOKEN_MS_DEFAULT,
@@ -18,6 +17,7 @@ from paceline.model.ring_timers import (
     with_totem,
     without_timers,
 )
+from paceline.model.findings import Findings
 from paceline.ports.node_calls import MeasureStandstill, NodeRequest, StandstillMeasured
 from paceline.ports.peers import PeerProblem, Peers
 

@@ -35,18 +35,18 @@ from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.quorum.device_on_nodes import add_to_node, device_of
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd as stonith_sbd
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ConfNode,
     Section,
     read_nodes,
     render_corosync_conf,
     with_nodes,
 )
+from paceline.model.corosync.ring_timers import with_safe_timers
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
-from paceline.model.node_name import find_name
 from paceline.model.reports import Report
-from paceline.model.ring_timers import with_safe_timers
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
     COROSYNC_LOG_FOLDERS,
     CertificateRequested,

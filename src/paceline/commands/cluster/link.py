@@ -26,13 +26,13 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.model.corosync_conf import Section, read_link_numbers, read_nodes
+from paceline.model.corosync.corosync_conf import Section, read_link_numbers, read_nodes
+from paceline.model.corosync.ring_timers import find_step
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
-from paceline.model.ring_timers import find_step
+from paceline.model.values.node_name import find_name
+from paceline.model.values.numbers import clamped_int
 
 
 def add_link(request: Request, ports: Ports) -> Outcome:

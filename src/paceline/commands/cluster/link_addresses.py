@@ -15,7 +15,7 @@ from ipaddress import (
     ip_interface,
 )
 
-from paceline.model.corosync_conf import ConfNode
+from paceline.model.corosync.corosync_conf import ConfNode
 from paceline.model.findings import Findings
 from paceline.ports.node_calls import Interface, NodeFacts
 

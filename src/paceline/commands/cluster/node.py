@@ -33,10 +33,10 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.edit import edit_cib
-from paceline.model.corosync_conf import read_nodes, render_corosync_conf, with_nodes
+from paceline.model.corosync.corosync_conf import read_nodes, render_corosync_conf, with_nodes
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
     DestroyCluster,
     Done,

@@ -13,7 +13,7 @@ from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.quorum.device_on_nodes import add_to_node
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd
-from paceline.model.corosync_conf import Section, read_cluster_name
+from paceline.model.corosync.corosync_conf import Section, read_cluster_name
 from paceline.ports.node_calls import (
     File,
     FileName,

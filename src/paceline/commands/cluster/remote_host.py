@@ -1,6 +1,6 @@
 """The machine of a remote node: look at it, give it key and service, take them away again.
 
-It gets a key of its own, and nothing else of the cluster (`model.remote_keys`).
+It gets a key of its own, and nothing else of the cluster (`model.secrecy.remote_keys`).
 """
 
 from dataclasses import replace
@@ -13,7 +13,7 @@ from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name, is_host_name_of
+from paceline.model.values.node_name import find_name, is_host_name_of
 from paceline.ports.node_calls import (
     ControlServices,
     File,
@@ -104,7 +104,7 @@ def check_host(request: Request, ports: Ports, name: str, address: str, facts: N
 
 def key_for(ports: Ports, name: str) -> File:
     """Return the key file of a remote node. Raises InvalidRequestError."""
-    from paceline.model.remote_keys import node_key_file  # `cryptography` loads slowly
+    from paceline.model.secrecy.remote_keys import node_key_file  # `cryptography` loads slowly
 
     try:
         content = node_key_file(ports.open_node().files.read(FileName.REMOTE_AUTHKEY) or b"", name)

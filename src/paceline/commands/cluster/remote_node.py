@@ -66,10 +66,10 @@ from paceline.commands.resource.delete import (
 from paceline.commands.resource.meta import set_meta
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.model.status import Reach
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import NodeFacts
 
 SERVICE = "pacemaker_remote"

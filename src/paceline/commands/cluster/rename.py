@@ -18,10 +18,10 @@ from paceline.commands.peers.checks import check_node_names
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
-from paceline.model.corosync_conf import read_nodes, with_nodes
+from paceline.model.corosync.corosync_conf import read_nodes, with_nodes
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name, is_same_name
 
 NAMES_COUNT = 2
 _PLACES: tuple[tuple[str, str], ...] = (

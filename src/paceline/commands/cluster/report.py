@@ -13,8 +13,8 @@ from paceline.commands.request.snapshots import view_of_snapshot, with_live_stat
 from paceline.commands.request.stashed import stashed_values
 from paceline.display.status.text import Shown, status_text
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.masking import Secrets
 from paceline.model.rights import Right
+from paceline.model.secrecy.masking import Secrets
 
 DAY_MS = 86_400_000
 TIME_FORMS = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d")

@@ -37,7 +37,7 @@ from paceline.commands.peers.checks import (
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.trouble import answer_limit_ms, repeated, report_problem
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     LOG_FILE_DEFAULT,
     UDP_PORT,
     ClusterConf,
@@ -48,8 +48,8 @@ from paceline.model.corosync_conf import (
 )
 from paceline.model.errors import refusal
 from paceline.model.findings import ErrorsHaveOccurredError
-from paceline.model.node_name import find_name, is_same_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name, is_same_name
 from paceline.ports.node import Node
 from paceline.ports.node_calls import (
     COROSYNC_LOG_FOLDERS,

@@ -9,9 +9,9 @@ from paceline.commands.corosync import options as known
 from paceline.commands.peers.checks import check_node_names
 from paceline.commands.request.arguments import parse_pairs, split_repeated, split_sections
 from paceline.commands.request.contract import Request, UsageError
-from paceline.model.corosync_conf import TWO_NODES
+from paceline.model.corosync.corosync_conf import TWO_NODES
 from paceline.model.findings import Findings
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 NODES_MAX = 16
 NAME_LENGTH_MAX = 63

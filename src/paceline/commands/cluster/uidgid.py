@@ -16,7 +16,7 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.ports.node import NodeFiles

@@ -14,10 +14,10 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.dates import date_text
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.json import JsonRecord
-from paceline.model.node_name import is_address, is_same_name
 from paceline.model.rights import Right
-from paceline.model.web_certificate import WEB_PORT, WebCertificate
+from paceline.model.secrecy.web_certificate import WEB_PORT, WebCertificate
+from paceline.model.values.json import JsonRecord
+from paceline.model.values.node_name import is_address, is_same_name
 from paceline.ports.node_calls import File, FileName, NodeFacts, PutFiles, ReadFacts, RemoveFiles
 from paceline.ports.peers import PORT, PeerProblem
 

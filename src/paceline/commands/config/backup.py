@@ -29,9 +29,9 @@ from paceline.commands.peers.files import send_files
 from paceline.commands.peers.secrets import may_lose_copy
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
 from paceline.ports.node_calls import File, FileName, NodeFacts, Service
 from paceline.replica.member.settings import read_settings
 

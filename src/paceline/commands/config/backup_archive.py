@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.request.archives import archive_of
-from paceline.model.corosync_conf import Section, parse_corosync_conf, read_nodes
+from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, read_nodes
 from paceline.model.errors import refusal
-from paceline.model.plain_name import is_plain_name
+from paceline.model.values.plain_name import is_plain_name
 from paceline.ports.node_calls import FILE_BYTES_MAX, INSTANCE_LENGTH_MAX, File, FileName, Service
 
 LAYOUT, LAYOUT_NUMBER = "version.txt", b"1"

@@ -23,11 +23,11 @@ from paceline.commands.peers.files import send_files
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.quorum.device_on_nodes import arbiter_of, control_device, give_certificates
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import read_cluster_name
+from paceline.model.corosync.corosync_conf import read_cluster_name
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.node_name import find_name
 from paceline.ports.node import NodeFiles
 from paceline.ports.node_calls import (
     ControlServices,

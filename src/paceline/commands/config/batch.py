@@ -23,12 +23,12 @@ from paceline.commands.config.proposal import (
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import wants_json
-from paceline.model.command_line import split_command
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.masked_command import command_secrets, masked_command
 from paceline.model.reports import has_errors
 from paceline.model.rights import Right
-from paceline.model.secret_names import MASK
+from paceline.model.secrecy.masked_command import command_secrets, masked_command
+from paceline.model.secrecy.secret_names import MASK
+from paceline.model.text.command_line import split_command
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 
 _AREAS = ("resource", "stonith", "constraint", "property", "node", "acl", "alert", "tag", "service")

@@ -32,9 +32,9 @@ from paceline.display.changes import author_text, change_details, change_summary
 from paceline.history.changes import ParsedVersion, change_between, changes_of
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.json import Json, JsonRecord
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.json import Json, JsonRecord
+from paceline.model.values.numbers import clamped_int
 
 LIVE = "live"
 COMPARED_BYTES_MAX = 4_000_000

@@ -16,7 +16,7 @@ from paceline.display.changes import change_sentence
 from paceline.history.changes import ParsedVersion, change_between
 from paceline.model.config_change import ChangedThing, ConfigChange
 from paceline.model.errors import refusal
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 WRITTEN_TRIES_MAX, WRITTEN_PAUSE_MS = 10, 200
 """A checkpoint is written a moment after the change that replaced it."""

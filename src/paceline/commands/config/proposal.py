@@ -33,8 +33,8 @@ from paceline.display.changes import change_details
 from paceline.history.changes import ParsedVersion, change_between
 from paceline.model.config_change import ChangedThing, ConfigChange
 from paceline.model.errors import InvalidRequestError, PacelineError, refusal
-from paceline.model.masking import Secrets
 from paceline.model.reports import Report, has_errors
+from paceline.model.secrecy.masking import Secrets
 from paceline.ports.cib_store import CibSnapshot
 
 OPTIONS = ("dry-run", "if-epoch=<epoch>", "force", "wait", "output-format=text|json")

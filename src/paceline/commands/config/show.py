@@ -26,9 +26,9 @@ from paceline.display.configuration import constraints_classic as constraint_cla
 from paceline.display.configuration.constraint_records import constraint_record
 from paceline.display.configuration.resource_records import resource_records, set_records
 from paceline.display.configuration.resources import resource_lines
-from paceline.model.corosync_conf import read_cluster_name, read_nodes
-from paceline.model.json import Json, JsonRecord
+from paceline.model.corosync.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.rights import Right
+from paceline.model.values.json import Json, JsonRecord
 
 
 def show(request: Request, ports: Ports) -> Outcome:

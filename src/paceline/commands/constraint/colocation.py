@@ -30,7 +30,7 @@ from paceline.commands.request.notices import deprecate, note_bare_score
 from paceline.display.configuration.constraints_classic import colocation_text
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.scores import parse_score
 
 OPTIONS = ("id", "influence", "node-attribute", "rsc-role", "score", "with-rsc-role")
 

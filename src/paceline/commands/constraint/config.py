@@ -16,8 +16,8 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 
 
 def ref(request: Request, ports: Ports) -> Outcome:

@@ -31,10 +31,10 @@ from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.notices import note_bare_score
 from paceline.commands.request.steps import NODE_NOT_CHECKED
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import is_same_name
 from paceline.model.reports import Report
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.node_name import is_same_name
+from paceline.model.values.scores import parse_score
 
 _ROLES = ("Started", "Promoted", "Unpromoted")
 

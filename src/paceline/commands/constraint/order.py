@@ -27,9 +27,9 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib
 from paceline.display.configuration.constraints_classic import order_text
-from paceline.model.booleans import SCHEMA_BOOLEANS
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
+from paceline.model.values.booleans import SCHEMA_BOOLEANS
 
 ACTIONS = ("start", "promote", "stop", "demote")
 KINDS = ("Optional", "Mandatory", "Serialize")

@@ -31,7 +31,7 @@ from paceline.commands.request.notices import note_rule_in_words
 from paceline.display.configuration.constraints import tell_duplicates
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.scores import parse_score
 
 DISCOVERY = ("always", "exclusive", "never")
 RULE_OPTIONS = ("id", "constraint-id", "resource-discovery", "role", "score", "score-attribute")

@@ -43,11 +43,11 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib
 from paceline.display.configuration.constraints import tell_duplicates
-from paceline.model.booleans import SCHEMA_BOOLEANS
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.booleans import SCHEMA_BOOLEANS
+from paceline.model.values.scores import parse_score
 
 SET_OPTIONS = ("action", "require-all", "role", "sequential")
 

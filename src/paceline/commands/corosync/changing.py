@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from paceline.commands.corosync.file import show_difference
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import Section, render_corosync_conf
+from paceline.model.corosync.corosync_conf import Section, render_corosync_conf
 from paceline.model.errors import refusal
 
 

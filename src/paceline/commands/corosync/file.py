@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from paceline.commands.peers.members import read_conf
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     Section,
     find_quorum_fault,
     is_tie_breaker_ignored,

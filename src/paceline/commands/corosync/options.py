@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from paceline.cib.edit.option_messages import quoted
 from paceline.model.findings import Findings
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 TRANSPORTS = ("knet", "udp", "udpu")
 KNET_LINKS_MAX = 8

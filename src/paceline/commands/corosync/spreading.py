@@ -10,9 +10,9 @@ from paceline.commands.peers.checks import check_own_addresses
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import Section, read_nodes, render_corosync_conf
+from paceline.model.corosync.corosync_conf import Section, read_nodes, render_corosync_conf
+from paceline.model.corosync.ring_timers import pings_follow_new_token
 from paceline.model.errors import UnreachableError
-from paceline.model.ring_timers import pings_follow_new_token
 from paceline.ports.engine_tools import reload_corosync
 from paceline.ports.node_calls import Done, File, FileName, NodeRequest, PutFiles, Service
 from paceline.ports.peers import PeerProblem, Peers, Trouble

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 
 from paceline.commands.request.contract import Request
-from paceline.model.corosync_conf import Section
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.corosync.corosync_conf import Section
+from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
 from paceline.ports.node_calls import NodeFacts
 
 

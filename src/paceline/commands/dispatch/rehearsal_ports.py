@@ -5,7 +5,7 @@ from typing import NoReturn
 
 from paceline.commands.request.contract import Ports
 from paceline.model.errors import refusal
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, Daemon
 from paceline.ports.text_files import TextFiles
 

@@ -29,12 +29,12 @@ from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.options import ParsedWords
 from paceline.commands.request.request_timeout import request_timeout_ms
 from paceline.commands.request.timer_ports import TimerPorts
-from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
 from paceline.model.rights import Right
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
+from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot, CibStore
 from paceline.ports.waits import SILENT, Waits
 

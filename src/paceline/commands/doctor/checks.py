@@ -20,9 +20,9 @@ from paceline.commands.peers.trouble import (
     is_clock_apart,
 )
 from paceline.display.problems import remedy_text
-from paceline.model.corosync_conf import UDP_PORT
-from paceline.model.node_name import find_name, is_address
-from paceline.model.problem import problem_id
+from paceline.model.corosync.corosync_conf import UDP_PORT
+from paceline.model.health.problem import problem_id
+from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node_calls import (
     DatagramsTried,
     FileName,

@@ -29,17 +29,17 @@ from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.dates import date_text
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     UDP_PORT,
     Section,
     read_link_ports,
     read_nodes,
 )
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.json import Json, JsonRecord
-from paceline.model.node_name import find_name, is_same_name
-from paceline.model.problem import Problem, flattened
+from paceline.model.health.problem import Problem, flattened
 from paceline.model.rights import Right
+from paceline.model.values.json import Json, JsonRecord
+from paceline.model.values.node_name import find_name, is_same_name
 from paceline.ports.node_calls import (
     Datagrams,
     DatagramsTried,

@@ -3,17 +3,17 @@
 from collections.abc import Iterator
 
 from paceline.commands.doctor.checks import Check, State
-from paceline.model.corosync_conf import Section
-from paceline.model.platforms import token_floor_ms, why_not_quick
-from paceline.model.ring_timers import (
+from paceline.model.corosync.corosync_conf import Section
+from paceline.model.corosync.platforms import token_floor_ms, why_not_quick
+from paceline.model.corosync.ring_timers import (
     DEFAULT_TIMERS_COMMAND,
     has_quick_timers,
     has_setups_step,
     read_timers,
     unfenced_warning,
 )
-from paceline.model.sbd_devices import few_devices_warning
-from paceline.model.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.host.sbd_devices import few_devices_warning
 from paceline.ports.node_calls import NodeFacts, SbdRead, Service
 
 

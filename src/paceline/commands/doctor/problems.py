@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from paceline.commands.doctor.checks import Check, State
 from paceline.display.dates import iso_text
 from paceline.display.problems import problem_line, remedy_text
-from paceline.model.problem import Problem, Severity, flattened
+from paceline.model.health.problem import Problem, Severity, flattened
 from paceline.problems.known import Known
 
 

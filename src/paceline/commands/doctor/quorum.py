@@ -10,8 +10,8 @@ from paceline.commands.peers.running_votes import (
     shortfall,
     votes_of,
 )
-from paceline.model.corosync_conf import Section
-from paceline.model.node_name import find_name
+from paceline.model.corosync.corosync_conf import Section
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import NodeFacts
 
 

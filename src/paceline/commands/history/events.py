@@ -10,8 +10,8 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.history import event_line, events_record
 from paceline.model.errors import refusal
 from paceline.model.history import HistoryEvent
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.history import RECORDS_MAX, HistoryStore
 
 NEWEST = 50

@@ -21,8 +21,8 @@ from paceline.display.history import episode_line, time_line, time_text
 from paceline.history.secrets import masked_input
 from paceline.model.errors import refusal
 from paceline.model.history import Episode, Moment, Step
-from paceline.model.masking import Secrets
 from paceline.model.rights import Right
+from paceline.model.secrecy.masking import Secrets
 
 INPUTS_MAX = 1000
 """Decisions of one archive, which is made in memory."""

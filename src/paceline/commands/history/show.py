@@ -26,9 +26,9 @@ from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import PROBE, Episode
 from paceline.model.identifiers import base_name
-from paceline.model.plain_text import as_plain_text
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
+from paceline.model.text.plain_text import as_plain_text
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run

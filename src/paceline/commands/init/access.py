@@ -19,8 +19,8 @@ from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.commands.request.questions import ask_secret
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import find_name
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
     CALLS,
     ControlServices,

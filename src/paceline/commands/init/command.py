@@ -28,11 +28,11 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, step_failure
 from paceline.commands.service.refit import extend_services
-from paceline.model.corosync_conf import read_nodes
+from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.errors import refusal
-from paceline.model.masked_command import masked_command
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.secrecy.masked_command import masked_command
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import DestroyCluster, Done, Service
 from paceline.replica.member.settings import read_settings
 

@@ -5,8 +5,8 @@ from enum import Enum
 
 from paceline.commands.init.nodes import Machine
 from paceline.model.errors import InvalidRequestError
-from paceline.model.node_name import find_name
 from paceline.model.reports import Report
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import Service
 
 

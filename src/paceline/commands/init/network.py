@@ -13,7 +13,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import firewall_lines
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps, step_failure
-from paceline.model.corosync_conf import UDP_PORT, read_link_ports
+from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports
 from paceline.model.errors import refusal
 from paceline.ports.node_calls import (
     ControlServices,

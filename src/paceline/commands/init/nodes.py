@@ -6,7 +6,7 @@ from ipaddress import ip_address, ip_interface
 
 from paceline.commands.peers.checks import check_node_names
 from paceline.commands.request.contract import Request, UsageError
-from paceline.model.node_name import find_name, is_address
+from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node_calls import NodeFacts
 from paceline.ports.peers import Place
 from paceline.ports.setup_calls import MachineRead

@@ -9,7 +9,7 @@ from paceline.commands.peers.trouble import firewall_lines
 from paceline.commands.request.contract import Request
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name, is_node_name
+from paceline.model.values.node_name import find_name, is_node_name
 from paceline.ports.node_calls import (
     DeviceKeysHandled,
     DeviceStep,

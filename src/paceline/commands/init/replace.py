@@ -21,10 +21,10 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.refit import refit_services
-from paceline.model.corosync_conf import ConfNode, read_nodes, render_corosync_conf
+from paceline.model.corosync.corosync_conf import ConfNode, read_nodes, render_corosync_conf
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import File, FileName, FilesRead, GetFiles
 from paceline.ports.peers import Place
 

@@ -31,9 +31,9 @@ from paceline.display.metrics.own import (
 from paceline.display.metrics.problems import problem_families
 from paceline.display.status.view import primitives
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.host.sbd_devices import devices_in, parse
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
-from paceline.model.sbd_devices import devices_in, parse
 from paceline.model.status import last_real_fencings
 from paceline.ports.node_calls import FileName
 from paceline.problems.finder import find_problems

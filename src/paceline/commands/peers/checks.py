@@ -11,9 +11,9 @@ from paceline.commands.peers.trouble import (
     report_problem,
 )
 from paceline.commands.request.contract import Request
-from paceline.model.corosync_conf import ConfNode
+from paceline.model.corosync.corosync_conf import ConfNode
 from paceline.model.findings import Findings
-from paceline.model.node_name import NAME_WORDS, is_node_name
+from paceline.model.values.node_name import NAME_WORDS, is_node_name
 from paceline.ports.node_calls import (
     FileName,
     KnownHost,

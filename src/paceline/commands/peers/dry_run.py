@@ -12,11 +12,11 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.running_votes import find_running_here, with_daemons
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of, timings_of
-from paceline.model.corosync_conf import Section
+from paceline.model.corosync.corosync_conf import Section
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.node_name import find_name
 from paceline.model.reports import Report
 from paceline.model.status import NodeStatus
+from paceline.model.values.node_name import find_name
 
 if TYPE_CHECKING:
     from paceline.foresight.survey.ring import Ring

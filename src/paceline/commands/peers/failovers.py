@@ -7,7 +7,7 @@ from paceline.commands.request.contract import Ports
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.view import view_of
 from paceline.foresight.failover import Failover, foresee_failovers
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
 
 

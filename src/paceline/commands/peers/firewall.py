@@ -7,7 +7,7 @@ from functools import partial
 from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import Steps
-from paceline.model.firewall import opening_commands
+from paceline.model.host.firewall import opening_commands
 from paceline.ports.setup_calls import MachineRead, OpenPorts
 
 

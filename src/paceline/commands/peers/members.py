@@ -6,7 +6,7 @@ Each failure has one wording everywhere: the file, the reason, the next command.
 from collections.abc import Sequence
 
 from paceline.commands.request.contract import Ports
-from paceline.model.corosync_conf import Section, parse_corosync_conf, read_nodes
+from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, refusal
 
 NO_CLUSTER = "no-cluster"

@@ -23,8 +23,8 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.watchdog import watched_nodes
 from paceline.model.errors import UnreachableError
-from paceline.model.node_name import is_address
 from paceline.model.status import ClusterStatus
+from paceline.model.values.node_name import is_address
 from paceline.ports.daemon import Daemon
 from paceline.ports.node_calls import ReadServices, ReadStatus, ServicesRead, StatusRead
 from paceline.ports.peers import PeerProblem, Trouble

@@ -7,12 +7,12 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import Section, read_nodes
+from paceline.model.corosync.corosync_conf import Section, read_nodes
+from paceline.model.corosync.votes import Votes, configured_votes, read_tie_breakers
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.node_name import find_name
 from paceline.model.status import ClusterStatus
-from paceline.model.tool_output import read_quorum
-from paceline.model.votes import Votes, configured_votes, read_tie_breakers
+from paceline.model.text.tool_output import read_quorum
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import NodeFacts, NodeRequest, ReadFacts, Service
 
 ANSWER_MS_MAX = 10_000

@@ -6,7 +6,7 @@ no longer find the copy that it started, report it as stopped, and let a second 
 
 from collections.abc import Iterable
 
-from paceline.model.secret_names import is_password
+from paceline.model.secrecy.secret_names import is_password
 from paceline.ports.node import NodeFiles
 from paceline.ports.node_calls import File, FileName, FilesRead, GetFiles, NodeRequest
 from paceline.ports.peers import PeerProblem, Peers

@@ -4,7 +4,7 @@ import shlex
 
 from paceline.commands.request.contract import Request
 from paceline.commands.request.request_timeout import request_timeout_ms
-from paceline.model.node_report import CLOCK_APART_MS
+from paceline.model.health.node_report import CLOCK_APART_MS
 from paceline.model.reports import Report
 from paceline.ports.peers import PORT, PeerProblem, Trouble
 

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.display.dates import date_text
-from paceline.model.web_certificate import WARNING_MS, WebCertificate
+from paceline.model.secrecy.web_certificate import WARNING_MS, WebCertificate
 from paceline.ports.node_calls import Done, File, FileName, NodeFacts, PutFiles, ReadFacts
 from paceline.ports.peers import PeerProblem
 

@@ -26,10 +26,10 @@ from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.dates import iso_text
 from paceline.display.problems import ALL_IS_WELL, problem_line
-from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import refusal
-from paceline.model.problem import Acknowledgement, Problem, Severity, flattened
+from paceline.model.health.problem import Acknowledgement, Problem, Severity, flattened
 from paceline.model.rights import Right
+from paceline.model.values.durations import parse_duration_ms
 from paceline.problems.finder import find_problems
 
 DURATION_MS_MIN = 1_000

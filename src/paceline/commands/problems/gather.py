@@ -25,7 +25,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.history import Episode, Fencing
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
-from paceline.model.tool_output import read_quorum
+from paceline.model.text.tool_output import read_quorum
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.known import CorosyncFacts, Known
 from paceline.problems.past_fencing import recent_fencings

@@ -18,10 +18,10 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.corosync_conf import Section, with_two_node
-from paceline.model.json import JsonRecord
+from paceline.model.corosync.corosync_conf import Section, with_two_node
+from paceline.model.corosync.ring_timers import with_safe_step
 from paceline.model.rights import Right
-from paceline.model.ring_timers import with_safe_step
+from paceline.model.values.json import JsonRecord
 
 QUORUM_SHOWN = (
     "auto_tie_breaker", "last_man_standing", "last_man_standing_window", "wait_for_all",

@@ -24,11 +24,11 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.model.corosync_conf import Section, read_nodes, with_two_node
+from paceline.model.corosync.corosync_conf import Section, read_nodes, with_two_node
+from paceline.model.corosync.ring_timers import with_safe_step
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.rights import Right
-from paceline.model.ring_timers import with_safe_step
-from paceline.model.tool_output import device_record
+from paceline.model.text.tool_output import device_record
 
 MODEL_NET = "net"
 GENERIC: Mapping[str, Kind] = {

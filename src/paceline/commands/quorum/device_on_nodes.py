@@ -11,7 +11,7 @@ from paceline.commands.peers.asking import check_all_present
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.corosync_conf import Section, read_cluster_name, read_nodes
+from paceline.model.corosync.corosync_conf import Section, read_cluster_name, read_nodes
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.node_calls import (
     ControlServices,

@@ -6,8 +6,8 @@ from paceline.commands.peers.members import awaited_nodes
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.daemon import TIMEOUT_MS
 
 VOTES_MAX = 65_535

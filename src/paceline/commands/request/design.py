@@ -11,11 +11,11 @@ from paceline.foresight.design.members import members_of
 from paceline.foresight.design.mistake import DesignCheck, Mistake
 from paceline.foresight.design.settings import Advice
 from paceline.foresight.design.software import Needs, NodeSoftware, needs_of
-from paceline.model.agent_name import AgentName
 from paceline.model.configuration import Configuration
 from paceline.model.errors import InPlaceError, InvalidRequestError, PacelineError
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentLibrary, AgentMetadataError
 from paceline.ports.cib_store import CibSnapshot
 

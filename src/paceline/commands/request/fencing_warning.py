@@ -5,10 +5,10 @@ from paceline.cib.parse.document import read_configuration
 from paceline.cib.parse.options import find_value, values_in_force
 from paceline.cib.rule_evaluation import Moment
 from paceline.foresight.design.members import fixed_values
-from paceline.model.booleans import is_false
 from paceline.model.configuration import Configuration
 from paceline.model.errors import InvalidRequestError
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.booleans import is_false
 from paceline.ports.cib_store import CibSnapshot
 
 

@@ -10,13 +10,13 @@ from typing import NamedTuple
 
 from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.display.history import ROUTINE_TASKS, time_text
-from paceline.model.corosync_conf import read_names
-from paceline.model.durations import parse_duration_ms
+from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import FENCE, SILENCE_MS_MAX, Episode, Moment, Span, Step
 from paceline.model.identifiers import base_name
-from paceline.model.numbers import clamped_int
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.history import Episodes
 
 AT = "at=<time>|<episode>"

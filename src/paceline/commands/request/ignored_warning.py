@@ -8,7 +8,7 @@ Tools must start fast, so the tables of options are imported only when a change 
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 if TYPE_CHECKING:

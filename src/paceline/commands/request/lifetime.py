@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 from paceline.commands.request.contract import UsageError
-from paceline.model.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms
 
 
 def read_lifetime_ms(text: str) -> int:

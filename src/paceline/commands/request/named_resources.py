@@ -11,9 +11,9 @@ from paceline.cib.edit.resources import (
 from paceline.cib.nvsets import set_values
 from paceline.cib.tree import Element, find_section, has_id
 from paceline.commands.request.contract import Request
-from paceline.model.booleans import is_false
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.reports import Report, Severity
+from paceline.model.values.booleans import is_false
 
 ANY_RESOURCE = "bundle / clone / group / resource"
 """What messages call whatever the cluster can run."""

@@ -3,7 +3,7 @@
 import json
 
 from paceline.commands.request.contract import Outcome, Request, UsageError
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 
 FORMATS = ("cmd", "json", "text")
 JSON = "output-format=text|json"

@@ -7,20 +7,20 @@ second time. The change of the configuration is already made, so nothing here ra
 from collections.abc import Sequence
 
 from paceline.commands.request.timer_ports import TimerPorts
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     Section,
     parse_corosync_conf,
     read_nodes,
     render_corosync_conf,
 )
-from paceline.model.errors import PacelineError
-from paceline.model.ring_timers import (
+from paceline.model.corosync.ring_timers import (
     has_quick_timers,
     has_setups_step,
     read_timers,
     unfenced_warning,
     without_timers,
 )
+from paceline.model.errors import PacelineError
 from paceline.ports.engine_tools import reload_corosync
 from paceline.ports.node_calls import Done, File, FileName, NodeRequest, PutFiles
 from paceline.ports.peers import Peers

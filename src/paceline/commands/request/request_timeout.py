@@ -1,7 +1,7 @@
 """Read `--request-timeout`: how long to wait for the answer of another node."""
 
 from paceline.commands.request.contract import Request, UsageError
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 REQUEST_TIMEOUT_S_MAX = 86_400
 

@@ -12,7 +12,7 @@ from paceline.cib.tree import Element, remove, unique_id
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.temporary_change import TemporaryChange
 from paceline.model.identifiers import base_name
-from paceline.model.node_name import is_same_name
+from paceline.model.values.node_name import is_same_name
 
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState

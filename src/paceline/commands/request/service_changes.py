@@ -14,8 +14,8 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.steps import Steps
 from paceline.model.identifiers import base_name
-from paceline.model.readiness import find_obstacles
-from paceline.model.services import Service
+from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
 
 

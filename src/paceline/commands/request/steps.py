@@ -13,7 +13,7 @@ from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import edit_cib, forecast_of
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.masked_command import masked_command
+from paceline.model.secrecy.masked_command import masked_command
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 DRY_RUN_NOTICE = "Dry run: nothing was changed."

@@ -21,8 +21,8 @@ from paceline.commands.request.places import (
     where_it_runs,
 )
 from paceline.commands.request.snapshots import cluster_of, with_configuration
-from paceline.model.durations import parse_duration_ms
 from paceline.model.identifiers import base_name
+from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon, DaemonAnswer
 from paceline.ports.waits import Reasons

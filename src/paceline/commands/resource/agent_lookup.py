@@ -4,9 +4,9 @@ from paceline.cib.agents.metadata import AgentMetadata, unknown_agent
 from paceline.cib.agents.parse import OCF_VERSIONS, UnsupportedVersionError, parse_metadata
 from paceline.cib.edit.option_messages import quoted
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.agent_name import AgentName, parse_agent_name
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
+from paceline.model.values.agent_name import AgentName, parse_agent_name
 from paceline.ports.agents import AgentLibrary, AgentMetadataError
 
 

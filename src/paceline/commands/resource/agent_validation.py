@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.agent_name import AgentName
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError, AgentRun
 
 TASK = "validate-all"

@@ -25,12 +25,12 @@ from paceline.commands.resource.agent_lookup import (
     name_from_words,
 )
 from paceline.display.configuration.resources import OPERATION_ORDER
-from paceline.model.agent_name import AgentName
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError
-from paceline.model.json import JsonRecord
 from paceline.model.rights import Right
-from paceline.model.secret_names import holds_secret
+from paceline.model.secrecy.secret_names import holds_secret
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.json import JsonRecord
 from paceline.ports.agents import AgentMetadataError
 
 OPTIONS_OF_KIND = {

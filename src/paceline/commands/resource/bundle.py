@@ -30,8 +30,8 @@ from paceline.commands.request.notices import deprecate, note_unchecked_meta
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.display.configuration.resources import CONTAINER_TAGS
 from paceline.model.errors import refusal
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.numbers import clamped_int
 
 CONTAINER_OPTIONS = (
     "image", "network", "options", "promoted-max", "replicas", "replicas-per-host", "run-command",

@@ -19,7 +19,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.waiting import wait_for_change, wait_limit_ms, wait_until_idle
 from paceline.commands.status.status import read_view
 from paceline.display.status.view import StatusView, primitives
-from paceline.model.durations import parse_duration_ms
+from paceline.model.corosync.votes import Votes
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.failures import Failures
 from paceline.model.identifiers import base_name
@@ -27,7 +27,7 @@ from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
 from paceline.model.status import NodeStatus
-from paceline.model.votes import Votes
+from paceline.model.values.durations import parse_duration_ms
 
 SETTLE_MS = 60_000
 """How long the new look at resources may take before the command says so and ends."""

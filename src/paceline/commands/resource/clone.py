@@ -34,11 +34,11 @@ from paceline.commands.request.notices import deprecate, note_unchecked_meta
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.resource.agent_lookup import load_metadata, missing_metadata
 from paceline.commands.resource.group import remove_group
-from paceline.model.agent_name import SERVICES
-from paceline.model.booleans import parse_flag
 from paceline.model.errors import refusal
 from paceline.model.reports import Report
 from paceline.model.rights import Right
+from paceline.model.values.agent_name import SERVICES
+from paceline.model.values.booleans import parse_flag
 from paceline.ports.agents import AgentMetadataError
 
 

@@ -28,9 +28,9 @@ from paceline.display.configuration.commands import level_commands
 from paceline.display.configuration.resource_records import resource_records
 from paceline.display.configuration.resources import command_texts, resource_lines
 from paceline.model.errors import refusal
-from paceline.model.json import Json
 from paceline.model.rights import Right
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.json import Json
 
 KIND_ORDER = ("primitive", "group", "clone", "master", "bundle")
 

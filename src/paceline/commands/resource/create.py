@@ -39,11 +39,11 @@ from paceline.commands.resource.agent_lookup import (
 )
 from paceline.commands.resource.agent_validation import validate_by_agent
 from paceline.commands.resource.create_words import split_wrapper
-from paceline.model.agent_name import SERVICES
-from paceline.model.booleans import is_true
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.reports import Report
 from paceline.model.rights import Right
+from paceline.model.values.agent_name import SERVICES
+from paceline.model.values.booleans import is_true
 
 
 @dataclass(slots=True, kw_only=True)

@@ -12,12 +12,12 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.snapshots import cluster_of
-from paceline.model.agent_name import AgentName
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.errors import refusal
-from paceline.model.exit_status import rc_text
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError, AgentRun
 from paceline.scheduler.query.agent_calls import agent_call
 

@@ -44,7 +44,7 @@ from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.scores import parse_score
 
 META = "meta_attributes"
 

@@ -16,11 +16,11 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import status_of
-from paceline.model.durations import parse_duration_ms
-from paceline.model.node_name import is_same_name
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
-from paceline.model.scores import parse_score
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.node_name import is_same_name
+from paceline.model.values.numbers import clamped_int
+from paceline.model.values.scores import parse_score
 
 FILTERS = ("interval", "node", "operation")
 INFINITY = 1_000_000

@@ -43,8 +43,8 @@ from paceline.commands.request.waiting import (
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.identifiers import base_name
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
 
 if TYPE_CHECKING:

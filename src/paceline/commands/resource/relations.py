@@ -11,8 +11,8 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.named_resources import report_fence_device, unknown_text
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.errors import refusal
-from paceline.model.json import Json, JsonRecord
 from paceline.model.rights import Right
+from paceline.model.values.json import Json, JsonRecord
 
 ELSEWHERE = " [displayed elsewhere]"
 

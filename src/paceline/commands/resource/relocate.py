@@ -19,8 +19,8 @@ from paceline.foresight.report import Asked, simulation_text
 from paceline.foresight.simulation import Decision, simulate
 from paceline.foresight.summary import Change
 from paceline.model.identifiers import base_name
-from paceline.model.json import Json
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.scheduler.work import Role
 

@@ -15,8 +15,8 @@ from paceline.commands.request.waiting import (
     wait_limit_ms,
 )
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import find_name
 
 MANY = ("clone", "master", "bundle")
 """Resources that run on several nodes."""

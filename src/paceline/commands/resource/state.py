@@ -19,8 +19,8 @@ from paceline.commands.request.named_resources import enabled_together, find_man
 from paceline.commands.request.notices import check_fencing_left
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.commands.resource.meta import TARGET_ROLE, disable_one, switch_meta
-from paceline.model.booleans import is_false
 from paceline.model.rights import Right
+from paceline.model.values.booleans import is_false
 
 
 def _handler(verb: str, change_one: Callable[[Request, Element, Element], None]) -> Handler:

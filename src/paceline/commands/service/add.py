@@ -41,7 +41,7 @@ from paceline.commands.service.take_over import (
 from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:

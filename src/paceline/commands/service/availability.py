@@ -27,10 +27,10 @@ from paceline.history.service_availability import (
 from paceline.model.errors import InvalidRequestError
 from paceline.model.history import Span
 from paceline.model.identifiers import base_name
-from paceline.model.json import Json
 from paceline.model.rights import Right
-from paceline.model.service_checks import verdict_of
+from paceline.model.service.service_checks import verdict_of
 from paceline.model.serving import serving_in
+from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.history import RECORDS_MAX
 from paceline.problems.services import services

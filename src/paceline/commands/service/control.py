@@ -21,10 +21,10 @@ from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
-from paceline.model.readiness import find_obstacles
 from paceline.model.rights import Right
-from paceline.model.service_failover import AVOID_PREFIX, BONUS, Mark, marks_of
-from paceline.model.services import Service
+from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.service_failover import AVOID_PREFIX, BONUS, Mark, marks_of
+from paceline.model.service.services import Service
 
 
 def start(request: Request, ports: Ports) -> Outcome:

@@ -14,17 +14,17 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.addresses import find_interface, find_network_problem
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import parameter_of
+from paceline.commands.service.packet_filter import read_stance
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
-from paceline.model.node_report import interface_of
-from paceline.model.packet_filter import read_stance
-from paceline.model.readiness import FILE_MISSING, Firewall, Obstacle, Readiness
+from paceline.model.health.node_report import interface_of
 from paceline.model.reports import Report, Severity
-from paceline.model.services import Service
+from paceline.model.service.readiness import FILE_MISSING, Firewall, Obstacle, Readiness
+from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300

@@ -17,7 +17,7 @@ from paceline.commands.request.steps import Steps
 from paceline.commands.service.recipe import Job
 from paceline.model.configuration import Primitive
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 
 
 class _Answers(dict[str, str]):

@@ -25,8 +25,8 @@ from paceline.commands.service.recipe import (
     endpoint,
     report_missing,
 )
-from paceline.model.agent_name import AgentName
 from paceline.model.errors import refusal
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 

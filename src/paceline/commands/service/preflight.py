@@ -9,7 +9,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.service.lookup import configured_primitives
 from paceline.commands.service.recipe import Job, Plan, address_of, addresses_in, report_missing
 from paceline.display.problems import advice_text
-from paceline.model.problem import flattened
+from paceline.model.health.problem import flattened
 from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.problems.finder import find_problems
 

@@ -13,9 +13,9 @@ from typing import NamedTuple
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
-from paceline.model.json import Json
-from paceline.model.readiness import Setup
-from paceline.model.services import Service
+from paceline.model.service.readiness import Setup
+from paceline.model.service.services import Service
+from paceline.model.values.json import Json
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost
 
 Words = tuple[str, ...]

@@ -16,7 +16,7 @@ from paceline.commands.service.recipe import Job, ban, ban_id
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.reports import Severity
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 
 
 def refit_services(request: Request, ports: Ports, node: str) -> None:

@@ -18,7 +18,7 @@ from paceline.commands.service.recipe import Job
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 
 
 def remove(request: Request, ports: Ports) -> Outcome:

@@ -17,7 +17,7 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.answers import NODES
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, Words, ban, ban_id
 from paceline.display.services import serving_nodes
-from paceline.model.services import Service
+from paceline.model.service.services import Service
 
 GROUP_STICKINESS = 100
 """The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""

@@ -7,8 +7,8 @@ from glob import escape
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
-from paceline.model.booleans import is_true
-from paceline.model.readiness import Setup
+from paceline.model.service.readiness import Setup
+from paceline.model.values.booleans import is_true
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
 
 PATHS_MAX = 200

@@ -30,14 +30,14 @@ from paceline.display.paragraphs import columns
 from paceline.display.services import check_text, is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
-from paceline.model.check_result import CheckResult
-from paceline.model.json import Json
 from paceline.model.plan import Agent
 from paceline.model.rights import Right
-from paceline.model.service_checks import ServiceCheck, results_of, verdict_of
-from paceline.model.services import Service
+from paceline.model.service.check_result import CheckResult
+from paceline.model.service.service_checks import ServiceCheck, results_of, verdict_of
+from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
+from paceline.model.values.json import Json
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,9 +12,9 @@ from paceline.display.problems import problem_line
 from paceline.display.services import check_text, is_disabled, serving_nodes
 from paceline.display.status.view import find_resources, primitives
 from paceline.model.errors import refusal
+from paceline.model.health.problem import ServiceState
 from paceline.model.identifiers import base_name
-from paceline.model.problem import ServiceState
-from paceline.model.service_checks import results_of, verdict_of
+from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.problems.finder import find_problems
 
 CHECK_WAIT_MS_MAX = 15_000

@@ -21,7 +21,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.commands.service.setups import read_setup, read_unit
 from paceline.model.errors import refusal
-from paceline.model.readiness import Setup
+from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import InspectHost
 
 _CLUSTER_UNITS = re.compile(

@@ -45,8 +45,8 @@ from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service_checks import parse_target
-from paceline.model.services import Service
+from paceline.model.service.service_checks import parse_target
+from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
 
 _OPTIONS = {

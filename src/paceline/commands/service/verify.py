@@ -17,10 +17,15 @@ from paceline.commands.service.lookup import find_job, make_job, unknown_service
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import InvalidRequestError
-from paceline.model.readiness import READINESS_PREFIX, Readiness, find_differences, find_obstacles
 from paceline.model.rights import Right
-from paceline.model.service_failover import Mark, marks_of
-from paceline.model.services import Service
+from paceline.model.service.readiness import (
+    READINESS_PREFIX,
+    Readiness,
+    find_differences,
+    find_obstacles,
+)
+from paceline.model.service.service_failover import Mark, marks_of
+from paceline.model.service.services import Service
 from paceline.model.status import ClusterStatus
 
 MARKS_MS_MAX, LOOK_MS = 2_000, 100

@@ -46,7 +46,7 @@ from paceline.commands.service.web_status_page import (
     status_page,
     status_port,
 )
-from paceline.model.readiness import Setup
+from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 CHECK_TIMEOUT = "4s"

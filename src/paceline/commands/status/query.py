@@ -18,12 +18,12 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_until_idle
 from paceline.display.status.view import primitives
-from paceline.model.durations import parse_duration_ms
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.identifiers import base_name
-from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
 from paceline.model.state import ResourceState
+from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.node_name import is_same_name
 
 EXIT_NO = 2
 KINDS = {"primitive": "primitive", "group": "group", "clone": "clone", "master": "clone"}

@@ -36,12 +36,12 @@ from paceline.display.status.sections import notices, summary
 from paceline.display.status.text import Shown, lines_of, status_text
 from paceline.display.status.view import StatusView, only_named, primitives
 from paceline.display.status.xml import status_xml
-from paceline.model.corosync_conf import read_cluster_name, read_nodes
+from paceline.model.corosync.corosync_conf import read_cluster_name, read_nodes
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.json import Json
 from paceline.model.rights import Right
 from paceline.model.state import NodeState, ResourceState
-from paceline.model.tool_output import quorum_record, read_members
+from paceline.model.text.tool_output import quorum_record, read_members
+from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import Service, ServiceState
 

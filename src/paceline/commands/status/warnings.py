@@ -10,9 +10,9 @@ from paceline.commands.request.contract import (
 )
 from paceline.display.problems import STATUS_CODES, problem_line, status_warnings
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
-from paceline.model.problem import Problem, Severity
-from paceline.model.problem_kinds import InStatus, kind_of
-from paceline.model.ring_timers import has_setups_step
+from paceline.model.corosync.ring_timers import has_setups_step
+from paceline.model.health.problem import Problem, Severity
+from paceline.model.health.problem_kinds import InStatus, kind_of
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known

@@ -18,8 +18,8 @@ from paceline.commands.status.status import read_view
 from paceline.display.reasons.fencing import record_line
 from paceline.display.status.records import fencing_record
 from paceline.model.errors import refusal
-from paceline.model.node_name import is_same_name
 from paceline.model.rights import Right
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.daemon import ChangeAnswer
 
 FENCE_MS_MAX = 300_000

@@ -30,10 +30,10 @@ from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.named_resources import refuse_other_kind
 from paceline.commands.request.output_format import output_format
 from paceline.display.configuration.commands import level_commands
-from paceline.model.json import Json
-from paceline.model.node_name import is_same_name
-from paceline.model.numbers import clamped_int
 from paceline.model.rights import Right
+from paceline.model.values.json import Json
+from paceline.model.values.node_name import is_same_name
+from paceline.model.values.numbers import clamped_int
 
 NODE, PATTERN, ATTRIBUTE = "target", "target-pattern", "target-attribute"
 PREFIXES = {"node%": NODE, "regexp%": PATTERN, "attrib%": ATTRIBUTE}

@@ -25,10 +25,10 @@ from paceline.commands.stonith.sbd_settings import (
     render,
 )
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.json import Json
+from paceline.model.host.sbd_devices import devices_in, few_devices_warning, parse
 from paceline.model.rights import Right
-from paceline.model.sbd_devices import devices_in, few_devices_warning, parse
-from paceline.model.tool_output import read_fields, slot_records
+from paceline.model.text.tool_output import read_fields, slot_records
+from paceline.model.values.json import Json
 from paceline.ports.node_calls import (
     ControlServices,
     File,

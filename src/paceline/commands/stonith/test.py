@@ -38,13 +38,13 @@ from paceline.display.reasons.fencing import record_line
 from paceline.foresight.draining import Objection, objections_before, objections_when_empty
 from paceline.foresight.dry_run import configure, foresee
 from paceline.foresight.fence_test import find_due, objections_to_fencing
-from paceline.model.corosync_conf import read_nodes
+from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.plain_text import one_line
 from paceline.model.rights import Right
 from paceline.model.serving import serving_in
 from paceline.model.state import NodeState
 from paceline.model.status import ClusterStatus, last_real_fencings
+from paceline.model.text.plain_text import one_line
 from paceline.ports.cib_store import CibSnapshot, VersionMovedError
 from paceline.ports.node_calls import ReadServices, Service, ServicesRead
 from paceline.ports.peers import PeerProblem

@@ -10,7 +10,7 @@ from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.exit_statuses import EXIT_OK, EXITS
 from paceline.commands.tools.options import Given, ToolError
 from paceline.display.xml_answers import API_VERSION
-from paceline.model.plain_text import as_plain_text
+from paceline.model.text.plain_text import as_plain_text
 
 
 class Answer(NamedTuple):

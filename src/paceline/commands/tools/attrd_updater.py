@@ -34,7 +34,7 @@ from paceline.commands.tools.transient import (
     relative,
 )
 from paceline.model.identifiers import base_name
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 INFINITY = 1_000_000
 COMMANDS = ("update", "update-both", "update-delay", "query", "delete", "refresh")

@@ -36,7 +36,7 @@ from paceline.commands.tools.options import (
     parse_options,
 )
 from paceline.model.errors import InPlaceError
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 CIBADMIN = Usage(
     "query and edit the CIB (the cluster's configuration and status) as XML",

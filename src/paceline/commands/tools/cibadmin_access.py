@@ -12,7 +12,7 @@ from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.documents import read_live, xml_text
 from paceline.commands.tools.exit_statuses import EXIT_CONFIGURATION, EXIT_USAGE
 from paceline.commands.tools.options import Given, ToolError
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
 
 COLORS = {"writable": 32, "readable": 34, "denied": 31}
 """Green, blue and red, as a terminal numbers them."""

@@ -16,7 +16,7 @@ from paceline.commands.tools.exit_statuses import EXIT_EXISTS, EXIT_NO_SUCH, EXI
 from paceline.commands.tools.options import HelpAsked, Option, ToolError, Usage
 from paceline.commands.tools.table import HELP_WORDS
 from paceline.model.identifiers import base_name
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.node_calls import (
     FILES_MAX,
     INSTANCE_LENGTH_MAX,

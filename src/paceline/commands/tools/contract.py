@@ -15,7 +15,7 @@ from paceline.commands.tools.exit_statuses import (
 )
 from paceline.commands.tools.options import ToolError
 from paceline.model.errors import InPlaceError
-from paceline.model.node_name import is_same_name
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon, DaemonAnswer
 from paceline.ports.interrupts import NO_INTERRUPTS, Interrupts

@@ -10,7 +10,7 @@ from paceline.commands.tools.options import (
     Usage,
     check_refused,
 )
-from paceline.model.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms
 
 CRM_MON = Usage(
     "show the status of the cluster, continuously or once",

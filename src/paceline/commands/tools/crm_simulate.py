@@ -29,9 +29,9 @@ from paceline.foresight.graph import dot_text, graph_xml
 from paceline.foresight.input import problems_text, snapshot_of_input
 from paceline.foresight.report import Asked, simulation_text, warnings_text
 from paceline.foresight.simulation import Simulation, simulate
-from paceline.model.booleans import is_true
 from paceline.model.errors import InvalidRequestError
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.booleans import is_true
 
 CRM_SIMULATE = Usage(
     "show what the cluster would do, now or after simulated events, without changing it",

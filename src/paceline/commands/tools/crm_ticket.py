@@ -26,8 +26,8 @@ from paceline.commands.tools.options import (
 from paceline.commands.tools.sources import read_source
 from paceline.display.dates import date_text
 from paceline.display.xml_answers import element_of, with_children
-from paceline.model.booleans import is_true, parse_flag
-from paceline.model.numbers import clamped_int
+from paceline.model.values.booleans import is_true, parse_flag
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.cib_store import outcome_of
 
 CRM_TICKET = Usage(

@@ -10,7 +10,7 @@ from paceline.commands.tools.contract import ToolPorts
 from paceline.commands.tools.durability import check_durable
 from paceline.commands.tools.exit_statuses import EXIT_CONFIGURATION
 from paceline.commands.tools.options import ToolError
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.cib_store import VersionMovedError
 
 if TYPE_CHECKING:

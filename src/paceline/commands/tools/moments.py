@@ -3,7 +3,7 @@
 from paceline.cib.dates import parse_date_ms
 from paceline.commands.tools.exit_statuses import EXIT_USAGE
 from paceline.commands.tools.options import ToolError
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 
 def moment_ms(text: str, default_ms: int) -> int:

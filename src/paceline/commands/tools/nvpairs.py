@@ -9,7 +9,7 @@ from paceline.cib.parse.attributes import score_or
 from paceline.cib.tree import Element, add_element, unique_id
 from paceline.commands.tools.exit_statuses import EXIT_MULTIPLE
 from paceline.commands.tools.options import ToolError
-from paceline.model.scores import add_scores
+from paceline.model.values.scores import add_scores
 
 _NOT_IN_ID = re.compile(r"[^A-Za-z0-9_.-]")
 

@@ -160,7 +160,7 @@ def duration_ms(given: Given, name: str, default_ms: int) -> int:
     """Return a duration that was given. Raises ToolError where it is none."""
     if not given.has(name):
         return default_ms
-    from paceline.model.durations import parse_duration_ms  # few calls have one
+    from paceline.model.values.durations import parse_duration_ms  # few calls have one
 
     try:
         return parse_duration_ms(given.get(name))

@@ -78,7 +78,7 @@ def _as_xml(said: Said, name: str, words: Sequence[str], tags: Sequence[Tag] = (
 def _element(tag: Tag) -> "Element":
     from lxml import etree
 
-    from paceline.model.plain_text import as_plain_text
+    from paceline.model.text.plain_text import as_plain_text
 
     element = etree.Element(tag.name, {k: as_plain_text(v) for k, v in tag.attributes.items()})
     element.text = tag.text

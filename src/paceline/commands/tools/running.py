@@ -21,7 +21,7 @@ from paceline.commands.tools.options import HelpAsked, ToolError
 from paceline.commands.tools.output import with_output_options
 from paceline.commands.tools.table import TOOLS, tells_waits
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
 from paceline.ports.cib_store import CibStore, VersionMovedError
 
 STATUS_OF_CODE = {

@@ -33,10 +33,10 @@ from paceline.commands.tools.options import (
 from paceline.display.dates import date_text, iso_text
 from paceline.display.status.view import primitives
 from paceline.display.xml_answers import element_of, list_element
-from paceline.model.agent_name import AgentName
 from paceline.model.identifiers import NodeName
-from paceline.model.node_name import is_same_name
 from paceline.model.status import FencingRecord
+from paceline.model.values.agent_name import AgentName
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun
 from paceline.ports.daemon import AnswerLostError
 

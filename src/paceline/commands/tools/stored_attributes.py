@@ -26,7 +26,7 @@ from paceline.commands.tools.nvpairs import (
     set_attributes,
 )
 from paceline.commands.tools.transient import Found, Selection, not_found, relative, unknown_node
-from paceline.model.node_name import is_same_name
+from paceline.model.values.node_name import is_same_name
 
 
 class Place(NamedTuple):

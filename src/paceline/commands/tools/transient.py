@@ -9,7 +9,7 @@ from typing import NamedTuple
 from paceline.commands.tools.contract import Facts, ToolPorts, check_accepted, own_node
 from paceline.commands.tools.exit_statuses import EXIT_NO_SUCH, EXIT_USAGE
 from paceline.commands.tools.options import Given, Option, ToolError
-from paceline.model.patterns import parse_pattern
+from paceline.model.values.patterns import parse_pattern
 
 NOT_FOUND = "Error performing operation: No such device or address"
 WAIT = Option(

@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 
 from paceline.foresight.false_alarms import Verdict, loss_of
-from paceline.model.corosync_conf import ConfNode
-from paceline.model.ring_record import PAUSE_MS_MIN, Seen
-from paceline.model.ring_timers import Timers
+from paceline.model.corosync.corosync_conf import ConfNode
+from paceline.model.corosync.ring_record import PAUSE_MS_MIN, Seen
+from paceline.model.corosync.ring_timers import Timers
 
 _UNITS = (("days", 86_400_000), ("h", 3_600_000), ("min", 60_000))
 

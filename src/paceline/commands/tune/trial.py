@@ -14,9 +14,9 @@ from paceline.commands.corosync.spreading import spread, spread_conf
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.foresight.false_alarms import judge
-from paceline.model.corosync_conf import Section, read_nodes
+from paceline.model.corosync.corosync_conf import Section, read_nodes
+from paceline.model.corosync.ring_timers import Timers, read_timers, with_totem
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.ring_timers import Timers, read_timers, with_totem
 from paceline.ports.node_calls import NodeRequest, ReadRing, RingRead
 from paceline.ports.peers import PeerProblem
 

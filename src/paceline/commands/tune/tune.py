@@ -16,12 +16,10 @@ from paceline.commands.tune.tables import (
 )
 from paceline.commands.tune.trial import change_timers, find_disorder, read_rings
 from paceline.foresight.false_alarms import judge
-from paceline.model.corosync_conf import Section, read_nodes
-from paceline.model.errors import refusal
-from paceline.model.platforms import token_floor_ms, why_not_quick
-from paceline.model.rights import Right
-from paceline.model.ring_record import DAYS_KEPT, Seen
-from paceline.model.ring_timers import (
+from paceline.model.corosync.corosync_conf import Section, read_nodes
+from paceline.model.corosync.platforms import token_floor_ms, why_not_quick
+from paceline.model.corosync.ring_record import DAYS_KEPT, Seen
+from paceline.model.corosync.ring_timers import (
     AS_SET_UP,
     FINE_OPTIONS,
     Timers,
@@ -32,6 +30,8 @@ from paceline.model.ring_timers import (
     with_totem,
     without_timers,
 )
+from paceline.model.errors import refusal
+from paceline.model.rights import Right
 from paceline.ports.node_calls import Service
 from paceline.replica.member.settings import Settings, read_settings
 

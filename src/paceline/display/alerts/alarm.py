@@ -23,8 +23,8 @@ from paceline.display.alerts.wording import (
     some,
 )
 from paceline.display.problems import down_since_ms, problem_line
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import Impact, Kind, Problem, ServiceState, Severity, flattened
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import Impact, Kind, Problem, ServiceState, Severity, flattened
 
 CALM_MS = 5_000
 """What fails again within this time belongs to the same incident."""

@@ -15,9 +15,9 @@ from urllib.parse import quote, urlsplit
 from msgspec.structs import replace
 
 from paceline.cib.features.builtin_alerts import Receiver
-from paceline.model.alert_message import AlertMessage
-from paceline.model.json import Json, JsonRecord
-from paceline.model.plain_text import one_line
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.json import Json, JsonRecord
 
 DISCORD_TEXT_MAX, PAGERDUTY_TITLE_MAX, OPSGENIE_TITLE_MAX = 2000, 1024, 130
 TEXT_BYTES_MAX = 3900

@@ -10,9 +10,9 @@ from paceline.display.alerts.alarm import AGAIN_MS
 from paceline.display.alerts.troubles import Troubles, warnings_of
 from paceline.display.alerts.wording import link_to, message_of, problem_lines, seconds_text
 from paceline.display.dates import date_text
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import Problem, flattened
-from paceline.model.problem_kinds import Alert, kind_of
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import Problem, flattened
+from paceline.model.health.problem_kinds import Alert, kind_of
 
 HOLD_MS = 5_000
 """A warning must last this long. The nodes' reports of one fault do not all arrive at once."""

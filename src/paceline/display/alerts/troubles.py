@@ -7,9 +7,9 @@ from msgspec import Struct
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView, primitives
+from paceline.model.health.problem import Problem, Severity, flattened
 from paceline.model.history import Episode
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Severity, flattened
 from paceline.model.status import ClusterStatus, NodeKind
 
 RECENT_EPISODES = 20

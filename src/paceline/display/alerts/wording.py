@@ -6,8 +6,8 @@ from urllib.parse import quote
 from paceline.display.alerts.troubles import Troubles
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text, problem_line, remedy_text
-from paceline.model.alert_message import AlertMessage
-from paceline.model.problem import Problem, Severity, flattened
+from paceline.model.health.alert_message import AlertMessage
+from paceline.model.health.problem import Problem, Severity, flattened
 
 PROBLEMS_MAX = 3
 """So many problems get their cause and remedies; further ones get one line each."""

@@ -13,7 +13,7 @@ from paceline.cib.edit.constraints import (
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.tree import Element
 from paceline.display.configuration.resource_records import flag, integer, rule_record
-from paceline.model.json import Json
+from paceline.model.values.json import Json
 
 _KINDS = {LOCATION: "location", COLOCATION: "colocation", ORDER: "order", TICKET: "ticket"}
 

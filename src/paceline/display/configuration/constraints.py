@@ -16,7 +16,7 @@ from paceline.cib.edit.rule_effects import Effect, effect_of_all
 from paceline.cib.tree import Element
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.findings import Findings
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 
 _TITLES = {
     LOCATION: "Location",

@@ -20,8 +20,8 @@ from paceline.cib.edit.rule_effects import MARKS_OF_CONSTRAINTS
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.constraints import Shown
 from paceline.display.configuration.rule_lines import rule_lines
-from paceline.model.booleans import is_false
-from paceline.model.node_name import find_name
+from paceline.model.values.booleans import is_false
+from paceline.model.values.node_name import find_name
 
 OLD_ROLES = {"Promoted": "Master", "Unpromoted": "Slave"}
 

@@ -1,7 +1,7 @@
 """What the cluster's options are, for programs: in the two forms that pcs has."""
 
 from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, ClusterOption
-from paceline.model.json import Json
+from paceline.model.values.json import Json
 
 
 def described_options() -> Json:

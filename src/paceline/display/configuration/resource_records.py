@@ -10,9 +10,9 @@ from paceline.cib.shared import operations_of, resolved
 from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.resources import CONTAINER_TAGS
 from paceline.display.configuration.rule_words import condition_expression
-from paceline.model.booleans import is_true
-from paceline.model.json import Json
-from paceline.model.numbers import clamped_int
+from paceline.model.values.booleans import is_true
+from paceline.model.values.json import Json
+from paceline.model.values.numbers import clamped_int
 
 _EXPRESSION_TYPES = {
     "rule": "RULE",

@@ -19,7 +19,7 @@ from paceline.cib.tree import Element, attributes_of
 from paceline.display.configuration.rule_lines import rule_lines
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 
 CONTAINER_TAGS = ("docker", "podman", "rkt")
 CONTAINER_ORDER = (

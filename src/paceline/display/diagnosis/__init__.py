@@ -1,6 +1,6 @@
 """Diagnose a failure: its kind, its cause, the evidence, and the remedies in order.
 
-Begin with `operations`. The node that ran the agent chose the lines (`model.symptoms`).
+Begin with `operations`. The node that ran the agent chose the lines (`model.agents.symptoms`).
 
     operations   a failed operation of a resource
     fencing      a failed fencing, and a fence device that fails its start or monitor

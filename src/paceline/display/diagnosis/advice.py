@@ -9,11 +9,11 @@ from collections.abc import Callable, Mapping
 from shlex import join
 
 from paceline.display.diagnosis.case import Case
+from paceline.model.agents.diagnosis import FailureKind
+from paceline.model.agents.symptoms import find_port
 from paceline.model.configuration import Operation
-from paceline.model.diagnosis import FailureKind
-from paceline.model.durations import format_duration, parse_duration_ms
-from paceline.model.problem import Remedy
-from paceline.model.symptoms import find_port
+from paceline.model.health.problem import Remedy
+from paceline.model.values.durations import format_duration, parse_duration_ms
 
 Advice = tuple[str, tuple[Remedy, ...]]
 """The cause, and the remedies that come before the cleanup."""

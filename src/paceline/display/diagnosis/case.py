@@ -4,12 +4,12 @@ import re
 from dataclasses import dataclass
 from shlex import join
 
+from paceline.model.agents.symptoms import INSPECTED
 from paceline.model.configuration import Primitive
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import is_secret_name
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import is_secret_name
 from paceline.model.state import FailedOperation
-from paceline.model.symptoms import INSPECTED
 
 _PATH = r"(?<![\w/.:])/[\w.@+-][\w.@+/-]*"
 _PATH_AT_ERROR = (

@@ -6,10 +6,10 @@ from msgspec.structs import replace
 
 from paceline.display.changes import change_sentence, change_summary, undo_remedies
 from paceline.display.diagnosis.case import Case
+from paceline.model.agents.diagnosis import Diagnosis, FailureKind
 from paceline.model.config_change import ChangedValue, ConfigChange
-from paceline.model.diagnosis import Diagnosis, FailureKind
-from paceline.model.problem import Remedy
-from paceline.model.secret_names import MASK
+from paceline.model.health.problem import Remedy
+from paceline.model.secrecy.secret_names import MASK
 
 _OF_THE_NODE = frozenset(
     {

@@ -8,14 +8,14 @@ from shlex import join
 from paceline.display.diagnosis.advice import ADVICE, Advice
 from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
+from paceline.model.agents.diagnosis import Diagnosis, FailureKind
+from paceline.model.agents.symptoms import cleaned, find_symptoms
 from paceline.model.config_change import ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive
-from paceline.model.diagnosis import Diagnosis, FailureKind
+from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import NodeName, ResourceId
-from paceline.model.problem import Remedy
 from paceline.model.state import FailedOperation
 from paceline.model.status import FencingRecord
-from paceline.model.symptoms import cleaned, find_symptoms
 
 REFUSAL_MS_MAX = 7000
 """Fence agents print the same line for a refused login and for a device that is silent. A refusal

@@ -9,15 +9,15 @@ from paceline.display.diagnosis.advice import ADVICE
 from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
 from paceline.display.diagnosis.fencing import device_advice
+from paceline.model.agents.diagnosis import Diagnosis, FailureKind
+from paceline.model.agents.exit_status import rc_text
+from paceline.model.agents.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, is_error
 from paceline.model.config_change import ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive
-from paceline.model.diagnosis import Diagnosis, FailureKind
-from paceline.model.exit_status import rc_text
+from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Remedy
 from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
-from paceline.model.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, is_error
 
 EVIDENCE_LINES_MAX = 3
 _NOT_RUNNING = 7

@@ -17,7 +17,7 @@ from paceline.display.reasons.causes import why_stopped
 from paceline.display.reasons.explanation import GROUP_TIE, answer_text, short_reason
 from paceline.model.explanation import Explanation
 from paceline.model.identifiers import base_name
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 
 _ORDER = (RelationKind.AFTER, RelationKind.GROUP)
 _COLOCATION = (RelationKind.WITH, RelationKind.APART, RelationKind.GROUP)

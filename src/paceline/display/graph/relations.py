@@ -10,7 +10,6 @@ from paceline.cib.edit.operations import modern_role
 from paceline.cib.parse.attributes import score_or
 from paceline.display.graph.records import Relation, RelationKind
 from paceline.display.problems import names_text
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     Clone,
     ColocationConstraint,
@@ -21,7 +20,8 @@ from paceline.model.configuration import (
     TicketConstraint,
 )
 from paceline.model.identifiers import ResourceId
-from paceline.model.scores import INFINITY, format_score
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import INFINITY, format_score
 
 _DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": "demoted"}
 _EVENTS = {"start": "", "stop": "stop of", "promote": "promotion of", "demote": "demotion of"}

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from paceline.cib.features.services import read_checked
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.history import Episode
-from paceline.model.service_checks import results_of, verdict_of
+from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.model.snapshot import Snapshot
 
 

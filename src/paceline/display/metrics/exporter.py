@@ -13,13 +13,13 @@ from paceline.display.status.history import node_histories
 from paceline.display.status.records import agent_text
 from paceline.display.status.sections import is_shown_attribute
 from paceline.display.status.view import StatusView, is_active
-from paceline.model.booleans import is_true
 from paceline.model.configuration import Configuration, LocationConstraint
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
-from paceline.model.scores import INFINITY
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.state import ResourceState
-from paceline.model.tool_output import quorum_record, read_fields, read_links, read_members
+from paceline.model.text.tool_output import quorum_record, read_fields, read_links, read_members
+from paceline.model.values.booleans import is_true
+from paceline.model.values.scores import INFINITY
 
 Series = Iterator[tuple[Labels, float]]
 VOTES = ("expected_votes", "highest_expected", "total_votes", "quorum")

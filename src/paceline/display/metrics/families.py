@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from paceline.model.histogram import Counted
-from paceline.model.json import Json
-from paceline.model.plain_text import as_plain_text
+from paceline.model.text.plain_text import as_plain_text
+from paceline.model.values.histogram import Counted
+from paceline.model.values.json import Json
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 _ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})

@@ -4,9 +4,9 @@ import math
 from collections.abc import Container, Iterator, Mapping, Sequence
 
 from paceline.display.metrics.families import Family, counter, gauge, histogram
-from paceline.model.histogram import read_histogram
 from paceline.model.history import FAULT_KINDS, Episode
 from paceline.model.identifiers import base_name
+from paceline.model.values.histogram import read_histogram
 
 HISTOGRAMS = (
     (

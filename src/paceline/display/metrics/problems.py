@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from paceline.display.metrics.families import Family, gauge
-from paceline.model.problem import Problem, ServiceState, Severity
+from paceline.model.health.problem import Problem, ServiceState, Severity
 
 
 def problem_families(problems: Sequence[Problem]) -> Iterator[Family]:

@@ -29,9 +29,9 @@ from paceline.display.reasons.fencing import record_line
 from paceline.display.status.history import RC_NOT_RUNNING, is_probe, task_text
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import find_resources, places, primitives
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import base_name
-from paceline.model.masking import Secrets
+from paceline.model.secrecy.masking import Secrets
 from paceline.model.state import NodeState
 from paceline.model.status import HistoryEntry, OperationOutcome
 

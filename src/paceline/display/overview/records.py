@@ -5,9 +5,9 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from paceline.model.problem import Acknowledgement, Impact, Remedy
-from paceline.model.problem import Kind as Kind
-from paceline.model.problem import Subject as Subject
+from paceline.model.health.problem import Acknowledgement, Impact, Remedy
+from paceline.model.health.problem import Kind as Kind
+from paceline.model.health.problem import Subject as Subject
 
 MOVE, STOP, START, CLEAN_UP, FENCE = "Move", "Stop", "Start", "Clean up", "Fence"
 STANDBY, END_STANDBY = "Standby", "End standby"
@@ -51,7 +51,7 @@ class Offer(Struct, frozen=True, kw_only=True):
 
 
 class Concern(Struct, frozen=True, kw_only=True):
-    """A `model.problem.Problem`, laid out.
+    """A `model.health.problem.Problem`, laid out.
 
     `what` is `impact` ("shop is DOWN") and `title` in one sentence. `command` is that of the first
     safe remedy, and `offer` runs it, if it is one of the web UI's actions. `remedy_offers` has the

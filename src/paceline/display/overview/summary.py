@@ -11,8 +11,8 @@ from paceline.display.overview.situation import Situation, judge_node, judge_par
 from paceline.display.problems import down_since_ms, headline, impact_text, problem_line
 from paceline.display.status.entries import count_text
 from paceline.display.status.view import places
+from paceline.model.health.problem import Problem, Remedy, Severity, flattened
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, Remedy, Severity, flattened
 from paceline.model.state import NodeState
 
 NOWHERE = ""

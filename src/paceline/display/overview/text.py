@@ -20,9 +20,9 @@ from paceline.display.overview.records import (
     Subject,
 )
 from paceline.display.problems import summary_text
-from paceline.model.plain_text import one_line
-from paceline.model.problem import Remedy
-from paceline.model.scores import INFINITY, format_score
+from paceline.model.health.problem import Remedy
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.scores import INFINITY, format_score
 
 SIGNS = {Level.BROKEN: "X", Level.BUSY: "~", Level.WARNING: "!", Level.WELL: "+", Level.OFF: "-"}
 WIDTH_MIN = 20

@@ -10,10 +10,10 @@ from shlex import quote
 from paceline.display.dates import date_text
 from paceline.display.reasons.fencing import FENCING_REASONS
 from paceline.display.reasons.scores import contribution_text
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.explanation import Cause, ScoreReason
 from paceline.model.identifiers import base_name
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 HELD = (
     "blocked", "blocked-several", "blocked-companion", "frozen", "maintenance", "maintenance-mode",

@@ -18,7 +18,7 @@ from paceline.model.explanation import (
     ScoreReason,
     StepReason,
 )
-from paceline.model.scores import MINUS_INFINITY, format_score
+from paceline.model.values.scores import MINUS_INFINITY, format_score
 
 SCORES_MAX = 12
 """How many contributions of one node are listed; `simulate --scores` has all."""

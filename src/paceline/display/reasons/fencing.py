@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from paceline.display.dates import date_text
 from paceline.model.history import Fencing
-from paceline.model.plain_text import one_line
 from paceline.model.status import FencingRecord
+from paceline.model.text.plain_text import one_line
 
 TRIES_MAX = 5
 """A device may fail for hours; `stonith history` has all of it."""

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator
 
 from paceline.display.problems import problem_line, remedy_text
-from paceline.model.problem import Kind, Problem, ServiceState, Severity, Subject, flattened
+from paceline.model.health.problem import Kind, Problem, ServiceState, Severity, Subject, flattened
 
 HEADING = "Problem: "
 

@@ -2,7 +2,7 @@
 
 from paceline.display.reasons.causes import cause_text
 from paceline.model.explanation import Cause, Explanation, NodeExplanation, ScoreReason, ScoreTable
-from paceline.model.json import Json, JsonRecord
+from paceline.model.values.json import Json, JsonRecord
 
 
 def explanation_record(explanation: Explanation, node: str | None = None) -> JsonRecord:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.model.explanation import ScoreReason, ScoreTable
-from paceline.model.scores import format_score
+from paceline.model.values.scores import format_score
 
 SCORE_WIDTH = 9
 """The width of -INFINITY, the longest score."""

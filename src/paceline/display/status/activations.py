@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from paceline.cib.tree import parse_cib
 from paceline.model.activation import Activation, ActiveRole, Refusal
+from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Remedy
 from paceline.model.status import ClusterStatus, NodeKind, NodeStatus, OperationOutcome, Reach
 
 NAMES_SHOWN_MAX = 10

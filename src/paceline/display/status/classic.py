@@ -9,7 +9,7 @@ from paceline.display.status.sections import (
     version_text,
 )
 from paceline.display.status.view import StatusView
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.state import FailedOperation
 
 CLASSIC = Layout(is_classic=True)

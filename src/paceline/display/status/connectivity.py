@@ -12,8 +12,8 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.numbers import clamped_int
 from paceline.model.state import NodeState
+from paceline.model.values.numbers import clamped_int
 
 PING_AGENTS = ("ping", "pingd")
 ATTRIBUTE_DEFAULT = "pingd"

@@ -13,9 +13,9 @@ from paceline.display.status.bundles import CONTAINER_AGENTS
 from paceline.display.status.history import RC_INVALID, RC_NOT_INSTALLED, is_probe
 from paceline.display.status.view import StatusView, is_active, is_held_back, places, primitives
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.numbers import clamped_int
-from paceline.model.plain_text import one_line
 from paceline.model.state import NodeState, ResourceState
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.numbers import clamped_int
 
 PENDING_ROLES = ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")
 """What is under way and shown in place of the role; the rest is shown as a mark."""

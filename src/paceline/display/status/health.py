@@ -6,8 +6,8 @@ from msgspec import Struct
 
 from paceline.cib.features.databases import Database
 from paceline.display.status.view import StatusView, places, primitives
+from paceline.model.health.problem import Problem, flattened
 from paceline.model.identifiers import base_name
-from paceline.model.problem import Problem, flattened
 from paceline.model.serving import is_serving
 from paceline.model.state import ResourceState
 

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 
 from paceline.display.status.sections import is_shown_attribute
 from paceline.display.status.view import StatusView, is_active, places, primitives
-from paceline.model.booleans import is_true
-from paceline.model.json import Json, JsonRecord
 from paceline.model.state import FailedOperation, NodeState, ResourceState
 from paceline.model.status import FencingRecord
+from paceline.model.values.booleans import is_true
+from paceline.model.values.json import Json, JsonRecord
 
 
 def status_record(view: StatusView, *, has_inactive: bool = True) -> JsonRecord:

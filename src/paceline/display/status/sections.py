@@ -27,13 +27,13 @@ from paceline.display.status.history import (
     task_text,
 )
 from paceline.display.status.view import StatusView, count_instances, is_wholly_active
-from paceline.model.booleans import is_true
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import NodeName
-from paceline.model.numbers import clamped_int
-from paceline.model.plain_text import one_line
 from paceline.model.state import FailCount, FailedOperation, ResourceState
 from paceline.model.status import FencingRecord, HistoryEntry, OperationOutcome
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.booleans import is_true
+from paceline.model.values.numbers import clamped_int
 
 OUTCOME_WORDS: Mapping[str, str] = {
     OperationOutcome.DONE: "complete",

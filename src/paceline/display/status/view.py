@@ -19,7 +19,6 @@ from paceline.display.status.connectivity import expected_connectivity
 from paceline.model.activation import Refusal
 from paceline.model.configuration import Configuration, LocationConstraint, Tag, TicketConstraint
 from paceline.model.identifiers import NodeName, ResourceId, base_name
-from paceline.model.node_name import is_same_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import (
     ActiveOn,
@@ -37,6 +36,7 @@ from paceline.model.status import (
     Repetition,
     TicketStatus,
 )
+from paceline.model.values.node_name import is_same_name
 from paceline.scheduler.options import Options, parse_options
 from paceline.scheduler.query.current import Current, read_current
 

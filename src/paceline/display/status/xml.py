@@ -27,7 +27,7 @@ from paceline.display.status.view import (
     primitives,
 )
 from paceline.display.xml_answers import API_VERSION, for_older_api
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import base_name
 from paceline.model.state import ResourceState
 

@@ -8,8 +8,8 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from paceline.model.agent_name import SERVICES
 from paceline.model.plan import Agent
+from paceline.model.values.agent_name import SERVICES
 
 
 class Purpose(Enum):

@@ -8,7 +8,7 @@ from paceline.foresight.design.members import Member, fixed_values
 from paceline.foresight.design.mistake import Mistake
 from paceline.foresight.design.relations import Relations, successors
 from paceline.model.configuration import Configuration, LocationConstraint
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 
 
 def find_order_cycle(

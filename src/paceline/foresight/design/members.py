@@ -7,7 +7,6 @@ from msgspec import Struct
 from paceline.cib.parse.attributes import number_or
 from paceline.cib.rule_evaluation import Moment, RuleContext, pick_values
 from paceline.foresight.design.agents import KnownAgent, Purpose, get_known_agent
-from paceline.model.booleans import is_true
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -17,7 +16,8 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.plan import Agent
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.booleans import is_true
 
 
 class Member(Struct, frozen=True, kw_only=True):

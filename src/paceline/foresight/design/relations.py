@@ -8,14 +8,14 @@ from paceline.cib.constraint_sets import colocation_links, order_links
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.parse.attributes import score_or
 from paceline.foresight.design.members import Member, fixed_values
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     ColocationConstraint,
     Configuration,
     Group,
     OrderConstraint,
 )
-from paceline.model.scores import INFINITY
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import INFINITY
 
 PROMOTED = "Promoted"
 

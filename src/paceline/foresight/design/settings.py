@@ -10,10 +10,10 @@ from paceline.cib.rule_evaluation import Moment
 from paceline.foresight.design.agents import Purpose
 from paceline.foresight.design.members import Member
 from paceline.foresight.design.mistake import Mistake
-from paceline.model.booleans import is_false, is_true
 from paceline.model.configuration import AttributeSet, Operation
-from paceline.model.durations import format_duration
 from paceline.model.plan import Agent
+from paceline.model.values.booleans import is_false, is_true
+from paceline.model.values.durations import format_duration
 from paceline.scheduler.state.operation_meta import configured_meta, timeout_ms_of
 
 Advice = Mapping[Agent, Sequence[AgentAction]]

@@ -10,9 +10,9 @@ from paceline.foresight.design.agents import unit_of
 from paceline.foresight.design.members import Member, fixed_values, members_of
 from paceline.foresight.design.mistake import Mistake
 from paceline.foresight.design.relations import Relations
-from paceline.model.booleans import is_false
 from paceline.model.configuration import Configuration, LocationConstraint, NodeExpression, Rule
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.booleans import is_false
+from paceline.model.values.scores import MINUS_INFINITY
 
 
 class Needs(Struct, frozen=True, kw_only=True):

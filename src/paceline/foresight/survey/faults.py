@@ -8,7 +8,7 @@ from msgspec import Struct
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices
 from paceline.foresight.survey.steady import Steady
 from paceline.model.identifiers import NodeName
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 
 RACK_ATTRIBUTES = ("rack", "room", "site", "zone", "datacenter")
 """Node attributes that are taken to say what fails together, where none is named."""

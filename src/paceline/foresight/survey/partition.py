@@ -23,8 +23,8 @@ from paceline.foresight.survey.steady import Copy, Steady
 from paceline.foresight.world import Step, without_fenced_guests
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
-from paceline.model.scores import INFINITY
 from paceline.model.status import NodeStatus
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.reading import read_state
 
 ROUNDS_MAX = 25

@@ -23,7 +23,7 @@ from paceline.model.configuration import (
     OrderConstraint,
 )
 from paceline.model.identifiers import base_name
-from paceline.model.scores import INFINITY
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.reading import read_state
 from paceline.scheduler.work import Resource
 

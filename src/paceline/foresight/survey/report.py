@@ -9,7 +9,7 @@ from paceline.foresight.design.mistake import Mistake
 from paceline.foresight.survey.fencing import NO_ANSWER_MS
 from paceline.foresight.survey.partition import UNMEASURED_MS
 from paceline.foresight.survey.survey import Case, Finding, Level, Survey
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 
 FORMAT = 1
 WIDTH = 100

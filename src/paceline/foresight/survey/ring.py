@@ -4,17 +4,17 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import asdict, replace
 
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ConfNode,
     Section,
     read_link_numbers,
     read_nodes,
     with_nodes,
 )
-from paceline.model.node_name import find_name
-from paceline.model.ring_timers import AS_SET_UP, read_timers, with_step
+from paceline.model.corosync.ring_timers import AS_SET_UP, read_timers, with_step
+from paceline.model.corosync.votes import Side, Votes, by_preference, configured_votes
 from paceline.model.snapshot import Snapshot
-from paceline.model.votes import Side, Votes, by_preference, configured_votes
+from paceline.model.values.node_name import find_name
 
 __all__ = ["Ring", "Side", "assumed_ring", "find_ring", "present_ring"]
 

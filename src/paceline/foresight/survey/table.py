@@ -6,7 +6,7 @@ from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
 from paceline.foresight.survey.faults import HIDDEN, FaultKind
 from paceline.foresight.survey.survey import Case, Survey
-from paceline.model.json import Json, JsonRecord
+from paceline.model.values.json import Json, JsonRecord
 
 
 def table_record(survey: Survey) -> JsonRecord:

@@ -16,7 +16,7 @@ from paceline.lab.demo.stage import Stage, StepFailedError
 from paceline.lab.lab import Completed, Lab, LabError
 from paceline.lab.machines import controller
 from paceline.lab.ssh import allow_ssh
-from paceline.model.corosync_conf import is_package_example
+from paceline.model.corosync.corosync_conf import is_package_example
 
 _PAGE = f"http://{VIRTUAL_ADDRESS}/"
 _FETCH = f"curl -s -m 2 {_PAGE}"

@@ -18,7 +18,7 @@ from paceline.lab.lab import Lab, LabError
 from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, OCF_AGENTS, LabSpec
 from paceline.model.errors import InvalidRequestError
 from paceline.model.plan import Agent
-from paceline.model.safe_output import safe_output
+from paceline.model.text.safe_output import safe_output
 from paceline.runtime.wiring import make_ports
 
 SETTLING_S = 600

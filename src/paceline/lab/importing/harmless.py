@@ -13,7 +13,7 @@ from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.tree import Element, add_element, attributes_of, get_configuration
 from paceline.foresight.survey.faults import RACK_ATTRIBUTES
 from paceline.model.errors import refusal
-from paceline.model.secret_names import is_secret_name
+from paceline.model.secrecy.secret_names import is_secret_name
 
 REFERENCE_DEPTH_MAX = 5
 _DATES = "years months weeks days hours minutes seconds monthdays weekdays yeardays weekyears moon"

@@ -13,8 +13,8 @@ from paceline.foresight.agent_effects import attribute_of_agent
 from paceline.foresight.survey.steady import Steady
 from paceline.lab.layout import PUBLIC
 from paceline.model.identifiers import ActionId, ResourceId, base_name
-from paceline.model.node_name import find_name
 from paceline.model.plan import ActionKind, Agent, PlannedAction
+from paceline.model.values.node_name import find_name
 from paceline.scheduler.work import Resource
 
 STAND_IN = Agent(agent_class="ocf", provider="lab", agent_type="StandIn")

@@ -27,7 +27,7 @@ from paceline.lab.troubles.catalog import (
 )
 from paceline.lab.troubles.client import Client
 from paceline.lab.troubles.site import NAMES, Site, open_site
-from paceline.model.readiness import INTERVAL_MS
+from paceline.model.service.readiness import INTERVAL_MS
 
 STEPS_PER_ROUND = 2
 PATIENCE_S, GREEN_S_MAX = 90.0, 150.0

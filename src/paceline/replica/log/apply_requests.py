@@ -43,7 +43,7 @@ from paceline.replica.log.views import View, votes_of
 from paceline.replica.requests import Outcome, RequestAnswer
 
 TRUE_WORDS = ("true", "1")
-"""Not those of `model.booleans`: every release must apply a ticket's entry in the same way."""
+"""Not those of `model.values.booleans`: every release must apply a ticket's entry alike."""
 WITH_FORCED_TICKETS = 3
 UNSURE = (Presence.LOST, Presence.MISSING, Presence.FAILED)
 """Where a node may still run something, as nobody has seen it end."""

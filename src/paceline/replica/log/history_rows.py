@@ -7,8 +7,8 @@
 from collections.abc import Iterable
 
 from paceline.model.plan import PlannedAction
-from paceline.model.scores import INFINITY, format_score, parse_score
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.values.scores import INFINITY, format_score, parse_score
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.plan_run import MIGRATIONS
 

@@ -2,12 +2,12 @@
 
 from msgspec.structs import replace
 
-from paceline.model.agent_name import is_chosen_by_path
+from paceline.model.agents.symptoms import LINE_CHARACTERS_MAX, LINES_MAX
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import Operation, OperationResult
-from paceline.model.plain_text import as_plain_text, is_plain_text, one_line
 from paceline.model.status import OperationOutcome
-from paceline.model.symptoms import LINE_CHARACTERS_MAX, LINES_MAX
+from paceline.model.text.plain_text import as_plain_text, is_plain_text, one_line
+from paceline.model.values.agent_name import is_chosen_by_path
 from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.log.entries import Flight, Recalled
 from paceline.replica.member.results import report_result

@@ -8,12 +8,12 @@ from typing import NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation
-from paceline.model.check_result import results_in, runs_checks
+from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId
-from paceline.model.node_report import REPORT_ATTRIBUTE
 from paceline.model.plan import ActionKind
 from paceline.model.postgresql.report import REPORT_PREFIX, Report
-from paceline.model.readiness import readiness_in
+from paceline.model.service.check_result import results_in, runs_checks
+from paceline.model.service.readiness import readiness_in
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -22,7 +22,7 @@ from paceline.model.status import (
     Reach,
     Repetition,
 )
-from paceline.model.stored_json import parse_stored
+from paceline.model.values.stored_json import parse_stored
 from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.apply_attributes import WITH_PRIVATE_ATTRIBUTES
 from paceline.replica.log.apply_fencing import OFF_TASKS

@@ -7,7 +7,7 @@ question; `causes_of` puts them in the order in which a person would ask.
 from collections.abc import Iterable, Iterator
 
 from paceline.model.explanation import NO_NODE, Cause
-from paceline.model.scores import format_score
+from paceline.model.values.scores import format_score
 from paceline.scheduler.explain.failure_facts import (
     count_facts,
     failure_facts,

@@ -9,8 +9,8 @@ from paceline.model.explanation import (
     StepReason,
 )
 from paceline.model.identifiers import NodeName, ResourceId, base_name
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.explain.causes import causes_of, refusal
 from paceline.scheduler.explain.failure_facts import told_failures
 from paceline.scheduler.explain.inherited_bans import inherited_bans

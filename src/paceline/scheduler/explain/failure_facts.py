@@ -6,8 +6,8 @@ monitor that failed before the demote that failed too, is known by its fail coun
 
 from paceline.cib.parse.attributes import number_or
 from paceline.model.explanation import Facts
-from paceline.model.scores import INFINITY, format_score
 from paceline.model.status import HistoryEntry
+from paceline.model.values.scores import INFINITY, format_score
 from paceline.scheduler.state.failures import FailCounts, effective_count
 from paceline.scheduler.work import Node, Resource, Work
 

@@ -2,7 +2,7 @@
 
 from paceline.model.explanation import ScoreReason
 from paceline.model.identifiers import ResourceId
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.work import Kind, Resource, Work
 
 FOLLOWED_MAX = 20

@@ -1,6 +1,6 @@
 """Where the replicas of a bundle go: containers first, then what goes with them and inside."""
 
-from paceline.model.scores import INFINITY
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.placement.clones import place_instances
 from paceline.scheduler.placement.colocation import this_with
 from paceline.scheduler.state.resources import add_colocation

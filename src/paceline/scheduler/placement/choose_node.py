@@ -1,6 +1,6 @@
 """How one primitive gets its node: it hears everybody it is tied to, then chooses."""
 
-from paceline.model.scores import INFINITY, MINUS_INFINITY
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 from paceline.scheduler.placement.colocation import (
     add_dependents,
     apply_to_dependent,

@@ -7,7 +7,7 @@ clone-max instances run in all, clone-node-max on a node, and while others are s
 gets more than its even share.
 """
 
-from paceline.model.scores import INFINITY, MINUS_INFINITY
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 from paceline.scheduler.placement.choose_node import log_scores, unassign
 from paceline.scheduler.placement.colocation import (
     add_dependents,

@@ -8,7 +8,7 @@ count, scaled by the strength of the colocation and again along each further lin
 from collections.abc import Sequence
 
 from paceline.model.errors import InvariantError
-from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.scheduler.reasons import score_difference
 from paceline.scheduler.state.location_scores import usable_nodes
 from paceline.scheduler.work import Colocation, Kind, Node, Resource, Role, Work

@@ -1,6 +1,6 @@
 """In which order nodes are tried: by score, by what is there, by room."""
 
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.work import Node, Resource, Work
 
 TieKey = tuple[int, bool, str]

@@ -7,7 +7,7 @@ rank means never. Location constraints for the promoted role, and colocations th
 from collections.abc import Callable, Sequence
 
 from paceline.cib.parse.attributes import score_or
-from paceline.model.scores import INFINITY, MINUS_INFINITY, add_scores
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.scheduler.placement.colocation import (
     add_dependents,
     attribute_value,

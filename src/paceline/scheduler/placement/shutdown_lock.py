@@ -3,7 +3,7 @@ stopped until it starts there again, or until `shutdown-lock-limit` has passed.
 """
 
 from paceline.cib.parse.attributes import number_or
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import cluster_action
 from paceline.scheduler.state.location_scores import add_location_score
 from paceline.scheduler.work import Node, Resource, Work

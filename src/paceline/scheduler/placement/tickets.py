@@ -7,7 +7,7 @@ constraint's `loss-policy` says; in standby it is held, but what needs it is sto
 from msgspec import Struct
 
 from paceline.model.configuration import TicketConstraint
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.state.constraints import find_resource
 from paceline.scheduler.state.location_scores import add_location_score
 from paceline.scheduler.work import Kind, Resource, Role, Work, role_of_word

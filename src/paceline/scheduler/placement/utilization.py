@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import cmp_to_key
 from typing import Any
 
-from paceline.model.scores import INFINITY, MINUS_INFINITY
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 from paceline.scheduler.actions import pseudo, tie
 from paceline.scheduler.placement.colocation import (
     add_dependents,

@@ -6,12 +6,12 @@ instance number i may run only on guest node i. Containers are placed like a clo
 address goes with its container, the connection prefers it, the instance goes inside.
 """
 
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import AttributeSet, Bundle, Clone, Operation, Primitive
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
-from paceline.model.scores import INFINITY
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.state.bundle_shape import has_connection, replica_count
 from paceline.scheduler.state.resources import (
     add_colocation,

@@ -9,7 +9,7 @@ from paceline.model.configuration import (
 )
 from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
-from paceline.model.scores import INFINITY
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.state.resources import (
     add_colocation,
     adopt_remote_node,

@@ -8,16 +8,16 @@ between actions in `ordering`, when there are actions; here is only said what th
 from paceline.cib.constraint_sets import colocation_links
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.rule_evaluation import RuleContext, expand_submatches, is_rule_true, pick_values
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     ColocationConstraint,
     LocationConstraint,
     OrderConstraint,
     Rule,
 )
-from paceline.model.node_name import find_name
-from paceline.model.patterns import parse_pattern
-from paceline.model.scores import MINUS_INFINITY, add_scores
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.node_name import find_name
+from paceline.model.values.patterns import parse_pattern
+from paceline.model.values.scores import MINUS_INFINITY, add_scores
 from paceline.scheduler.state.location_scores import add_location_score
 from paceline.scheduler.state.resources import add_colocation
 from paceline.scheduler.work import (

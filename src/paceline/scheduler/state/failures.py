@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator
 
 from paceline.cib.parse.attributes import duration_ms_or, number_or, score_or
-from paceline.model.booleans import is_false
 from paceline.model.configuration import Operation
-from paceline.model.scores import MINUS_INFINITY, add_scores, format_score
+from paceline.model.values.booleans import is_false
+from paceline.model.values.scores import MINUS_INFINITY, add_scores, format_score
 from paceline.scheduler.state.operation_meta import configured_meta
 from paceline.scheduler.work import Kind, Node, OnFail, Resource, Work
 

@@ -5,7 +5,7 @@ who asks for reasons gets every score.
 """
 
 from paceline.model.configuration import ColocationConstraint, LocationConstraint
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.work import Kind, Node, Work
 
 REMOTES_MIN = 33

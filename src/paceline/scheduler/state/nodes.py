@@ -9,7 +9,6 @@ import re
 
 from paceline.cib.parse.attributes import leading_number, number_or, score_or
 from paceline.cib.rule_evaluation import RuleContext, pick_values
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     Bundle,
     Clone,
@@ -19,9 +18,10 @@ from paceline.model.configuration import (
     Primitive,
 )
 from paceline.model.identifiers import NodeName
-from paceline.model.numbers import clamped_int
-from paceline.model.scores import MINUS_INFINITY, add_scores
 from paceline.model.status import ClusterStatus, NodeKind, NodeStatus
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.numbers import clamped_int
+from paceline.model.values.scores import MINUS_INFINITY, add_scores
 from paceline.scheduler.work import Node, Work
 
 REQUESTED = "fencing was requested"

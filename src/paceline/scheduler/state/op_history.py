@@ -10,8 +10,8 @@ migrations mean in `op_history_migrations`, what a finding means for resource an
 `op_history_effects`.
 """
 
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.state.digests import digest_of
 from paceline.scheduler.state.failures import (
     FailCounts,

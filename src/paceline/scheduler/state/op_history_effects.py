@@ -7,8 +7,8 @@ histories were read, `finish_state` looks at resources that are active more than
 
 from msgspec import Struct
 
-from paceline.model.scores import INFINITY, MINUS_INFINITY
 from paceline.model.status import HistoryEntry
+from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 from paceline.scheduler.state.failures import reconnect_interval_ms
 from paceline.scheduler.state.remote import want_fencing
 from paceline.scheduler.work import Kind, Node, OnFail, Resource, Role, Work

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from paceline.cib.rule_evaluation import Moment, RuleContext, pick_values
 from paceline.model.configuration import AttributeSet, Operation
-from paceline.model.durations import parse_duration_ms
 from paceline.model.plan import Agent
+from paceline.model.values.durations import parse_duration_ms
 
 DEFAULT_TIMEOUT_MS = 20_000
 """The timeout of an operation that has none of its own and no default."""

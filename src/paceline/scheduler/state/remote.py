@@ -6,8 +6,8 @@ and neither it nor its container failed.
 
 from enum import Enum, auto
 
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.status import OperationOutcome, Reach
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.state.discovery import is_known_empty
 from paceline.scheduler.state.failures import reconnect_interval_ms
 from paceline.scheduler.state.nodes import counts_as_unclean_unseen, read_wishes, wants_shutdown

@@ -1,7 +1,7 @@
 """Phase: keep connections to remote and guest nodes off members that have no key for them."""
 
-from paceline.model.remote_key_attribute import NO_REMOTE_KEY
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.work import Work
 
 

@@ -7,8 +7,6 @@ holds it, then from the defaults.
 
 from paceline.cib.parse.attributes import duration_ms_or, leading_number, number_or, score_or
 from paceline.cib.rule_evaluation import RuleContext, pick_values
-from paceline.model.agent_name import SERVICES
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import (
     AttributeSet,
     Bundle,
@@ -19,7 +17,9 @@ from paceline.model.configuration import (
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
-from paceline.model.scores import INFINITY
+from paceline.model.values.agent_name import SERVICES
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.state.failures import reconnect_interval_ms
 from paceline.scheduler.work import Colocation, Kind, Resource, Role, Work, role_of_word
 

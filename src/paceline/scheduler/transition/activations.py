@@ -14,8 +14,8 @@ from collections.abc import Callable, Iterable
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
 from paceline.model.identifiers import base_name
 from paceline.model.plan import UNMANAGED
-from paceline.model.scores import MINUS_INFINITY
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import tie
 from paceline.scheduler.state.op_history_effects import Found, add_running, settle
 from paceline.scheduler.state.op_history_names import HistoryNames

@@ -6,7 +6,7 @@ in between, when one has not left yet and the other could already come: that is 
 
 import itertools
 
-from paceline.model.scores import MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import tie
 from paceline.scheduler.work import Action, Kind, Resource, Role, Tie, Work
 

@@ -9,9 +9,9 @@ must know: parameters, time limit, expected result. Where everything will be the
 from paceline.cib.dates import parse_date_ms
 from paceline.cib.fencing.devices import order_fencers
 from paceline.cib.parse.attributes import duration_ms_or, score_or
-from paceline.model.agent_name import is_chosen_by_path
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import FENCES_REMOTE, ActionKind, Agent, Placement, Plan, PlannedAction
+from paceline.model.values.agent_name import is_chosen_by_path
 from paceline.scheduler.actions import is_in_flight
 from paceline.scheduler.state.bundles import host_meta
 from paceline.scheduler.state.digests import digest_of, only, without

@@ -4,8 +4,8 @@ A probe expects "not running". All probes of a resource (of a whole clone) come 
 it, and before the starts that wait for it.
 """
 
-from paceline.model.booleans import parse_flag
 from paceline.model.status import Reach
+from paceline.model.values.booleans import parse_flag
 from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.state.discovery import is_unknown
 from paceline.scheduler.state.remote import is_guest_to_dial, is_never_reached

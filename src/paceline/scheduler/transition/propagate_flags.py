@@ -7,7 +7,7 @@ and hand on to the parts what is asked of them.
 
 from collections import deque
 
-from paceline.model.scores import INFINITY
+from paceline.model.values.scores import INFINITY
 from paceline.scheduler.actions import DONE_TASK, INVERSE, NO_PARTNER, UNCONFIRMED, is_in_flight
 from paceline.scheduler.work import Action, Kind, Node, Role, Tie, Work
 

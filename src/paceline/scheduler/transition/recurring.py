@@ -12,8 +12,8 @@ name, that is stopped and forgotten first.
 
 from collections.abc import Sequence
 
-from paceline.model.booleans import is_false
 from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.values.booleans import is_false
 from paceline.scheduler.actions import get_action, tie
 from paceline.scheduler.state.digests import digest_of, only, without
 from paceline.scheduler.state.failures import (

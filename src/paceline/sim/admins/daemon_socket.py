@@ -12,7 +12,7 @@ from paceline.daemon.checking import check_configuration
 from paceline.daemon.notes import NoteLog
 from paceline.model.errors import InvalidRequestError, InvariantError, UnreachableError
 from paceline.model.identifiers import RequestId
-from paceline.model.json import JsonRecord
+from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError
 from paceline.ports.daemon import Daemon as DaemonPort
 from paceline.ports.daemon_protocol import AskChange, parse_request

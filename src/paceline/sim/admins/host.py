@@ -4,9 +4,9 @@ import errno
 from collections.abc import Callable, Sequence
 from typing import Any, cast
 
-from paceline.model.agent_name import AgentName
-from paceline.model.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
+from paceline.model.corosync.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
 from paceline.model.identifiers import RequestId
+from paceline.model.values.agent_name import AgentName
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.host_calls import HostInspected, InspectHost, UnitState

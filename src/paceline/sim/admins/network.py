@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from typing import NoReturn
 
-from paceline.model.corosync_conf import parse_corosync_conf, read_nodes
+from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.status import ClusterStatus

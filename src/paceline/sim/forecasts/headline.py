@@ -6,7 +6,7 @@ from lxml import etree
 from msgspec.structs import replace
 
 from paceline.display.problems import headline
-from paceline.model.problem import Severity
+from paceline.model.health.problem import Severity
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.problems.finder import find_problems, known_from

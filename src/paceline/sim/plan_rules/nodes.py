@@ -2,10 +2,10 @@
 
 from collections.abc import Collection
 
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import Primitive
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind, NodeStatus
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.plan_rules.settings import Options, read_values
 
 

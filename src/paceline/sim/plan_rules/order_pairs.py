@@ -5,9 +5,9 @@ from dataclasses import dataclass, replace
 from itertools import combinations, pairwise, product
 
 from paceline.cib.parse.attributes import score_or
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import OrderConstraint
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.plan_rules.resources import Resource, Resources
 from paceline.sim.plan_rules.settings import holds
 

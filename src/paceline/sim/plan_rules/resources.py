@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from paceline.cib.parse.attributes import number_or
-from paceline.model.agent_name import SERVICES
-from paceline.model.booleans import parse_flag
 from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Operation, Primitive
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.agent_name import SERVICES
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.plan_rules.settings import read_values
 
 

@@ -6,9 +6,9 @@ Rules on dates and on agents are understood. A set under any other rule is skipp
 from collections.abc import Iterable
 
 from paceline.model import configuration as model
-from paceline.model.booleans import parse_flag
 from paceline.model.plan import Agent
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.booleans import parse_flag
 
 
 def read_values(

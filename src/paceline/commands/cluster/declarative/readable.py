@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from paceline.commands.cluster.declarative.script import without_program
 from paceline.commands.cluster.declarative.xml_parts import section_of
 from paceline.commands.cluster.declarative.yaml_text import Tree
-from paceline.model.command_line import split_command
+from paceline.model.text.command_line import split_command
 
 Words = list[str]
 FORMAT = "1"

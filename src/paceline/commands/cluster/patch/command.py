@@ -41,10 +41,10 @@ from paceline.commands.request.snapshots import cluster_of, status_of, view_of_s
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.model.errors import refusal
-from paceline.model.masked_command import masked_command, masked_program
-from paceline.model.node_name import find_name
 from paceline.model.rights import Right
+from paceline.model.secrecy.masked_command import masked_command, masked_program
 from paceline.model.status import NodeKind
+from paceline.model.values.node_name import find_name
 from paceline.ports.host_calls import InspectHost
 
 WAIT_MS = 3600 * 1000

@@ -29,9 +29,9 @@ from paceline.display.dates import length_text
 from paceline.foresight.draining import Objection, objections_before, objections_when_empty
 from paceline.model.configuration import Configuration
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.masked_command import masked_program
-from paceline.model.problem import ServiceState, Severity
-from paceline.model.service_checks import results_of, verdict_of
+from paceline.model.health.problem import ServiceState, Severity
+from paceline.model.secrecy.masked_command import masked_program
+from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram

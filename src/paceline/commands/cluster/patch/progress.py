@@ -15,7 +15,7 @@ from typing import NamedTuple
 from paceline.cib.nvsets import set_plain_attributes, set_values
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.tree import Element, nodes
-from paceline.model.plain_text import one_line
+from paceline.model.text.plain_text import one_line
 
 FAILURE_LENGTH_MAX = 300
 

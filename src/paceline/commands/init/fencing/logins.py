@@ -9,8 +9,8 @@ from paceline.commands.init.fencing.kinds import PowerKind
 from paceline.commands.init.fencing.plan import PASSWORD, Site
 from paceline.commands.request.questions import ask_secret, ask_secrets, ask_value
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.node_name import find_name, is_node_name
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.values.node_name import find_name, is_node_name
 from paceline.ports.node_calls import FileName, secret_instance
 from paceline.ports.setup_calls import PARAMETER_PATTERNS, DeviceError
 

@@ -4,8 +4,8 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.machine_uuid import is_same_uuid, is_uuid
-from paceline.model.node_name import is_host_name_of
+from paceline.model.host.machine_uuid import is_same_uuid, is_uuid
+from paceline.model.values.node_name import is_host_name_of
 from paceline.ports.setup_calls import Plug
 
 LISTED_MAX = 20

@@ -11,7 +11,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.secret_names import MASK
+from paceline.model.secrecy.secret_names import MASK
 from paceline.ports.node_calls import Done, File, FileName, PutFiles, RemoveFiles, secret_instance
 
 Words = tuple[str, ...]

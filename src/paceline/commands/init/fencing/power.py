@@ -18,7 +18,7 @@ from paceline.commands.init.fencing.plan import (
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.peers import PeerProblem, Trouble
 from paceline.ports.setup_calls import (
     DeviceError,

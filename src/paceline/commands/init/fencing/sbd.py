@@ -5,9 +5,9 @@ from collections.abc import Mapping, Sequence
 from paceline.commands.init.fencing.plan import FencingPlan, Site, check_installed, race_delay
 from paceline.commands.init.fencing.watchdog import find_watchdogs
 from paceline.commands.request.questions import ask_value, ask_yes_no
+from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.errors import refusal
-from paceline.model.node_name import find_name
-from paceline.model.platforms import BARE_METAL
+from paceline.model.values.node_name import find_name
 from paceline.ports.setup_calls import Disk, DisksRead, ReadDisks
 
 DISKS_MAX = 3

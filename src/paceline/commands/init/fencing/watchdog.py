@@ -9,14 +9,14 @@ from paceline.commands.init.quorum_device import host_problem
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
-from paceline.model.corosync_conf import (
+from paceline.model.corosync.corosync_conf import (
     ClusterConf,
     ConfNode,
     build_corosync_conf,
     parse_corosync_conf,
 )
+from paceline.model.corosync.watchdog_times import SYNC_TIMEOUT_MS_DEFAULT, configured_ring_ms
 from paceline.model.errors import refusal
-from paceline.model.watchdog_times import SYNC_TIMEOUT_MS_DEFAULT, configured_ring_ms
 from paceline.ports.node_calls import (
     Done,
     File,

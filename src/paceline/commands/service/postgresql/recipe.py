@@ -30,12 +30,12 @@ from paceline.commands.service.recipe import (
     endpoint,
 )
 from paceline.display.databases import parse_size, size_text
-from paceline.model.corosync_conf import read_nodes
+from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.postgresql.attributes import AGENT, ELECTION, REPLACE_DATA
 from paceline.model.postgresql.election import find_last_election
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode
 from paceline.model.postgresql.own_settings import find_conflict
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.ports.host_calls import RunProgram
 from paceline.ports.node_calls import File, FileName, secret_instance
 

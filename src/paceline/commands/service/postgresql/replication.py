@@ -12,11 +12,11 @@ from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
 from paceline.display.databases import activity_text, size_text
 from paceline.model.errors import refusal
-from paceline.model.json import Json
 from paceline.model.postgresql.attributes import PERMANENT, PROBLEM, REJOINED, STANDBYS
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 from paceline.model.postgresql.report import AT_WORK, Fault, Report, parse_standbys
+from paceline.model.values.json import Json
 
 LOOK_MS = 300
 START_WAIT_MS = 3_600_000

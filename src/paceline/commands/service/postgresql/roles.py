@@ -21,11 +21,11 @@ from paceline.commands.service.postgresql.replication import (
 )
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
-from paceline.model.masked_command import masked_command
 from paceline.model.postgresql.attributes import MAY_LOSE, MAY_REJOIN, REPLACE_DATA
 from paceline.model.postgresql.slots import find_left_behind
 from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.rights import Right
+from paceline.model.secrecy.masked_command import masked_command
 
 PROMOTE_WAIT_MS = 900_000
 """The timeouts of a demotion and a promotion."""

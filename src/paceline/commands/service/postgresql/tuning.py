@@ -20,10 +20,10 @@ from paceline.commands.service.postgresql.roles import PROMOTE_WAIT_MS, find_dat
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.identifiers import base_name
-from paceline.model.masked_command import masked_command
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
 from paceline.model.rights import Right
+from paceline.model.secrecy.masked_command import masked_command
 from paceline.ports.host_calls import RunProgram
 
 

@@ -23,11 +23,11 @@ from paceline.commands.tools.exit_statuses import (
 from paceline.commands.tools.options import Given, duration_ms
 from paceline.display.status.view import StatusView, primitives, view_of
 from paceline.display.xml_answers import element_of, list_element
-from paceline.model.agent_name import AgentName, parse_agent_name
-from paceline.model.exit_status import rc_text
+from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
+from paceline.model.values.agent_name import AgentName, parse_agent_name
 from paceline.ports.agents import AgentAnswer, AgentMetadataError, AgentRun
 from paceline.scheduler.query.agent_calls import agent_call
 

@@ -17,11 +17,11 @@ from paceline.display.status.text import Shown, lines_of, status_text
 from paceline.display.status.view import StatusView, primitives, view_of
 from paceline.display.status.xml import add_resource
 from paceline.display.xml_answers import element_of, list_element
-from paceline.model.booleans import parse_flag
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.scores import format_score
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
+from paceline.model.values.booleans import parse_flag
+from paceline.model.values.scores import format_score
 from paceline.scheduler.query.agent_calls import resource_values, unhealthy_nodes
 from paceline.scheduler.query.constraint_links import resource_ties
 

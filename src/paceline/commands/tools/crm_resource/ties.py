@@ -12,7 +12,7 @@ from paceline.display.status.entries import Entry
 from paceline.display.status.text import lines_of
 from paceline.display.xml_answers import element_of, with_children
 from paceline.model.identifiers import base_name
-from paceline.model.scores import format_score
+from paceline.model.values.scores import format_score
 from paceline.scheduler.query.constraint_links import ResourceTies, Tie, Wish, resource_ties
 
 Known = Mapping[str, ResourceTies]

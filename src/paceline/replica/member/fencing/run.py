@@ -23,9 +23,9 @@ from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.agents import Levels, read_fence_agent
 from paceline.cib.fencing.devices import FenceDevice, HostCheck
 from paceline.model.identifiers import NodeId, NodeName, OperationId
-from paceline.model.node_name import find_name
 from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import WATCHDOG, OperationOutcome
+from paceline.model.values.node_name import find_name
 from paceline.replica.effects import Effect, ExecuteFence, Note, WaitFenceDelay
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Flight

@@ -6,7 +6,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.fencing.devices import FenceDevice, HostCheck
-from paceline.model.node_name import find_name
+from paceline.model.values.node_name import find_name
 
 IPMI_AGENTS = frozenset({
     "fence_ipmilan", "fence_ipmilanplus", "fence_idrac", "fence_ilo4", "fence_ilo5", "fence_imm",

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
+from paceline.model.agents.symptoms import cleaned, explaining_lines, find_symptoms
 from paceline.model.operation import FenceResult
 from paceline.model.status import OperationOutcome
-from paceline.model.symptoms import cleaned, explaining_lines, find_symptoms
 
 SAID_MAX = 8
 """So many of the last answers go on record; the executor's log has all."""

@@ -12,9 +12,9 @@ the one before it said.
 
 from collections.abc import Callable
 
+from paceline.model.corosync.watchdog_times import ring_ms, why_too_short
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.model.watchdog_times import ring_ms, why_too_short
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
 from paceline.replica.identity import Identity

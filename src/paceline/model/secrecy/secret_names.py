@@ -1,6 +1,6 @@
 """Decide what is a secret: by its name, or by its place in a command line or URL.
 
-`model.masking` hides the values found here, and `cib.access.masking` applies both to a CIB.
+`model.secrecy.masking` hides the values found here, and `cib.access.masking` applies both to a CIB.
 """
 
 import re

@@ -10,8 +10,13 @@ from collections.abc import Collection, Mapping
 
 from msgspec import Struct
 
-from paceline.model.corosync_conf import TWO_NODES, ConfNode, Section, is_tie_breaker_ignored
-from paceline.model.numbers import clamped_int
+from paceline.model.corosync.corosync_conf import (
+    TWO_NODES,
+    ConfNode,
+    Section,
+    is_tie_breaker_ignored,
+)
+from paceline.model.values.numbers import clamped_int
 
 Side = tuple[str, ...]
 """Nodes that see each other, in the order of their ids."""

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from paceline.model.json import Json, JsonRecord
+from paceline.model.values.json import Json, JsonRecord
 
 _FIELD = re.compile(r"^[ \t]*([A-Za-z][^:\n]*?)[ \t]*:[ \t]+(\S.*?)[ \t]*$", re.MULTILINE)
 _MEMBER = re.compile(

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from paceline.model.node_name import is_address, is_host_name_of
+from paceline.model.values.node_name import is_address, is_host_name_of
 
 WEB_PORT = 2225
 """Open only while a node has such a certificate. Every client gets it there (ADR 21)."""

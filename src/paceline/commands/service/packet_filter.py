@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
-from paceline.model.readiness import Firewall
+from paceline.model.service.readiness import Firewall
 
 _INPUT_CHAIN = re.compile(r"input|_IN_", re.IGNORECASE)
 _PORTS = re.compile(r"tcp dport (\{[^}]*\}|\S+)|-p tcp .*--dports? (\S+)")

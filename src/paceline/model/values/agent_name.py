@@ -4,9 +4,9 @@ import re
 from dataclasses import dataclass
 
 from paceline.model.errors import InvalidRequestError
-from paceline.model.plain_name import is_plain_name
-from paceline.model.plain_text import one_line
 from paceline.model.reports import Report
+from paceline.model.text.plain_text import one_line
+from paceline.model.values.plain_name import is_plain_name
 
 STANDARDS = ("lsb", "nagios", "ocf", "service", "stonith", "systemd", "upstart")
 """The classes that a name may begin with."""

@@ -12,8 +12,14 @@ libknet/threads_heartbeat.c of knet 1.25.
 
 from dataclasses import dataclass, replace
 
-from paceline.model.corosync_conf import TWO_NODE, TWO_NODES, Section, read_link_numbers, read_nodes
-from paceline.model.numbers import clamped_int
+from paceline.model.corosync.corosync_conf import (
+    TWO_NODE,
+    TWO_NODES,
+    Section,
+    read_link_numbers,
+    read_nodes,
+)
+from paceline.model.values.numbers import clamped_int
 
 KNET_TICK_MS = 200
 TOKEN_MS_DEFAULT, COEFFICIENT_MS_DEFAULT, JOIN_MS = 3000, 650, 50

@@ -9,9 +9,9 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from paceline.model.check_result import CheckResult
-from paceline.model.node_report import CLOCK_APART_MS
-from paceline.model.secret_names import masked_url
+from paceline.model.health.node_report import CLOCK_APART_MS
+from paceline.model.secrecy.secret_names import masked_url
+from paceline.model.service.check_result import CheckResult
 from paceline.model.status import ClusterStatus
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}

@@ -4,15 +4,15 @@ import shlex
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from paceline.model.masking import Secrets
-from paceline.model.secret_names import (
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import (
     MASK,
     holds_secret,
     is_web_url,
     secret_values,
     webhook_secrets,
 )
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_word import SECRET_WORD
 
 
 def command_secrets(words: Sequence[str]) -> Iterator[str]:

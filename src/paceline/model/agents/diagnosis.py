@@ -4,7 +4,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from paceline.model.problem import Remedy
+from paceline.model.health.problem import Remedy
 
 
 class FailureKind(StrEnum):

@@ -11,7 +11,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from paceline.model.stored_json import parse_stored
+from paceline.model.values.stored_json import parse_stored
 
 READINESS_PREFIX = "paceline-ready-"
 """Followed by the id of the service's main resource, this is the attribute's name."""

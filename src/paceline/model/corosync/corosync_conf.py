@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from paceline.model.errors import refusal
-from paceline.model.numbers import clamped_int
+from paceline.model.values.numbers import clamped_int
 
 BYTE_ORDER_MARK = "\ufeff"
 DEPTH_MAX = 8

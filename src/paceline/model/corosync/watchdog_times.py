@@ -4,8 +4,8 @@ A node feeds its watchdog only while Corosync delivers its messages (ADR 0014). 
 delivers none until it has formed a new ring and, with a quorum device, until the device has voted.
 """
 
-from paceline.model.corosync_conf import Section
-from paceline.model.ring_timers import read_timers
+from paceline.model.corosync.corosync_conf import Section
+from paceline.model.corosync.ring_timers import read_timers
 
 SYNC_TIMEOUT_MS_DEFAULT = 30_000
 """How long Corosync waits for a quorum device's vote. Source: corosync-qdevice(8)."""

@@ -8,8 +8,13 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from paceline.model.agent_output import EXIT_REASON_PREFIX, LEFT_OUT, TOOL_FAILED, find_tool_error
-from paceline.model.diagnosis import FailureKind
+from paceline.model.agents.agent_output import (
+    EXIT_REASON_PREFIX,
+    LEFT_OUT,
+    TOOL_FAILED,
+    find_tool_error,
+)
+from paceline.model.agents.diagnosis import FailureKind
 
 INSPECTED = "paceline: "
 """What a line begins with that the node added to an agent's output."""

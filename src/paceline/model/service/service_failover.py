@@ -18,10 +18,10 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
-from paceline.model.check_result import CheckResult
-from paceline.model.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
+from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
+from paceline.model.service.check_result import CheckResult
 from paceline.model.status import NodeStatus
-from paceline.model.stored_json import parse_stored
+from paceline.model.values.stored_json import parse_stored
 
 AVOID_PREFIX = "paceline-avoid-"
 """Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""

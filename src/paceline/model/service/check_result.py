@@ -8,9 +8,9 @@ from collections.abc import Iterable
 
 import msgspec
 
-from paceline.model.node_report import REPORT_ATTRIBUTE, NodeReport
-from paceline.model.secret_names import masked_url
-from paceline.model.stored_json import parse_stored
+from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.secrecy.secret_names import masked_url
+from paceline.model.values.stored_json import parse_stored
 
 RESULT_PREFIX = "paceline-check-"
 """Followed by the resource's id, this is the attribute's name."""

@@ -15,8 +15,14 @@ from typing import TypeVar, cast
 from msgspec import Struct
 from msgspec.structs import asdict, replace
 
-from paceline.model.secret_names import MASK, Span, embedded_secrets, is_secret_name, secret_spans
-from paceline.model.secret_word import SECRET_WORD
+from paceline.model.secrecy.secret_names import (
+    MASK,
+    Span,
+    embedded_secrets,
+    is_secret_name,
+    secret_spans,
+)
+from paceline.model.secrecy.secret_word import SECRET_WORD
 
 WORD_LENGTH_MIN = 4
 NUMBER_LENGTH_MIN = 6

@@ -1,0 +1,1 @@
+"""What agents print and return, and what that says about a failure."""

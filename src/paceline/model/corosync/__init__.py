@@ -1,0 +1,1 @@
+"""Corosync's configuration, votes and timers, and what depends on them."""

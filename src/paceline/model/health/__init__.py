@@ -1,0 +1,1 @@
+"""What is wrong with a cluster: problems, the nodes' own reports, and alerts."""

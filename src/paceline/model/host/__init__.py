@@ -1,0 +1,1 @@
+"""Facts about a node's machine and the programs on it."""

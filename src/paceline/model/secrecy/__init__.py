@@ -1,0 +1,1 @@
+"""Secrets and keys: which values are secret, and how they are masked."""

@@ -1,0 +1,1 @@
+"""The services of `paceline service`: their records, checks, readiness and failover."""

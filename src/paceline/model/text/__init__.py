@@ -1,0 +1,1 @@
+"""Text that others wrote: reading it as they meant it, and showing it safely."""

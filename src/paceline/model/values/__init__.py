@@ -1,0 +1,1 @@
+"""Small values that people write, and how they are read: names, numbers, durations and scores."""
