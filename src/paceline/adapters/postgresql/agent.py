@@ -330,7 +330,9 @@ class Agent:
 
     def follow(self) -> int:
         """Connect to the new primary as soon as it has the address. Synchronous commits wait."""
-        if self._queries.wait_for_address() and self._files.is_standby:
+        is_there = self._queries.wait_for_address() and self._files.is_standby
+        # The vote has ended any connection to a lost primary, so one that streams is the new one.
+        if is_there and not self._instance.titles("walreceiver (streaming|restarting)"):
             self._instance.reconnect()
         return self.settle()
 
