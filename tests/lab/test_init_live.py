@@ -118,6 +118,7 @@ def test_interrupted_run_continues_with_the_fencing_test(hosts: CheckedLab) -> N
     assert test == "+ pcs stonith test worker2 --yes"
     assert "so worker1 needs a lead of" in said
     assert all(line.startswith("+ pcs stonith update fence-worker1 pcmk_delay_") for line in rest)
+    assert "fence-race" not in hosts.nodes[0].shell("paceline foresee --single --json").out
     assert [entry.plug for entry in hosts.ledger() if entry.verb == "off"] == ["worker2"]
     assert "Web UI: https://worker1:2224/" in said
     assert "Fencing of worker1 was never tested" in said

@@ -12,6 +12,7 @@ from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.display.dates import length_text
 from paceline.foresight.survey.causes import head_start_ms
+from paceline.model.history import FENCE
 from paceline.model.status import last_real_fencings
 
 
@@ -43,20 +44,22 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
         if not steps.is_dry_run:  # The test refuses a cluster that is busy.
             steps.read("status", "wait", "5min")
         steps.run("stonith", "test", node, "--yes")
-    if not steps.is_dry_run and not request.has("fence-delay"):
-        _fit_delay(site, others[0])
+        if steps.is_dry_run or request.has("fence-delay"):
+            continue
+        if took_ms := site.ports.open_history().timings().find_ms(FENCE, resource=node):
+            _fit_delay(site, node, took_ms)
 
 
-def _fit_delay(site: Site, tested: str) -> None:
+def _fit_delay(site: Site, tested: str, took_ms: int) -> None:
     """Replace the guessed delay of a fence race by one that fits the time that the test took."""
-    took_ms = site.ports.open_history().timings().find_ms("reboot", resource=tested)
-    for device in read_devices(read_configuration(read_cib(site.ports))) if took_ms else ():
+    for device in read_devices(read_configuration(read_cib(site.ports))):
         first, _, given = (device.find_special("pcmk_delay_base") or "").partition(":")
         kind = next((x for x in POWER_KINDS.values() if x.agent.value == device.agent_type), None)
-        if took_ms and kind and device.id.startswith("fence-") and given == f"{kind.delay_s}s":
-            delay_s = min(-(-head_start_ms(took_ms * 5 // 4) // 1000), DELAY_S_MAX)
+        if kind and device.id.startswith("fence-") and given == f"{kind.delay_s}s":
+            device_ms = max(1, took_ms - kind.delay_s * 1000 * (tested == first))
+            delay_s = min(-(-head_start_ms(device_ms * 5 // 4) // 1000), DELAY_S_MAX)
             site.request.progress(
-                f"Fencing took {length_text(took_ms)}, so {first} needs a lead of {delay_s} s."
+                f"The device took {length_text(device_ms)}, so {first} needs a lead of {delay_s} s."
             )
             if delay_s != kind.delay_s:
                 site.steps.run(

@@ -2,6 +2,7 @@
 
 from shlex import quote
 
+from paceline.cib.features.fence_tests import TEST_CLIENT
 from paceline.cib.fencing.agents import Levels, unfencing_levels
 from paceline.cib.fencing.devices import (
     SELF_FENCING_AGENTS,
@@ -107,7 +108,8 @@ class FenceOrders:
             number=self._numbers,
             timeout_ms=settings.fence_timeout_ms,
             target_id=row.node_id if row is not None else None,
-            is_urgent=not _is_by_hand(flight.action),
+            # A test must take the steps that a failover would.
+            is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
             reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
             why_no_reset=why_no_reset if is_explained else "",
             delay_of=lambda device: self._device_delay_ms(flight.action, device),
