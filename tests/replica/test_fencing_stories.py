@@ -10,6 +10,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import EXIT_STAYS_DOWN
 from paceline.replica.events import Departure, InboxEmpty, LoopStalled
+from paceline.replica.member.fencing.summary import devices_ms
 from paceline.replica.requests import (
     ConfirmOff,
     FenceNode,
@@ -422,3 +423,8 @@ def test_node_that_a_person_confirmed_off_is_not_switched_later() -> None:
     assert len(bus["worker2"].fences) == tried
     records = bus.replica("worker2").status().fencing
     assert records[-1].state == "done", "what was not needed any more is no failure"
+
+
+def test_time_of_the_devices_is_read_back_from_their_account() -> None:
+    said = "bmc: off failed after 20.1 s (it took 9.0 s); pdu: off took 0.5 s"
+    assert (devices_ms(said), devices_ms("confirmed by hand")) == (20_800, 0)

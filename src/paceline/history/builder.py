@@ -33,6 +33,7 @@ from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.history_rows import entry_id_of
+from paceline.replica.member.fencing.summary import devices_ms
 from paceline.replica.member.history_feed import ActionsSeen, FlightsSeen, Glance, RowsSeen, Sight
 
 RUNS_KEPT = 5
@@ -304,7 +305,7 @@ class HistoryBuilder:
         if self._episode is not None:
             self._episode.end(flight, self._now_ms, problem)
         if not problem and began_ms is not None and began_ms <= self._now_ms:
-            self._measure(action, self._now_ms - began_ms)
+            self._measure(action, self._devices_ms(action) or self._now_ms - began_ms)
         if not problem and (word := DONE_WORDS.get(task)):
             text = f"{resource} was {word} on {node}" if resource else f"{node} was {word}"
             self._tell(word, text, node=node, resource=resource)
@@ -325,6 +326,16 @@ class HistoryBuilder:
         row = results.get((*place, entry_id_of(action)))
         is_done = row is not None and row.outcome is OperationOutcome.DONE
         return "" if is_done or action.task == "notify" else NO_RESULT
+
+    def _devices_ms(self, action: PlannedAction) -> int:
+        """Return what the devices took for a fencing that a person asked for, or else 0.
+
+        Its target was a member, so its end also waited for Corosync to notice the loss.
+        """
+        if action.kind is not ActionKind.FENCE or action.id:
+            return 0
+        ended = [each for each in self._fencings if each.target == action.node]
+        return devices_ms(ended[-1].exit_reason) if ended else 0
 
     def _measure(self, action: PlannedAction, length_ms: int) -> None:
         timings, task = self.memory.timings, task_of(action)

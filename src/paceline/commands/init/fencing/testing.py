@@ -47,19 +47,18 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
         if steps.is_dry_run or request.has("fence-delay"):
             continue
         if took_ms := site.ports.open_history().timings().find_ms(FENCE, resource=node):
-            _fit_delay(site, node, took_ms)
+            _fit_delay(site, took_ms)
 
 
-def _fit_delay(site: Site, tested: str, took_ms: int) -> None:
+def _fit_delay(site: Site, took_ms: int) -> None:
     """Replace the guessed delay of a fence race by one that fits the time that the test took."""
     for device in read_devices(read_configuration(read_cib(site.ports))):
         first, _, given = (device.find_special("pcmk_delay_base") or "").partition(":")
         kind = next((x for x in POWER_KINDS.values() if x.agent.value == device.agent_type), None)
         if kind and device.id.startswith("fence-") and given == f"{kind.delay_s}s":
-            device_ms = max(1, took_ms - kind.delay_s * 1000 * (tested == first))
-            delay_s = min(-(-head_start_ms(device_ms * 5 // 4) // 1000), DELAY_S_MAX)
+            delay_s = min(-(-head_start_ms(took_ms * 5 // 4) // 1000), DELAY_S_MAX)
             site.request.progress(
-                f"The device took {length_text(device_ms)}, so {first} needs a lead of {delay_s} s."
+                f"The device took {length_text(took_ms)}, so {first} needs a lead of {delay_s} s."
             )
             if delay_s != kind.delay_s:
                 site.steps.run(

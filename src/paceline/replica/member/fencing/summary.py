@@ -1,5 +1,6 @@
 """What the devices of one fencing did, in the words that go on record with it."""
 
+import re
 from collections.abc import Sequence
 
 from paceline.model.agents.symptoms import cleaned, explaining_lines, find_symptoms
@@ -33,6 +34,13 @@ def answer_text(device: str, task: str, result: FenceResult) -> str:
     if symptom is not None and cleaned(reason) not in symptom.line:
         reason = f"{symptom.line[:REASON_CHARACTERS_MAX]} | {reason}"
     return f"{device}: {task} failed after {time} ({reason})"
+
+
+def devices_ms(said: str) -> int:
+    """Return how long the devices of an account took, without delays; 0 if it does not say."""
+    times = re.findall(r"(?:^|; )\S+: \w+ (?:took|failed after) (\d{1,6})\.(\d) s", said)
+    # Each time was rounded down.
+    return sum(1000 * int(seconds) + 100 * (int(tenths) + 1) for seconds, tenths in times)
 
 
 def account(said: Sequence[str], end: str = "") -> str:
