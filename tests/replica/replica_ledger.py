@@ -29,7 +29,7 @@ from paceline.replica.log.history_rows import entry_id_of
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.member.results import report_result
-from paceline.replica.member.settings import Settings
+from paceline.replica.member.settings import read_settings
 from paceline.replica.member.status import read_status
 from paceline.replica.packed_plans import pack_plan
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
@@ -261,7 +261,7 @@ class Ledger:
         status = read_status(
             self.state,
             self.log.view,
-            Settings(**settings),
+            replace(read_settings(b""), **settings),
             local_node="n1",
             is_quorate=True,
             awaited=(),

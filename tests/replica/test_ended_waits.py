@@ -44,7 +44,8 @@ def waiting_for(wait: str) -> Bus:
 
 
 def was_slow_used(bus: Bus) -> bool:
-    return any(each.device == "slow" for name in NAMES for each in bus[name].fences)
+    asked = (each for name in NAMES for each in bus[name].fences)
+    return any(each.device == "slow" and each.task != "status" for each in asked)
 
 
 @pytest.mark.parametrize("wait", WAITS)

@@ -62,7 +62,7 @@ def test_delays_of_device_and_plan_add_up_and_do_not_apply_to_switching_on(
     bus.lose("worker3")
     bus.plan(replace(fence(1, "worker3", task), fencing_delay_ms=delay_ms))
     bus.tick(5000)
-    tasks = ["power metadata"] * (task == "on") + [f"power {task}"]
+    tasks = ["power metadata" if task == "on" else "power status", f"power {task}"]
     assert (waits(bus), asked(bus), asked(bus, "worker2")) == (expected, tasks, [])
     assert bus.logged("fencing-began") == [f"notice: {task} of worker3"]
     assert bus.is_idle() and len(bus.said(FenceReported)) == 1

@@ -6,7 +6,7 @@ from replica_bus import Bus
 from replica_stories import DEVICE, configure, options, started
 from test_real_scheduler_stories import DUMMY, Services, real
 
-from paceline.replica.member.settings import Settings, read_settings
+from paceline.replica.member.settings import read_settings
 from paceline.replica.requests import ClearHistory
 
 NODES = ("worker1", "worker2", "worker3")
@@ -92,7 +92,12 @@ def cib(sets: bytes) -> bytes:
 
 
 def test_defaults_of_the_settings_are_those_of_an_empty_configuration() -> None:
-    assert read_settings(cib(b"")) == Settings()
+    settings = read_settings(cib(b""))
+    assert settings == read_settings(b"")
+    assert (settings.is_fencing_on, settings.no_quorum_policy) == (True, "stop")
+    assert (settings.dc_deadtime_ms, settings.daemon_grace_ms) == (20_000, 30_000)
+    assert (settings.recheck_ms, settings.shutdown_escalation_ms) == (900_000, 1_200_000)
+    assert (settings.fence_timeout_ms, settings.watchdog_timeout_ms) == (60_000, 0)
 
 
 def test_settings_have_the_options_for_locks_probes_and_quorum() -> None:
@@ -103,7 +108,8 @@ def test_settings_have_the_options_for_locks_probes_and_quorum() -> None:
         node_pending_timeout="2s",
         enable_startup_probes="false",
     )
-    assert read_settings(cib(sets)) == Settings(
+    assert read_settings(cib(sets)) == replace(
+        read_settings(b""),
         no_quorum_policy="fence",
         has_shutdown_lock=True,
         shutdown_lock_limit_ms=300_000,

@@ -1,1 +1,4 @@
-"""What agents print and return, and what that says about a failure."""
+"""What agents print and return, and what that says about a failure.
+
+Begin with `symptoms`.
+"""

@@ -1,1 +1,4 @@
-"""Corosync's configuration, votes and timers, and what depends on them."""
+"""Corosync's configuration, votes and timers, and what depends on them.
+
+Begin with `corosync_conf`.
+"""

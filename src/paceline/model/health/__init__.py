@@ -1,1 +1,4 @@
-"""What is wrong with a cluster: problems, the nodes' own reports, and alerts."""
+"""What is wrong with a cluster: problems, the nodes' own reports, and alerts.
+
+Begin with `problem`.
+"""

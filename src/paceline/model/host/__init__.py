@@ -1,1 +1,4 @@
-"""Facts about a node's machine and the programs on it."""
+"""Facts about a node's machine and the programs on it.
+
+Begin with `firewall`.
+"""

@@ -1,1 +1,4 @@
-"""The services of `paceline service`: their records, checks, readiness and failover."""
+"""The services of `paceline service`: their records, checks, readiness and failover.
+
+Begin with `services`.
+"""

@@ -1,1 +1,4 @@
-"""Text that others wrote: reading it as they meant it, and showing it safely."""
+"""Text that others wrote: reading it as they meant it, and showing it safely.
+
+Begin with `plain_text`.
+"""

@@ -1,1 +1,4 @@
-"""Small values that people write, and how they are read: names, numbers, durations and scores."""
+"""Small values that people write, and how they are read: names, numbers, durations and scores.
+
+Begin with `scores`.
+"""

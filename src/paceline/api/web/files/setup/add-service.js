@@ -143,7 +143,10 @@ function changeForm({ options, changeable }, { name, options: present }) {
     fields: [shown.map((each) => optionField(each, present[each.name])), permissionFields()],
     action: (values) => {
       const given = shown
-        .map((each) => [each.name, isFlag(each) && values[each.name] ? "yes" : values[each.name].trim()])
+        .map((each) => [
+          each.name,
+          isFlag(each) && values[each.name] ? "yes" : values[each.name].trim(),
+        ])
         .filter(([option, value]) => value !== (present[option] ?? ""))
         .map(([option, value]) => `--${option}=${value || (none[option] ?? "")}`);
       const words = withValues(["service", "update", ...given, ...permissionsOf(values)], name);
