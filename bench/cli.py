@@ -14,6 +14,7 @@ import argparse
 import json
 import os
 import shlex
+import statistics
 import sys
 import tempfile
 import time
@@ -119,6 +120,14 @@ FIRST_CALLS = (
     ("new worker", "crm_mon -1 --output-as=xml"),
     ("new worker", "pcs status <tty"),
 )
+SHOWN = {
+    "file": ("pcs -f FILE resource create new ocf:heartbeat:Dummy", "crm_mon -1", "cibadmin -Q"),
+    "live, 10": ("pcs status", "crm_mon -1", "crm_master -l forever -r r7 -v NEW", "crm_node -n"),
+    "live, 10, after a rest": ("crm_node -n",),
+    "live, 10, new worker": ("crm_node -n",),
+    "live, 200": ("pcs status", "stonith_admin -L"),
+}
+"""The rows of the page, with the worst live one. bench/results/cli.json has all."""
 
 
 class Call(msgspec.Struct, frozen=True):
@@ -412,6 +421,16 @@ def record(calls: Sequence[Call], origin: Origin) -> None:
     path.write_text(json.dumps({"calls": rows}, indent=1) + "\n", encoding="utf-8")
 
 
+def _summary(calls: Sequence[Call], where: str) -> str:
+    ratios = [x.wall_ms / x.peer_wall_ms for x in calls if x.peer_wall_ms and where in x.where]
+    if not ratios:
+        return f"No {where} call was compared."
+    return (
+        f"Over all {len(ratios)} {where} calls, the ratio of elapsed times is {min(ratios):.2f} to "
+        f"{max(ratios):.2f}, with a median of {statistics.median(ratios):.2f}."
+    )
+
+
 def section() -> str:
     """Return the section of RESULTS.md, of what was measured last; empty where nothing was."""
     path = RESULTS / "cli.json"
@@ -434,7 +453,9 @@ def section() -> str:
         "| command | on | client CPU | servers | elapsed | elapsed without launcher "
         "| peer: client CPU | peer: servers | peer: elapsed | ratio, all CPU | ratio, elapsed |",
         "|" + " --- |" * 11,
-        *(row(each) for each in calls),
+        *(row(each) for each in calls if each.words in SHOWN.get(each.where, ())),
+        "",
+        *(_summary(calls, where) for where in ("file", "live")),
         "",
         *made_by((each["where"], msgspec.convert(each, Origin).sentence) for each in rows),
     ]

@@ -76,6 +76,7 @@ def _failover(name: str, minutes: int, *scenarios: str) -> Part:
 
 
 PARTS = (
+    _part("web_service", 20, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _failover("fenced", 12, "crash-fenced", "crash-fenced-tuned"),
     _failover("unfenced", 7, "crash-default", "crash-default-tuned"),
     _failover("apache", 11, "crash", "stop", "move", "coldstart"),
@@ -84,7 +85,7 @@ PARTS = (
     _part("ring", 1, "", "--seconds 1"),
     _part("scheduler", 6, "--limit 30", "--quick"),
     _part("remote_nodes", 1, "", "10"),
-    _part("patroni", 35, "--pairs 5", "--pairs 1", packages="--alternatives"),
+    _part("patroni", 25, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",

@@ -122,10 +122,10 @@ def measure(product: Keepalived | Paceline, number: int) -> Row:
         row = {}
         # Every other round switches back, so that the faults hit the other node.
         for _ in range(1 + number % 2):
-            active, other = _active_and_other(lab)
+            active, other = active_and_other(lab)
             row["switchover"] = _downtime(lab, partial(product.switch_over, active, other), other)
             product.rejoin(active)
-        active, other = _active_and_other(lab)
+        active, other = active_and_other(lab)
         row["power_cut"] = _downtime(lab, partial(lab.crash, active.name), other)
         if not product.has_fencing:
             lab.boot(active.name)
@@ -135,13 +135,15 @@ def measure(product: Keepalived | Paceline, number: int) -> Row:
         return row | _partition(lab)
 
 
-def _page(lab: Lab) -> str:
+def page(lab: Lab) -> str:
+    """Return the name of the node that answers the client, or ""."""
     return lab.client.run(["curl", "-s", "-m", "1", PAGE]).out
 
 
-def _active_and_other(lab: Lab) -> tuple[Member, Member]:
+def active_and_other(lab: Lab) -> tuple[Member, Member]:
+    """Return the node that has the address, and the other one."""
     first, second = lab.nodes
-    is_first = wait_for("the page", lambda: _page(lab)) == first.name
+    is_first = wait_for("the page", lambda: page(lab)) == first.name
     return (first, second) if is_first else (second, first)
 
 
@@ -151,13 +153,13 @@ def _downtime(lab: Lab, event: Callable[[], object], successor: Member) -> float
         time.sleep(STEADY_SECONDS + random.random())
         began = time.time()
         event()
-        wait_for(f"the page from {successor.name}", lambda: _page(lab) == successor.name)
+        wait_for(f"the page from {successor.name}", lambda: page(lab) == successor.name)
         time.sleep(STEADY_SECONDS)
     return longest_outage(probe, began)
 
 
 def _partition(lab: Lab) -> Row:
-    active, _ = _active_and_other(lab)
+    active, _ = active_and_other(lab)
     log = "/root/arp.log"
     watch = [*member_python(), "-m", "paceline.lab.campaign.arp", VIRTUAL_IP, PUBLIC.device, log]
     with (

@@ -11,6 +11,14 @@ from results import SIDES, Measured
 from scenarios import Row
 
 HEAD = "| compared with | event | settings | Paceline | the other |\n|---|---|---|---|---|\n"
+SERVICE_ROWS = (
+    # Paceline's contender in web_service.py, the figure, the event, the settings.
+    ("virtual", "move", "planned move", "**the commands above**, virtual machines"),
+    ("virtual", "hang_second", "the second node hangs", ""),
+    ("virtual", "hang_first", "the first node hangs (fence delay)", ""),
+    ("bare-metal", "hang_second", "the second node hangs", "**the commands above**, bare metal"),
+    ("bare-metal", "hang_first", "the first node hangs (fence delay)", ""),
+)  # fmt: skip
 PACEMAKER_ROWS = (
     # The scenario, its figure, the event, the settings.
     ("crash-fenced-tuned", "worker2", "the active node hangs and is fenced", ""),
@@ -20,8 +28,7 @@ PACEMAKER_ROWS = (
 )
 OTHER_ROWS = (
     # The product, the suffix of both contenders, the figure, the event, the settings.
-    ("keepalived", "", "power_cut", "power cut, virtual IP only", "defaults"),
-    ("keepalived", "-tuned", "power_cut", "", "tightest"),
+    ("keepalived", "-tuned", "power_cut", "power cut, virtual IP only", "tightest"),
     ("Patroni", "", "power_cut", "power cut of the PostgreSQL primary", "defaults"),
     ("Patroni", "-tuned", "power_cut", "", "tightest"),
     ("Patroni", "-synchronous", "switchover", "switchover, synchronous replication", "tightest"),
@@ -35,7 +42,8 @@ class NotMeasuredError(Exception):
 def with_table(readme: str) -> str:
     """Return the README with its table up to date. Raises NotMeasuredError."""
     try:
-        rows = [_pacemaker_row(*row) for row in PACEMAKER_ROWS]
+        rows = [_service_row(*row) for row in SERVICE_ROWS]
+        rows += [_pacemaker_row(*row) for row in PACEMAKER_ROWS]
         rows += [_other_row(*row) for row in OTHER_ROWS]
     except (FileNotFoundError, KeyError) as error:
         raise NotMeasuredError(f"the README's table needs a missing result: {error}") from error
@@ -45,6 +53,12 @@ def with_table(readme: str) -> str:
         lines.append(f"| {' | '.join(['' if is_repeated else product, *cells])} |\n")
     before, rest = readme.split(HEAD)
     return before + HEAD + "".join(lines).replace("  ", " ") + re.sub(r"\A(\|.*\n)*", "", rest)
+
+
+def _service_row(contender: str, figure: str, event: str, settings: str) -> list[str]:
+    found = msgspec.json.decode((RESULTS / "web_service.json").read_bytes(), type=dict[str, Series])
+    medians = [_median(found[side].rows, figure, side) for side in (contender, "keepalived")]
+    return [_with_version("keepalived", found["keepalived"]), event, settings, *medians]
 
 
 def _pacemaker_row(scenario: str, figure: str, event: str, settings: str) -> list[str]:

@@ -11,7 +11,7 @@ INTRODUCTION = """\
 # Benchmark results
 
 This page is generated from `bench/results`, and `./dev bench all` [measures it again](README.md).
-Each section ends with its own command and date. A dash means "not measured".
+Each section ends with its own command, date and version. A dash means "not measured".
 
 **Code and machine.** {setting}
 All nodes of a cluster are [lab](../docs/guide/lab.md) nodes on one machine, so they share its
@@ -74,6 +74,7 @@ def _sections(folder: Path) -> dict[str, str]:
     import small_files
     import soak
     import web
+    import web_service
 
     import cli
     import history
@@ -85,17 +86,18 @@ def _sections(folder: Path) -> dict[str, str]:
         small_files, simulation, foresee, cli, web, history, monitoring, soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
-    return {"failover": failover} | {part.__name__: part.section() for part in parts}
+    first = {"web_service": web_service.section(), "failover": failover}
+    return first | {part.__name__: part.section() for part in parts}
 
 
 def with_introduction(sections: str, origins: list[Origin]) -> str:
-    """Name the most common code and machine once, at the top. Any other stays in its section."""
+    """Name the most common machine once, at the top. Any other stays in its section."""
     known = [each for each in origins if each.code]
     setting = "Each section names them."
     if known:
         counts = Counter(each.setting for each in known)
         usual = max(known, key=lambda each: (counts[each.setting], each.date, each.setting))
-        sections = sections.replace(usual.setting, "")
+        sections = sections.replace(usual.setting, f", Paceline {usual.code}")
         setting = (
             f"Paceline {usual.code} (the version, and a digest of the product's source)\n"
             f"on {usual.machine}, with {usual.software}."
