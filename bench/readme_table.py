@@ -30,8 +30,8 @@ OTHER_ROWS = (
     # The product, the suffix of both contenders, the figure, the event, the settings.
     ("keepalived", "-tuned", "power_cut", "power cut, virtual IP only", "tightest"),
     ("Patroni", "", "power_cut", "power cut of the PostgreSQL primary", "defaults"),
-    ("Patroni", "-tuned", "power_cut", "", "tightest"),
-    ("Patroni", "-synchronous", "switchover", "switchover, synchronous replication", "tightest"),
+    ("Patroni", "-synchronous", "power_cut", "", "tightest, synchronous replication"),
+    ("Patroni", "-synchronous", "switchover", "switchover", "tightest, synchronous replication"),
 )
 
 

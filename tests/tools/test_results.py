@@ -52,13 +52,14 @@ def test_every_file_of_results_is_measured_again_by_a_part() -> None:
     assert {path.name for path in (BENCH / "results").iterdir()} <= {*run_in_bench(code).split()}
 
 
-def test_report_names_the_usual_code_once_and_other_code_in_its_section() -> None:
+def test_report_names_the_version_in_each_section_and_the_usual_machine_once() -> None:
     page = run_in_bench(
         "from whole_report import Origin, with_introduction\n"
         "all = [Origin(command=x, code=x[:3], machine='m') for x in ('old', 'new1', 'new2')]\n"
         "print(with_introduction('\\n'.join(each.sentence for each in all), all))"
     )
-    assert page.count("Paceline new") == 1
+    assert all("Paceline new" in line for line in page.splitlines()[-2:])
+    assert not any(" on m" in line for line in page.splitlines()[-2:])
     assert "Some figures are from other code" in page
     assert "**Paceline old on m**" in page.splitlines()[-3]
 
