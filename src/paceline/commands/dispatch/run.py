@@ -8,7 +8,7 @@ from functools import partial
 from paceline import PCS_RELEASE, __version__
 from paceline.cib.options.service_meta import SERVICE
 from paceline.commands.dispatch.reading import own_options, read_words
-from paceline.commands.dispatch.rehearsal_ports import without_effects
+from paceline.commands.dispatch.rehearsal_ports import on_copy
 from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, with_program
 from paceline.commands.dispatch.routing import Route, known_prefix, next_words, suggest
 from paceline.commands.dispatch.table import AREAS, SUMMARIES, commands_of
@@ -32,7 +32,6 @@ from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
-from paceline.model.rights import Right
 from paceline.model.text.safe_output import safe_output
 from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot, CibStore
@@ -309,8 +308,7 @@ def _rehearse(
 
 
 def _ports_on_copy(make_ports: PortsMaker, copy: CibStore, places: Places) -> Ports:
-    ports = replace(make_ports(places), cib=copy)
-    return ports if places.command.right in (Right.READ, Right.NOTHING) else without_effects(ports)
+    return on_copy(make_ports(places), copy, places.command)
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:

@@ -142,3 +142,11 @@ def test_force_is_passed_on_to_the_commands_that_need_it() -> None:
     status, _, said = pcs("cluster apply shop.pcs --force")
     assert (status, said.count("forced in the configuration file")) == (0, 1)
     assert 'name="bogus"' in pcs.text
+
+
+@pytest.mark.parametrize("line", ["qdevice destroy net", "qdevice stop net", "booth stop"])
+def test_command_with_an_effect_on_the_nodes_is_not_run_from_a_file(line):
+    pcs = described(f"pcs {line}\n")
+    status, _, err = pcs("cluster plan shop.pcs")
+    assert status == 1
+    assert "does more than edit the configuration" in err

@@ -9,7 +9,7 @@ import copy
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from paceline.cib.diff.compare import Thing, things_of
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
@@ -31,9 +31,10 @@ from paceline.cib.tree import (
 )
 from paceline.cib.validate import new_errors
 from paceline.commands.cluster.declarative.xml_parts import TOOL, put_part, section_of
-from paceline.commands.dispatch.run import Session, run_words
+from paceline.commands.dispatch.rehearsal_ports import on_copy
+from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.request.contract import Ports, UsageError
-from paceline.ports.cib_store import CibSnapshot, PushOutcome
+from paceline.commands.request.steps import CibInMemory
 
 GROUPS: dict[str, tuple[str, ...]] = {
     "property": ("crm_config",),
@@ -91,23 +92,6 @@ class KeptTerminal:
     def ask(self, prompt: str, *, is_secret: bool) -> str:
         """Raise UsageError: nobody is there to answer."""
         raise UsageError("a command in a configuration file cannot ask for input")
-
-
-@dataclass(slots=True)
-class CibInMemory:
-    """A configuration that the played commands change."""
-
-    document: bytes
-    is_live: bool = field(default=False)
-
-    def read(self) -> CibSnapshot:
-        """Return it."""
-        return CibSnapshot(document=self.document, version="")
-
-    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
-        """Take the change."""
-        self.document = document
-        return PushOutcome()
 
 
 def plain_words(words: Sequence[str]) -> list[str]:
@@ -182,8 +166,13 @@ def _run(store: CibInMemory, words: Sequence[str], session: Session, ports: Port
         put_part(root, words)
         store.document = serialize(root)
         return ""
-    terminal, played = KeptTerminal(), replace(ports, cib=store)
-    if run_words(words, session=session, terminal=terminal, make_ports=lambda _places: played):
+    terminal = KeptTerminal()
+
+    def make_ports(places: Places) -> Ports:
+        # Not `ports.run_command`: an export plays commands that its user has no right to type.
+        return on_copy(ports, store, places.command)
+
+    if run_words(words, session=session, terminal=terminal, make_ports=make_ports):
         raise ValueError(terminal.text.strip())
     return terminal.text.strip()
 
