@@ -37,17 +37,16 @@ from paceline.commands.request.quick_timers import turns_fencing_off
 from paceline.commands.tools.crm_mon_options import CRM_MON, is_watching
 from paceline.commands.tools.options import HelpAsked, ToolError, parse_options
 from paceline.commands.tools.running import guard
-from paceline.commands.tools.table import HELP_WORDS, TOOLS, load_tool, tells_waits
+from paceline.commands.tools.table import TOOLS, is_quick, load_tool
 from paceline.model.agents.agent_output import tool_call_line
 from paceline.model.errors import InPlaceError
 from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
 from paceline.model.text.safe_output import safe_output
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, Daemon
-from paceline.ports.waits import SILENT
 from paceline.runtime.installed_schema import answer_pcs_in_its_version
-from paceline.runtime.progress import SpeakingTerminal, tool_daemon
-from paceline.runtime.tool_runs import AGENT_PREFIXES, served_ports
+from paceline.runtime.progress import SpeakingTerminal
+from paceline.runtime.tool_runs import AGENT_PREFIXES, served_ports, show
 from paceline.runtime.wiring import make_ports
 
 LENGTH, FRAME = struct.Struct("I"), struct.Struct("II")
@@ -61,15 +60,6 @@ timeouts. Others wait for a slow daemon, or for the status of a very large clust
 PATIENCE_MS_MAX = 2**31 - 1
 COLUMNS_DEFAULT = 80
 OTHER_CIB = ("CIB_file", "CIB_shadow", "CIB_user", "CIB_port")
-OWN_WORDS = HELP_WORDS | {"--version", "-$"}
-"""The Python programs answer these themselves."""
-QUERY_WORDS = {
-    "cibadmin": frozenset({"-Q", "-Ql", "--query"}),
-    "crm_resource": frozenset({"-W", "--locate", "-g", "--get-parameter"}),
-    "crm_verify": frozenset({"-L", "-LV", "--live-check"}),
-    "stonith_admin": frozenset({"-L", "--list-registered", "-H", "--history", "--last"}),
-}
-"""Without one of these, the tool would probably do much work before it has to be declined."""
 STATUS_OPTIONS = frozenset({"--full", "--hide-inactive"})
 UTF8_LOCALE = re.compile(r"|C|POSIX|.*\.utf-?8", re.IGNORECASE)
 """The locales in which Python reads its arguments and writes its output as UTF-8."""
@@ -209,17 +199,16 @@ def _is_quick(call: _Call) -> bool:
         return False
     if not os.path.isabs(variable(tool_calls.VARIABLE) or "/"):
         return False
-    own_words = HELP_WORDS if call.program == "pacemakerd" else OWN_WORDS
-    if not own_words.isdisjoint(words) or any(word.startswith("--output-to") for word in words):
-        return False
     if call.program not in TOOLS:
         return words[:1] == ("status",) and STATUS_OPTIONS.issuperset(words[1:])
+    if not is_quick(call.program, words):
+        return False
     if call.program == "crm_mon":
         try:
             return not is_watching(parse_options(words, CRM_MON.all_options))
         except (HelpAsked, ToolError):
             return False
-    return call.program not in QUERY_WORDS or not QUERY_WORDS[call.program].isdisjoint(words)
+    return True
 
 
 def _run_status(call: _Call, launcher: _Launcher, ours: Mapping[str, str]) -> int:
@@ -241,12 +230,12 @@ def _run_tool(call: _Call, launcher: _Launcher, ours: Mapping[str, str]) -> int:
     if name == "crm_mon":
         answer_pcs_in_its_version(words, theirs)
     speaking = SpeakingTerminal(launcher, program="pcs", columns=call.columns)
-    waits = speaking if tells_waits(name, words, theirs) else SILENT
     # The larger tools may go on to a request that is declined, which is too late after a commit.
-    asked = _CommittingDaemon(DaemonClient(ours), launcher, may_change=name not in QUERY_WORDS)
-    daemon = tool_daemon(asked, waits, call.columns)
+    daemon = _CommittingDaemon(DaemonClient(ours), launcher, may_change=not TOOLS[name].queries)
     warnings: list[str] = []  # Held back: a call that is declined would print them again.
-    ports = served_ports(name, daemon, theirs, warnings.append)._replace(waits=waits)
+    ports = served_ports(
+        name, words, daemon, speaking, theirs=theirs, columns=call.columns, warn=warnings.append
+    )
     said = guard(load_tool(name), name, words, ports)
     if said.status and (path := call.environment.get(tool_calls.VARIABLE)):
         last = said.err or (warnings[-1] if warnings else "")
@@ -254,8 +243,4 @@ def _run_tool(call: _Call, launcher: _Launcher, ours: Mapping[str, str]) -> int:
         tool_calls.note_failed_call(path, line)
     for warning in warnings:
         speaking.err(f"{warning}\n")
-    if said.out:
-        speaking.out(f"{said.out}\n")
-    if said.err:
-        speaking.err(f"{said.err}\n")
-    return said.status
+    return show(said, speaking)

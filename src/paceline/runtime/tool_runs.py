@@ -13,7 +13,7 @@ from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.live_cib import LiveCib
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.commands.request.contract import Terminal
-from paceline.commands.tools.contract import ToolPorts
+from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.running import guard
 from paceline.commands.tools.table import TOOLS, WITHOUT_HISTORY, Runs, load_tool, tells_waits
 from paceline.model.errors import InPlaceError
@@ -39,32 +39,47 @@ def run_served_tool(
     """Run the tool, show what it says, and return the last line of the conversation."""
     if not is_root or TOOLS[name].runs is Runs.ALONE:
         return {"in_place": True}
-    terminal = speaking = SpeakingTerminal(terminal, program="pcs", columns=columns)
-    waits = speaking if tells_waits(name, words, theirs) else SILENT
-    daemon = tool_daemon(DaemonClient(ours), waits, columns)
-    ports = served_ports(name, daemon, theirs, lambda text: terminal.err(f"{text}\n"))._replace(
+    speaking = SpeakingTerminal(terminal, program="pcs", columns=columns)
+    ports = served_ports(
+        name, words, DaemonClient(ours), speaking,
+        theirs=theirs, columns=columns, warn=lambda text: speaking.err(f"{text}\n"),
+    )  # fmt: skip
+    waits = ports.waits
+    ports = ports._replace(
         load_agents=lambda: InstalledAgents(ours),
         open_node=lambda: make_node(ours, waits),
         open_peers=lambda: make_peers(ours, waits),
         open_engine_tools=lambda: make_engine_tools(ours, waits),
-        waits=waits,
         interrupts=SignalInterrupts(),
     )
     try:
-        said = guard(load_tool(name), name, words, ports)
+        return {"exit": show(guard(load_tool(name), name, words, ports), speaking)}
     except InPlaceError:
         return {"in_place": True}
+
+
+def show(said: Said, terminal: Terminal) -> int:
+    """Print what a tool said, and return its exit status."""
     if said.out:
         terminal.out(f"{said.out}\n")
     if said.err:
         terminal.err(f"{said.err}\n")
-    return {"exit": said.status}
+    return said.status
 
 
 def served_ports(
-    name: str, daemon: Daemon, theirs: Mapping[str, str], write_err: Callable[[str], None]
+    name: str,
+    words: Sequence[str],
+    daemon: Daemon,
+    speaking: SpeakingTerminal,
+    *,
+    theirs: Mapping[str, str],
+    columns: int,
+    warn: Callable[[str], None],
 ) -> ToolPorts:
     """Return the ports of a tool that needs only the daemon. All others raise InPlaceError."""
+    waits = speaking if tells_waits(name, words, theirs) else SILENT
+    daemon = tool_daemon(daemon, waits, columns)
     with_history = name not in WITHOUT_HISTORY
     return ToolPorts(
         daemon=daemon,
@@ -74,7 +89,8 @@ def served_ports(
         environment={key: value for key, value in theirs.items() if key.startswith(AGENT_PREFIXES)},
         read_file=_refuse_file,
         read_input=_refuse_input,
-        write_err=write_err,
+        write_err=warn,
+        waits=waits,
         now_ms=lambda: time.time_ns() // 1_000_000,
     )
 

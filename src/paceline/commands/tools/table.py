@@ -27,12 +27,17 @@ class Runs(Enum):
 
 
 class Row(NamedTuple):
-    """One tool. `usage` is the module that declares how it is called, where that is not its own."""
+    """One tool. `usage` is the module that declares how it is called, where that is not its own.
+
+    With `queries`, a reused worker takes only calls that have one of these words, and lets them
+    change nothing. Other calls would do much work there before they had to be declined.
+    """
 
     module: str
     right: Right
     runs: Runs
     usage: str = ""
+    queries: tuple[str, ...] = ()
 
 
 TOOLS = {
@@ -42,11 +47,23 @@ TOOLS = {
     "attrd_updater": Row("attrd_updater", Right.WRITE, Runs.ALONE),
     "crm_failcount": Row("attrd_updater", Right.WRITE, Runs.ALONE),
     "crm_standby": Row("crm_attribute", Right.WRITE, Runs.SERVED),
-    "cibadmin": Row("cibadmin", Right.WRITE, Runs.SERVED),
-    "crm_verify": Row("crm_verify", Right.READ, Runs.SERVED_RECORDS),
+    "cibadmin": Row("cibadmin", Right.WRITE, Runs.SERVED, queries=("-Q", "-Ql", "--query")),
+    "crm_verify": Row(
+        "crm_verify", Right.READ, Runs.SERVED_RECORDS, queries=("-L", "-LV", "--live-check")
+    ),
     "crm_mon": Row("crm_mon", Right.READ, Runs.SERVED_RECORDS, usage="crm_mon_options"),
-    "crm_resource": Row("crm_resource.tool", Right.WRITE, Runs.SERVED_RECORDS),
-    "stonith_admin": Row("stonith_admin", Right.WRITE, Runs.SERVED_RECORDS),
+    "crm_resource": Row(
+        "crm_resource.tool",
+        Right.WRITE,
+        Runs.SERVED_RECORDS,
+        queries=("-W", "--locate", "-g", "--get-parameter"),
+    ),
+    "stonith_admin": Row(
+        "stonith_admin",
+        Right.WRITE,
+        Runs.SERVED_RECORDS,
+        queries=("-L", "--list-registered", "-H", "--history", "--last"),
+    ),
     "dlm_stonith": Row("dlm_stonith", Right.ROOT, Runs.ALONE),
     "crm_error": Row("crm_error", Right.NOTHING, Runs.ALONE),
     "crm_simulate": Row("crm_simulate", Right.READ, Runs.SERVED_RECORDS),
@@ -92,11 +109,21 @@ def load_usage(name: str) -> Usage:
 
 def is_served(name: str, words: Sequence[str]) -> bool:
     """Say whether the node service should run this, because loading what it needs takes longer."""
-    if TOOLS[name].runs is Runs.ALONE or HELP_WORDS & set(words):
+    if TOOLS[name].runs is Runs.ALONE or _needs_own_process(name, words):
         return False
-    if any(word.startswith("--output-to") for word in words):
-        return False  # Only the user's own process writes the user's files.
     return name != "crm_attribute" or not is_transient(words)
+
+
+def is_quick(name: str, words: Sequence[str]) -> bool:
+    """Say whether a reused worker of the API service should try this call."""
+    queries = TOOLS[name].queries
+    return not _needs_own_process(name, words) and (not queries or bool({*queries} & {*words}))
+
+
+def _needs_own_process(name: str, words: Sequence[str]) -> bool:
+    """The program itself prints its help and version, and only it writes the user's files."""
+    own_words = HELP_WORDS if name == "pacemakerd" else HELP_WORDS | {"--version", "-$"}
+    return any(word in own_words or word.startswith("--output-to") for word in words)
 
 
 def tells_waits(name: str, words: Sequence[str], environment: Mapping[str, str]) -> bool:
