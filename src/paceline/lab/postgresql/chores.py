@@ -11,11 +11,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from paceline.lab.layout import PUBLIC
-from paceline.lab.postgresql.database import DATA, SERVICE, Database, wait_for
+from paceline.lab.postgresql.database import DATA, LOCAL_PSQL, SERVICE, Database, wait_for
 
 NOTICE_S = 14
 """Two monitors of each node."""
-_PSQL = "runuser -u postgres -- psql -qAtX"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,7 +97,9 @@ def _harmless(deed: str, cure: str) -> Chore:
 
 def _use_up_connections(scene: Scene) -> list[str]:
     found: list[str] = []
-    line = f"for n in $(seq 130); do {_PSQL} -c 'select pg_sleep({NOTICE_S})' & done 2>&1; wait"
+    line = (
+        f"for n in $(seq 130); do {LOCAL_PSQL} -c 'select pg_sleep({NOTICE_S})' & done 2>&1; wait"
+    )
     with scene.undisturbed(found):
         scene.run(scene.primary, line)
     return found
@@ -130,7 +131,7 @@ def _pause_replay(scene: Scene) -> list[str]:
     found = scene.look()
     scene.lose_primary()
     for node in set(scene.database.lab.spec.node_names) - {scene.primary}:
-        scene.run(node, f"{_PSQL} -c 'select pg_wal_replay_resume()' || true")
+        scene.run(node, f"{LOCAL_PSQL} -c 'select pg_wal_replay_resume()' || true")
     return found
 
 

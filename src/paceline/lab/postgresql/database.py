@@ -25,6 +25,8 @@ create role client login password '{_PASSWORD}' in role pg_monitor;
 create table commits (id uuid primary key default gen_random_uuid(), at timestamptz default now());
 grant all on commits to client;
 """
+LOCAL_PSQL = "runuser -u postgres -- psql -qAtX -h /var/run/postgresql,/tmp"
+"""Distributions put the server's socket into the first folder, and other builds into the second."""
 _INSERT = "insert into commits default values returning id"
 _WRITE = rf"{_INSERT} \watch 0.05"
 _WATCH = (
@@ -89,7 +91,7 @@ class Database:
 
     def administer(self, node: str, sql: str) -> str:
         """Run SQL on a node as the user postgres."""
-        psql = ["runuser", "-u", "postgres", "--", "psql", "-qAtX", "-v", "ON_ERROR_STOP=1"]
+        psql = [*LOCAL_PSQL.split(), "-v", "ON_ERROR_STOP=1"]
         return self.lab.node(node).run(psql, text=sql, folder="/").check().out.strip()
 
     def shell(self, node: str, line: str) -> str:
