@@ -100,6 +100,12 @@ def test_unknown_option_is_an_error() -> None:
     assert err.startswith("Error: option --bogus not recognized\n")
 
 
+def test_mistyped_option_gets_a_suggestion_and_no_long_usage() -> None:
+    assert CommandLine()("service add web --wram")[2] == (
+        "Error: option --wram not recognized\nHint: Did you mean --warm?\n"
+    )
+
+
 def test_option_of_another_command_is_an_error() -> None:
     status, _out, err = CommandLine()("resource create A ocf:pacemaker:Dummy --full")
     assert status == 1

@@ -8,7 +8,7 @@ those of all commands, which load slowly. The answer is the same.
 from collections.abc import Sequence
 from dataclasses import replace
 
-from paceline.commands.dispatch.routing import Route, find_route
+from paceline.commands.dispatch.routing import Route, find_route, suggest
 from paceline.commands.dispatch.table import all_commands, commands_in, find_module
 from paceline.commands.request.contract import Command, Needs, UsageError
 from paceline.commands.request.options import (
@@ -36,8 +36,20 @@ def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
         return guess, None
     if found := _read_for(route, argv):
         return found
-    parsed = replace(parse_words(argv, all_options()), typed=tuple(guess.options))
+    try:
+        parsed = replace(parse_words(argv, all_options()), typed=tuple(guess.options))
+    except UsageError as error:
+        if meant := route and _find_option_meant(route.command, guess):
+            raise UsageError(error.message, hint=f"Did you mean --{meant}?") from error
+        raise
     return _read_for(_route(parsed), argv) or (parsed, _route(parsed))
+
+
+def _find_option_meant(command: Command, guess: ParsedWords) -> str | None:
+    """Return the command's option that looks like one which no command has."""
+    known, own = all_options(), [name for name in own_options(command) if len(name) > 1]
+    unknown = (typed for typed in guess.options if typed not in known)
+    return next((name for typed in unknown for name in suggest(typed, own)), None)
 
 
 def _read_for(route: Route | None, argv: Sequence[str]) -> tuple[ParsedWords, Route] | None:
