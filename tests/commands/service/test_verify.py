@@ -69,6 +69,33 @@ def test_broken_standby_is_found_before_an_outage(cluster, text):
     assert text in listed
 
 
+@pytest.mark.parametrize(
+    ("setting", "text"),
+    [
+        ("User=cache", "the user cache, which redis-server needs, is missing on node2"),
+        ("EnvironmentFile=/etc/cache.env", "/etc/cache.env, which redis-server needs, is missing"),
+        ("WorkingDirectory=/srv/cache", "/srv/cache, which redis-server needs, is missing"),
+    ],
+)
+def test_what_a_unit_needs_is_missed_on_the_standby(cluster, setting, text):
+    cluster.run("paceline service add unit cache --unit redis-server")
+    unit = HostChanged(out=f"# /etc/systemd/system/redis-server.service\n[Service]\n{setting}\n")
+    answers = {"systemctl": unit, "getent": HostChanged(status=2)}
+    cluster.system("node2").run = lambda each: answers.get(each.argv[0], HostChanged())
+    assert text in cluster.run("paceline service verify cache", 1)
+
+
+def test_certificate_that_does_not_fit_its_key_is_found(cluster):
+    system = cluster.system("node2")
+    system.write(SITE, f"{system.paths[SITE].text}SSLCertificateKeyFile /a.key\n")
+    system.programs.add("openssl")
+    keys = {"x509": "public key 1", "pkey": "public key 1"}
+    system.run = lambda each: HostChanged(out=keys.get((*each.argv, "")[1], ""))
+    cluster.run("paceline service verify web")
+    keys["pkey"] = "public key 2"
+    assert "/a.key" in cluster.run("paceline service verify web", 1)
+
+
 def test_planned_move_examines_the_nodes_first_and_warns(cluster):
     cluster.system("node2").paths.pop("/srv/www")
     for line in ("node standby node1 --dry-run", "service move web"):
