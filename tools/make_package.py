@@ -51,10 +51,12 @@ DEPENDS = (
     "procps",
     "psmisc",
 )
+FENCE_AGENTS = ("ipmilan", "redfish", "vmware-rest", "virsh", "pve")
+"""Those of `paceline init`. On Debian 13, `fence-agents` brings 2.5 GB of the clouds' libraries."""
 RECOMMENDS = (
     "resource-agents | resource-agents-extra",
     "pacemaker-resource-agents",
-    "fence-agents | fence-agents-base",
+    *(f"fence-agents-{name} | fence-agents | fence-agents-base" for name in FENCE_AGENTS),
 )
 PROVIDES = ("pacemaker", "pacemaker-cli-utils")
 """So that agents' packages do not bring Pacemaker in. No Conflicts: `adopt` needs both."""
