@@ -173,10 +173,12 @@ class CheckedLab(Lab, Checked):
 class CheckedSystemdNode(SystemdNode, Checked):
     """A node with a real systemd, for a `with`."""
 
-    def __init__(self, folder: Path, name: str = systemd_node.NAME) -> None:
+    def __init__(
+        self, folder: Path, name: str = systemd_node.NAME, *, root: Path | None = None
+    ) -> None:
         if reason := systemd_node.why_not():
             pytest.skip(reason)
-        super().__init__(folder, name)
+        super().__init__(folder, name, root=root)
 
     def __enter__(self) -> "CheckedSystemdNode":
         super().__enter__()
@@ -190,5 +192,7 @@ class CheckedSystemdNode(SystemdNode, Checked):
             super().__exit__()
 
     def copy_logs(self) -> None:
+        if not self.pid:
+            return
         for name, line in SYSTEMD_LOGS.items():
             self.copied[self.name, name] = self.run(line).stdout

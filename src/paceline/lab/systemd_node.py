@@ -3,6 +3,7 @@
 For what is about systemd itself; the nodes of a `Lab` start faster and need no root. Everything
 that systemd and installations write (/etc, /var, /usr, /opt, /root, /tmp) goes to an overlay in a
 folder of the caller's; /run and /dev/shm are its own. Killing its first process ends it.
+It has this machine's files, or another root file system. In both, that folder is its /mnt.
 """
 
 import os
@@ -23,11 +24,29 @@ echo $$ > "$2/cgroup.procs"
 exec unshare --cgroup bash -c '
 set -e
 mount --bind "$1" /mnt
-for name in etc var usr opt root tmp; do
-    own=/mnt/$name
-    mkdir -p "$own/up" "$own/work"
-    mount -t overlay overlay -o "lowerdir=/$name,upperdir=$own/up,workdir=$own/work" "/$name"
-done
+overlay() {
+    mkdir -p "$2/up" "$2/work"
+    mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/up,workdir=$2/work" "$3"
+}
+if [ -z "$4" ]; then
+    for name in etc var usr opt root tmp; do overlay "/$name" "/mnt/$name" "/$name"; done
+else
+    overlay "$4" /mnt/system /media
+    cd /media
+    mount --bind /mnt mnt
+    # Packages that are installed there must find no disk and no watchdog of this machine.
+    mount -t sysfs -o ro sysfs sys
+    mount -t tmpfs -o mode=755 tmpfs dev
+    cp -a /dev/{null,zero,full,random,urandom,tty} dev
+    mkdir dev/pts dev/shm
+    mount -t devpts -o gid=5,ptmxmode=666 devpts dev/pts
+    ln -s pts/ptmx dev/ptmx
+    mount -t proc proc proc
+    pivot_root . media
+    cd /
+    export PATH=/usr/sbin:/usr/bin
+    umount --lazy /media
+fi
 if mountpoint -q /sys/fs/cgroup; then umount -R /sys/fs/cgroup; fi
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 mount -t tmpfs tmpfs /run
@@ -49,7 +68,7 @@ else
     : > /mnt/has-booted
 fi
 for unit in getty@tty1 serial-getty@ttyS0 console-getty systemd-tmpfiles-setup-dev \
-    systemd-udevd systemd-udev-trigger systemd-sysctl systemd-modules-load; do
+    systemd-udevd systemd-udev-trigger systemd-sysctl systemd-modules-load systemd-binfmt; do
     ln -sf /dev/null "/etc/systemd/system/$unit.service"
 done
 # A boot would empty /tmp, where the checkout may be.
@@ -62,7 +81,7 @@ ip link set service0 up
 ip addr add "$3/24" dev service0
 export container=paceline-lab
 exec /lib/systemd/systemd --system --unit=multi-user.target --log-target=journal
-' boot "$1" "$3" "$4"
+' boot "$1" "$3" "$4" "$5"
 """
 NAME = "sdnode"
 ADDRESSES = {NAME: "192.168.77.1", "worker1": "192.168.77.31", "worker2": "192.168.77.32"}
@@ -91,12 +110,14 @@ def find_cgroup2() -> Path | None:
 class SystemdNode:
     """One node; use it in a `with`."""
 
-    def __init__(self, folder: Path, name: str = NAME) -> None:
+    def __init__(self, folder: Path, name: str = NAME, *, root: Path | None = None) -> None:
         """Describe it; `name` is one of ADDRESSES.
 
         What it writes is kept in `folder`, which is there already and goes with the node.
+        `root` is a root file system with systemd and iproute2, which stays unchanged.
         """
         self._folder = folder
+        self._root = root
         self.name = name
         cgroup = find_cgroup2()
         if cgroup is None:
@@ -129,6 +150,7 @@ class SystemdNode:
                 str(self._cgroup),
                 self.name,
                 ADDRESSES[self.name],
+                str(self._root or ""),
             ],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
@@ -142,11 +164,11 @@ class SystemdNode:
             time.sleep(0.2)
 
     def power_off(self) -> None:
-        """End all its processes at once. Its files are kept."""
+        """End all its processes at once. Its files are kept. It may have ended already."""
         first, self._first = self._first, 0
-        if first:
-            os.kill(first, signal.SIGKILL)
         if self._outer is not None:
+            if first and self._outer.poll() is None:
+                os.kill(first, signal.SIGKILL)
             self._outer.wait(timeout=BOOT_SECONDS)
         remove_cgroup(self._cgroup)
 
@@ -156,25 +178,26 @@ class SystemdNode:
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def connect(self, other: "SystemdNode") -> None:
-        """Plug a cable in: both are in one network from now on."""
-        ends = f"cable netns {self._first} type veth peer name cable netns {other._first}"
+        """Plug a cable in: both are in one network from now on. A node can have several."""
+        cable = f"{self._first:x}-{other._first:x}"
+        ends = f"name {cable} netns {self._first} type veth peer name {cable} netns {other._first}"
         subprocess.run(["ip", "link", "add", *ends.split()], check=True)
         for node in (self, other):
-            node.run("ip link set cable master service0 up")
+            node.run(f"ip link set dev {cable} master service0 up")
 
     @property
     def entering(self) -> tuple[str, ...]:
         """The words before a program that is to run in the node."""
         return ("nsenter", "-t", str(self._first), "-m", "-p", "-u", "-i", "-n", "-C")
 
-    def run(self, line: str) -> "subprocess.CompletedProcess[str]":
+    def run(self, line: str, *, timeout_s: float = 120) -> "subprocess.CompletedProcess[str]":
         """Run a line in the node."""
         environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
         return subprocess.run(
             [*self.entering, "bash", "-c", line],
             capture_output=True,
             text=True,
-            timeout=120,
+            timeout=timeout_s,
             env=environment,
             check=False,
         )
