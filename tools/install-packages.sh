@@ -2,7 +2,8 @@
 # Installs what Paceline and its lab need from the distribution, if something is missing.
 # Starts no service of this machine, now or at its next boot. `sh tools/install-packages.sh --check`
 # only says what is missing, `--tests` also installs what `./dev test` needs, `--large` more programs for tests,
-# `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests.
+# `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests,
+# `--extra` the tests that only `./dev test --everything` runs.
 # `--pacemaker` and `--alternatives` install what the benchmarks compare Paceline with.
 # Several of these may be given, and are installed together.
 set -eu
@@ -152,6 +153,14 @@ missing_more_machines() {
     have rsync || say rsync - "Galera copies its state by it"
     have busybox || say busybox-static - "the web server in their image"
     missing_remoted
+}
+
+# What only `./dev test --everything` needs. None of these has a service.
+missing_extra() {
+    have mmdebstrap || say mmdebstrap - "the root file systems of Debian 13"
+    have libvirtd || say libvirt-daemon - "a hypervisor that fences its guests"
+    have virsh || say libvirt-clients - "fence_virsh calls it"
+    have qemu-system-x86_64 || say qemu-system-x86 - "its guests"
 }
 
 # What `./dev bench failover`, `scale` and `cli` need.
@@ -325,7 +334,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --tests | --browser | --web-tools | --large | --machines | --more-machines | --pacemaker | --alternatives | --compiler)
+               --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives | --compiler)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac
