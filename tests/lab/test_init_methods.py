@@ -1,7 +1,7 @@
 """`paceline init` with each other fencing method, up to the real reboot of a node.
 
-The fence agents, ssh and the quorum device are real. worker3 runs them, or the stand-ins for a
-Redfish BMC, vCenter, Proxmox VE and `virsh`, which switch the lab's power.
+The fence agents, ssh, libvirtd and the quorum device are real. worker3 runs them, or the stand-ins
+for a Redfish BMC, vCenter and Proxmox VE, which switch the lab's power.
 """
 
 import shlex
@@ -23,19 +23,30 @@ pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.
 
 UUIDS = {f"worker{n}": f"564d000{n}-1122-3344-5566-778899aabbcc" for n in (1, 2)}
 SWAPPED = {f"worker{n}": f"0{n}004d56-2211-4433-5566-778899aabbcc" for n in (1, 2)}
-VIRSH = f"""#!/bin/sh
-case $2 in
-    vm-a | {UUIDS["worker1"]}) node=worker1 ;;
-    vm-b | {UUIDS["worker2"]}) node=worker2 ;;
-    --all) printf '%s\\n' 'Id Name State' '1 vm-a running' '2 vm-b running'; exit ;;
-    *) echo "error: failed to get domain '$2'"; exit 1 ;;
-esac
-power() {{ printf 'action=%s\\nplug=%s\\n' $1 $node | /usr/sbin/fence_lab >/dev/null; }}
-case $1 in
-    domstate) if power status; then echo running; else echo shut off; fi ;;
-    destroy) power off ;;
-    start) power on ;;
-esac
+OTHER_UUID = "564dffff-1122-3344-5566-778899aabbcc"
+"""Of a machine that is no node, but has the name of one."""
+LIBVIRTD = """\
+set -e
+mkdir -p /etc/libvirt/hooks /var/log/libvirt
+printf '%s\\n' 'user = "root"' 'group = "root"' 'security_driver = "none"' 'namespaces = []' \\
+    'cgroup_controllers = []' 'stdio_handler = "file"' >/etc/libvirt/qemu.conf
+printf 'auth_unix_%s = "none"\\n' ro rw >/etc/libvirt/libvirtd.conf
+getent passwd libvirt-qemu || useradd --system --user-group libvirt-qemu
+cat >/etc/libvirt/hooks/qemu <<'END'
+#!/bin/sh
+case $1 in vm-a) node=worker1 ;; vm-b) node=worker2 ;; *) exit 0 ;; esac
+case $2 in started) action=on ;; stopped) action=off ;; *) exit 0 ;; esac
+/usr/sbin/fence_lab --action $action --plug $node
+END
+chmod +x /etc/libvirt/hooks/qemu
+libvirtd --daemon
+"""
+"""Start libvirtd. Its guests have no operating system: a hook switches a node with each."""
+DOMAIN = """\
+<domain type="qemu">
+  <name>{name}</name><uuid>{uuid}</uuid><memory unit="MiB">16</memory>
+  <os><type arch="x86_64">hvm</type></os>
+</domain>
 """
 HISTORY = "pcs stonith history"
 WEB_LOGIN = f"--fence-address worker3:8443 --fence-user {USER} --fence-password-file /root/fence"
@@ -91,7 +102,7 @@ def test_machines_are_found_by_uuid(hosts: Lab, vendor, seen, method, swapped) -
         give_smbios(node, vendor, seen[node.name])
     host.write_text("/root/devices.py", Path(fence_stand_ins.__file__).read_text())
     run(host, shlex.join(certificate_command("/root/device.pem")))
-    machines = ["worker1=564dffff-1122-3344-5566-778899aabbcc"]
+    machines = [f"worker1={OTHER_UUID}"]
     machines += [
         f"vm {letter}={UUIDS[node]}={node}" for letter, node in zip("ab", UUIDS, strict=True)
     ]
@@ -109,15 +120,22 @@ def test_machines_are_found_by_uuid(hosts: Lab, vendor, seen, method, swapped) -
 
 @pytest.mark.expects("node loss")
 def test_libvirt_domains_are_found_by_uuid(hosts: Lab) -> None:
+    need_programs("/usr/sbin/libvirtd", "/usr/bin/virsh", "/usr/bin/qemu-system-x86_64")
     *nodes, host = hosts.nodes
     for node in nodes:
         give_smbios(node, "QEMU", UUIDS[node.name])
-    run(host, "mount -t tmpfs tmpfs /usr/local/bin")
-    host.write_text("/usr/local/bin/virsh", VIRSH, mode="0755")
     host.run(["chpasswd"], text=f"root:{PASSWORD}\n").check()
     options = "--fence-address worker3 --fence-password-file /root/"
     assert "the ssh login failed" in init(hosts, f"{options}bad", status=1)
+    assert "Check that libvirtd is running" in init(hosts, f"{options}fence", status=1)
+    run(host, LIBVIRTD)
+    guests = {"worker1": OTHER_UUID, "vm-a": UUIDS["worker1"], "vm-b": UUIDS["worker2"]}
+    for name, uuid in guests.items():
+        host.write_text("/root/domain.xml", DOMAIN.format(name=name, uuid=uuid))
+        run(host, f"virsh define /root/domain.xml && virsh start {name}")
     check_fencing_works(hosts, f"{options}fence")
+    # A domain gets a new id with each start.
+    assert run(host, "virsh domid worker1; virsh domid vm-a; virsh domid vm-b").split() == [*"124"]
 
 
 def test_setup_that_was_killed_halfway_is_repeated(hosts: Lab) -> None:

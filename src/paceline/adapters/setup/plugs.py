@@ -81,6 +81,13 @@ def libvirt_plugs(request: ReadPlugs, agents: AgentRunner) -> PlugsRead:
     for uuid in request.uuids:
         if _run_agent(agents, request.agent, "status", (*patient, ("plug", uuid))).rc == 0:
             plugs.append(Plug(id=uuid, uuid=uuid))
+    if not plugs:
+        # The agent lists nothing, and succeeds, also if virsh has failed.
+        message = (
+            f"'virsh list --all' shows no domains to the user '{parameters['username']}'. Check "
+            "that libvirtd is running, and that this user's default URI is qemu:///system"
+        )
+        raise refusal(DeviceError.OTHER, message)
     return PlugsRead(plugs=tuple(plugs))
 
 
