@@ -579,8 +579,9 @@ METADATA = """<resource-agent name="agent" version="1"><version>1.1</version><pa
 <action name="start"/><action name="reload-agent"/></actions></resource-agent>"""
 
 
+@pytest.mark.parametrize("task", ["start", "demote"])
 def test_result_has_on_record_which_parameters_need_a_restart(
-    site: Site, make_operation: OperationMaker
+    site: Site, make_operation: OperationMaker, task: str
 ) -> None:
     """Also those that are not set; the agent is asked once."""
     site.agent(
@@ -596,7 +597,7 @@ def test_result_has_on_record_which_parameters_need_a_restart(
         await site.wait_for(1)
         executor.execute(make_operation("start", parameters=parameters))
         await site.wait_for(2)
-        executor.execute(make_operation("start", parameters=(("other", "1"), ("soft", "3"))))
+        executor.execute(make_operation(task, parameters=(("other", "1"), ("soft", "3"))))
         first, second = (result_of(each).entry for each in (await site.wait_for(3))[1:])
         assert first.restart_parameters == " other state "
         assert first.restart_digest == digest_of({"other": "1"}) == second.restart_digest

@@ -20,7 +20,7 @@ from paceline.model.values.agent_name import AgentName
 from paceline.scheduler.state.digests import digest_of, only
 
 RELOAD = "reload-agent"
-RECORDED = frozenset({"start", "promote", "migrate_from", RELOAD, "monitor"})
+RECORDED = frozenset({"start", "promote", "demote", "migrate_from", RELOAD, "monitor"})
 """What tells with which parameters a resource runs; a monitor if it is a probe that found it."""
 ACTIVE = (0, 8)
 MetadataAsker = Callable[[Path, Callable[[bytes], None]], None]
