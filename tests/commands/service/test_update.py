@@ -4,7 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from tests.commands.service.hosts_with_servers import RUNNING
+from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.service.hosts_with_servers import RUNNING, install
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
 
 from paceline.ports.host_calls import Listener
@@ -148,6 +149,26 @@ def test_warm_address_leaves_before_its_server_stops(cluster):
     assert [each for each in stops if each.startswith("web-")] == ["web-ip", "web-server"]
     cluster.run("paceline service remove web")
     assert "web" not in cluster.run("paceline resource config").replace("website", "")
+
+
+def test_warm_address_does_not_wait_for_the_server_of_a_third_node(tmp_path):
+    nodes = ("node1", "node2", "node3")
+    cluster = ExampleCluster(tmp_path, nodes, ("property set stonith-enabled=false --force",))
+    for name in nodes:
+        install(cluster.network.nodes[name].system, cluster.network.nodes[name].addresses[0])
+    cluster.run(f"{WEB} --warm")
+    (active,) = shown(cluster)["nodes"]
+    healthy, slow = (name for name in nodes if name != active)
+    cluster.run(f"paceline constraint location web prefers {healthy}=1")
+    cluster.run(f"paceline node standby {slow} --wait")
+    usual, hanging = cluster.replicas.agent, ("start", slow)
+    cluster.replicas.agent = lambda x: (
+        None if (x.action.task, x.action.node) == hanging else usual(x)
+    )
+    cluster.run(f"paceline node unstandby {slow}")
+    cluster.run(f"paceline node standby {active}")
+    executed = [x.action for x in cluster.replicas[healthy].executed]
+    assert ("web-ip", "start") in [(each.resource, each.task) for each in executed]
 
 
 def test_stop_and_update_in_maintenance_mode_change_nothing(cluster):

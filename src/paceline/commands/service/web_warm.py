@@ -1,7 +1,8 @@
 """The warm standby of a web service: the server runs on all nodes, and only the addresses move.
 
-The group then holds only the addresses, and the server is a clone. The order between them is
-optional: it makes an address leave before its server stops, and restarts nothing.
+The group then holds only the addresses, and the server is a clone. An address leaves before its
+server stops. Their starts have no order: an address would wait for the servers of all nodes, also
+for one that is broken.
 """
 
 from collections.abc import Mapping, Sequence
@@ -21,6 +22,7 @@ from paceline.display.services import serving_nodes
 from paceline.ports.host_calls import HostInspected, InspectHost
 
 _QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
+_ONE_WAY = ("kind=Optional", "symmetrical=false")
 _RETRY = ("migration-threshold=3", "failure-timeout=60s")
 
 
@@ -61,7 +63,7 @@ def warm_commands(job: Job) -> tuple[Words, ...]:
     return (
         ("resource", "clone", f"{job.name}-server", "meta", *_RETRY),
         ("constraint", "colocation", "add", job.name, "with", clone, "score=INFINITY"),
-        ("constraint", "order", "start", clone, "then", "start", job.name, "kind=Optional"),
+        ("constraint", "order", "stop", job.name, "then", "stop", clone, *_ONE_WAY),
     )
 
 
