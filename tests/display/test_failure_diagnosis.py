@@ -118,6 +118,13 @@ def test_an_unknown_failure_offers_the_output_and_debug_start():
     assert commands[:2] == ["paceline agent-log r", "pcs resource debug-start r --full"]
 
 
+def test_a_refused_promotion_is_not_blamed_on_the_port_of_a_lost_node():
+    output = 'n2: connection to server at "10.0.0.2", port 5432 failed: No route to host'
+    reason = "not promoted: n2 may have newer data"
+    failure = failed(output, task="promote", exit_reason=reason)
+    assert diagnose_operation(failure, configured("pgport=5432")).cause == reason
+
+
 def test_raising_a_timeout_keeps_the_rest_of_the_operation():
     attributes = (("on-fail", "block"), ("timeout", "45s"))
     monitor = Operation(

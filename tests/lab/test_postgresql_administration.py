@@ -90,6 +90,8 @@ def test_settings_and_rules_are_checked_first_and_reach_every_node(database: Dat
         ("work_mem=64mb", "invalid value"),
         ("work_men=64MB", "unrecognized configuration parameter"),
         ("shared_preload_libraries=nothing", "is not installed"),
+        ("ssl=on ssl_cert_file=/nope", "ssl_cert_file /nope cannot be read"),
+        ("max_replication_slots=0", "must be at least"),
         ("--hba 'host all all 10.0.0.0/8 md6'", "invalid authentication method"),
     ):
         assert reason in refused(database, f"paceline service set db {words}")
@@ -105,6 +107,30 @@ def test_settings_and_rules_are_checked_first_and_reach_every_node(database: Dat
     assert not any(each["pending_restart"] for each in shown(database)["members"])
 
 
+def test_rule_that_locks_out_the_local_login_can_be_removed(database: Database) -> None:
+    rule = "'local all all scram-sha-256'"
+    database.shell("worker1", f"paceline service set db --hba {rule}")
+    assert "postgres peer" in refused(database, "paceline service set db --hba 'local x x trust'")
+    database.shell("worker1", f"paceline service set db --remove-hba {rule}")
+    assert database.administer("worker1", "select 1") == "1"
+
+
+@pytest.mark.parametrize(
+    ("setting", "text"),
+    [("default_transaction_read_only", "clients cannot write"), ("ssl", "could not start again")],
+)
+def test_harmful_setting_of_a_standby_is_a_problem(database: Database, setting, text) -> None:
+    def is_reported() -> bool:
+        return text in " ".join(database.lab.node("worker1").shell("paceline overview").out.split())
+
+    database.administer("worker3", "alter system set ssl_cert_file = '/nope'")
+    database.administer("worker3", f"alter system set {setting} = on; select pg_reload_conf()")
+    wait_for("the problem", is_reported)
+    reset = f"alter system reset {setting}; alter system reset ssl_cert_file"
+    database.administer("worker3", f"{reset}; select pg_reload_conf()")
+    wait_for("its end", lambda: not is_reported())
+
+
 def test_physical_slot_moves_with_the_primary_and_a_logical_one_is_named(
     database: Database,
 ) -> None:
@@ -115,6 +141,10 @@ def test_physical_slot_moves_with_the_primary_and_a_logical_one_is_named(
     wait_for("the copy", lambda: "barman" in database.administer("worker2", names))
     said = database.shell("worker1", "paceline service switchover db worker2 2>&1")
     assert "must be set up again: cdc." in said
+    database.wait_until_whole()
+    before = database.postmasters(DATA)
+    database.shell("worker1", "paceline service set db work_mem=8MB")
+    assert database.postmasters(DATA) == before, "the demoted server was restarted, not reloaded"
     active = f"{names} where active"
     wait_for("slots in use", lambda: database.ask(active) == "paceline_worker1 paceline_worker3")
     database.administer("worker2", "select pg_drop_replication_slot('barman')")

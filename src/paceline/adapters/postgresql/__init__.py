@@ -8,7 +8,8 @@ It observes the server, decides with `paceline.model.postgresql`, and acts.
     bring_up    the background job that ends with a running standby
     rejoin      pg_rewind and base backups; keeps the old data aside
     archive     WAL that a former primary has not archived yet
-    validation  whether PostgreSQL accepts new settings and rules
+    validation  whether PostgreSQL accepts new settings and rules, and could start again
+    start_obstacles  the settings with which it could not
     queries     SQL to the servers of all nodes
     files       the data directory and its configuration
     instance    the local server's programs and processes

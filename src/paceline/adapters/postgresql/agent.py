@@ -42,7 +42,7 @@ from paceline.adapters.postgresql.settings import (
 from paceline.adapters.postgresql.validation import check_rules, check_settings
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import MAY_LOSE
-from paceline.model.postgresql.report import UNOBSERVED, Fault, Phase, Report
+from paceline.model.postgresql.report import REFUSED_PROMOTION, UNOBSERVED, Fault, Phase, Report
 from paceline.model.postgresql.standby import NO_SCORE, PRIMARY_SCORE
 
 START_WAIT_S = 8
@@ -276,7 +276,7 @@ class Agent:
             # The monitor gives the score back as soon as an election would succeed.
             if not cluster.has(MAY_LOSE):
                 cluster.set_score(NO_SCORE)
-            raise AgentError(f"not promoted: {error}") from error
+            raise AgentError(f"{REFUSED_PROMOTION}{error}") from error
         return SUCCESS
 
     def demote(self) -> int:

@@ -14,6 +14,7 @@ from paceline.adapters.postgresql.jobs import ARCHIVE, Jobs
 from paceline.adapters.postgresql.promotion import Promotion
 from paceline.adapters.postgresql.queries import Observation, Queries, UnansweredError
 from paceline.adapters.postgresql.settings import AgentError, Settings, log
+from paceline.adapters.postgresql.validation import check_start
 from paceline.model.postgresql import primary as primaries
 from paceline.model.postgresql import standby as standbys
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE, MAY_REJOIN
@@ -100,13 +101,22 @@ class Checks:
 
     def _common_faults(self, seen: Observation) -> Iterator[Fault]:
         node = self._settings.node
+        running = {x: v for x, v in seen.settings.items() if x not in seen.pending_restart}
         try:
-            self._instance.read_setting("port")
+            check_start(self._instance, running, len(seen.slots))
         except AgentError as error:
             yield Fault(
                 code="bad-configuration",
                 text=f"PostgreSQL could not start again on {node}: {error}",
                 advice=f"Correct its configuration in {self._instance.path} on {node}",
+            )
+        if seen.settings["default_transaction_read_only"] == "on":
+            yield Fault(
+                code="read-only",
+                text=f"default_transaction_read_only is set on {node}, so clients cannot write"
+                + ("" if seen.server.is_primary else " if it is promoted"),
+                advice=f"If that is not intended, remove the setting on {node} and reload",
+                is_error=seen.server.is_primary,
             )
         if fault := self._archive.find_fault(is_stopped=False):
             yield fault

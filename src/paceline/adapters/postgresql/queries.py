@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from paceline.adapters.postgresql import start_obstacles
 from paceline.adapters.postgresql.instance import LIMITS, Instance
 from paceline.adapters.postgresql.settings import AgentError
 from paceline.model.postgresql.report import Slot, Standby
@@ -32,7 +33,7 @@ _LOGIN_FAILED = 2
 _OBSERVED = (
     "synchronous_standby_names", "synchronous_commit", "fsync", "primary_conninfo",
     "primary_slot_name", "recovery_min_apply_delay", "recovery_target_timeline", "restore_command",
-    "max_slot_wal_keep_size", *LIMITS,
+    "max_slot_wal_keep_size", "default_transaction_read_only", *LIMITS, *start_obstacles.NAMES,
 )  # fmt: skip
 # A standby has replayed all its WAL when the startup process waits for more. Bytes that it received
 # and did not replay are usually half a record, but may be commits. They are half a record if a new

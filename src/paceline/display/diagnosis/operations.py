@@ -16,6 +16,7 @@ from paceline.model.config_change import ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive
 from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import base_name
+from paceline.model.postgresql.report import REFUSED_PROMOTION
 from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
 
@@ -111,6 +112,9 @@ def _symptom(failure: FailedOperation) -> Symptom:
         and not failure.exit_reason.startswith("cannot run")
     ):
         return Symptom(FailureKind.MISSING_AGENT, best)
+    if failure.task == "promote" and failure.exit_reason.startswith(REFUSED_PROMOTION):
+        # Its output also has the errors of asking the lost nodes, which are not the cause.
+        return Symptom(FailureKind.UNKNOWN, cleaned(failure.exit_reason))
     clear = (each for each in symptoms if each.kind not in _WHILE_WAITING)
     if failure.outcome in (OperationOutcome.TIMED_OUT, OperationOutcome.UNKNOWN):
         errors_only = (each for each in symptoms if each.line.startswith("ERROR"))

@@ -14,6 +14,8 @@ REPORT_PREFIX = "paceline-database-"
 STREAMING, STALLED = "streaming", "stalled"
 UNOBSERVED = "unobserved"
 """The code of the fault that the server could not be checked. The rest is then outdated."""
+REFUSED_PROMOTION = "not promoted: "
+"""The exit reason of a promotion that the agent refused begins so."""
 _STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
 
