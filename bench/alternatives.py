@@ -17,7 +17,7 @@ from results import spread
 from scenarios import Row
 from stacks import Paceline
 
-from paceline.lab import Lab
+from paceline.lab import Lab, pacemaker
 from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import LabError
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
@@ -142,7 +142,7 @@ def set_up_paceline(lab: Lab, *, is_tuned: bool) -> None:
     if is_tuned:
         stack.tune(lab)
     # `tune` keeps long timers on a busy machine, which would spoil the comparison unnoticed.
-    conf = parse_corosync_conf(lab.nodes[0].read_text(peer.COROSYNC_CONF))
+    conf = parse_corosync_conf(lab.nodes[0].read_text(pacemaker.COROSYNC_CONF))
     print(read_timers(conf), flush=True)
 
 

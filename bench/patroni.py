@@ -17,11 +17,10 @@ from functools import partial
 from itertools import pairwise
 from pathlib import Path
 
-import peer
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
 from scenarios import Row
 
-from paceline.lab import Lab, Member
+from paceline.lab import Lab, Member, pacemaker
 from paceline.lab.lab import LabError
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import (
@@ -180,7 +179,7 @@ class Paceline:
 
     def read_timeout_s(self, lab: Lab) -> float:
         """Return how long Corosync takes to declare a node lost, at most."""
-        conf = parse_corosync_conf(lab.nodes[0].read_text(peer.COROSYNC_CONF))
+        conf = parse_corosync_conf(lab.nodes[0].read_text(pacemaker.COROSYNC_CONF))
         return read_timers(conf).noticed_ms / 1000
 
     def set_up(self, database: Database) -> None:

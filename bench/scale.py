@@ -28,7 +28,7 @@ from origin import RESULTS, Origin, made_by, origin_now
 from standstill import Turn, felt_percent, longest_apart, look_out, now
 from usage import HISTORY, HTTPS, PCSD, STARTS_AGENTS, NodeUsage, Process
 
-from paceline.lab import Lab
+from paceline.lab import Lab, pacemaker
 from paceline.lab.cluster import run_in_real_time, set_up
 from paceline.lab.lab import Member
 from paceline.lab.layout import OCF_AGENTS
@@ -335,8 +335,8 @@ def with_peer(cell: Cell) -> Cell:
     """Return the cell with the peer's figures beside ours."""
     with Lab(f"scale-{os.getpid()}"[:16], nodes=cell.nodes) as lab:
         is_real_time = cell.nodes <= (os.cpu_count() or 1)
-        peer.set_up(lab, token_ms=lab.spec.token_ms, is_real_time=is_real_time)
-        peer.start_all(lab)
+        pacemaker.set_up(lab, token_ms=lab.spec.token_ms, is_real_time=is_real_time)
+        pacemaker.start_all(lab)
         started = start_dummies(lab, cell.count)
         wait_idle(lab.nodes[0])
         for node in lab.nodes:

@@ -5,11 +5,9 @@ import sys
 import time
 from pathlib import Path
 
-import peer
-from peer import COROSYNC_CONF
-
-from paceline.lab import Lab, Member
+from paceline.lab import Lab, Member, pacemaker
 from paceline.lab.cluster import allow_real_time, set_password, set_up_commands
+from paceline.lab.pacemaker import COROSYNC_CONF
 
 SOURCE = Path(__file__).resolve().parents[1] / "src"
 _STAMP = re.compile(r"(\w{3} [ \d]\d [\d:]{8})\.(\d{3})")
@@ -75,9 +73,9 @@ class Pacemaker:
 
     name = "pacemaker"
     stop_signal = "pkill -x pacemakerd"
-    prepare = staticmethod(peer.take_over)
-    start = staticmethod(peer.start)
-    stop = staticmethod(peer.stop)
+    prepare = staticmethod(pacemaker.take_over)
+    start = staticmethod(pacemaker.start)
+    stop = staticmethod(pacemaker.stop)
 
     def __init__(self, tuned_conf: str = "") -> None:
         """Keep the corosync.conf of the tuned Paceline cluster, if there is one."""
@@ -86,12 +84,12 @@ class Pacemaker:
     def set_up(self, lab: Lab, timers: str) -> None:
         """Make and start a cluster of all nodes."""
         if timers == "tuned":
-            peer.configure(lab, self._tuned_conf)
+            pacemaker.configure(lab, self._tuned_conf)
         elif timers == "token":
-            peer.set_up(lab, token_ms=lab.spec.token_ms)
+            pacemaker.set_up(lab, token_ms=lab.spec.token_ms)
         else:
-            peer.set_up(lab, is_real_time=True)
-        peer.start_all(lab)
+            pacemaker.set_up(lab, is_real_time=True)
+        pacemaker.start_all(lab)
 
     def tune(self, lab: Lab) -> None:
         """Do nothing: the cluster was started with the tuned timers."""
@@ -108,7 +106,7 @@ class Pacemaker:
 
     def start_time(self, node: Member, resource: str, since: float) -> float:
         """Return when the resource's first start after `since` began on this node."""
-        return logged_time(node, peer.LOG, f"executing - rsc:{resource} action:start", since)
+        return logged_time(node, pacemaker.LOG, f"executing - rsc:{resource} action:start", since)
 
 
 Stack = Paceline | Pacemaker

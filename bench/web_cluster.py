@@ -6,13 +6,13 @@ import time
 import xml.etree.ElementTree as ElementTree
 from collections.abc import Callable
 
-from peer import COROSYNC_CONF
 from scenarios import PAGE, VIRTUAL_IP, Row, Scenario
 from stacks import Stack, logged_time
 
 from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import Member, Probe
+from paceline.lab.pacemaker import COROSYNC_CONF
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.model.corosync.ring_timers import read_timers
 

@@ -14,8 +14,8 @@ Killing the keeper ends everything: every process is in its pid namespace, every
 namespace, every interface in network namespaces that die with it. Read in this order: `layout`
 (names, addresses, paths), `network`, `fresh_install`, `disks`, `enclosure` (what a node sees),
 `services` and `init` (what runs in it), `chassis`, `power_switch` and `keeper`, `members` and `lab`
-(the Python interface), `main` (the commands), `campaign` (random faults, and a judge), `machines`
-(nodes with a kernel of their own).
+(the Python interface), `main` (the commands), `campaign` (random faults, and a judge),
+`comparison` (the same steps on Pacemaker), `machines` (nodes with a kernel of their own).
 """
 
 # As typing's, without importing it: see __getattr__.

@@ -104,8 +104,12 @@ class Hands:
         lab.heal()
         for node in lab.spec.node_names:
             self._try(node, self._mend_node)
-        for node in lab.spec.node_names:
-            for resource in lab.paths.misbehaviour(node, "any").parent.glob("*"):
+        self.repair_agents()
+
+    def repair_agents(self) -> None:
+        """Let every agent behave again."""
+        for node in self._lab.spec.node_names:
+            for resource in self._lab.paths.misbehaviour(node, "any").parent.glob("*"):
                 resource.unlink(missing_ok=True)
 
     def _mend_node(self, node: str) -> None:

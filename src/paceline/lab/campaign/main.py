@@ -10,6 +10,7 @@ from paceline.lab.campaign.clients import Clients
 from paceline.lab.campaign.evidence import Outcome
 from paceline.lab.campaign.faults import KINDS, RESOURCES, draw_rounds, find_kinds
 from paceline.lab.campaign.rounds import Campaign, RoundResult
+from paceline.lab.comparison.main import Comparison
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.troubles import rounds as troubles
 from paceline.lab.troubles.catalog import SERVERS
@@ -35,7 +36,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     length.add_argument(
         "--faults", type=int, metavar="N", help="inject N faults and run no commands"
     )
-    parser.add_argument(
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument(
+        "--beside-pacemaker", action="store_true",
+        help="instead, play the same steps on Pacemaker and on Paceline, and compare the harm",
+    )  # fmt: skip
+    mode.add_argument(
         "--troubles", choices=tuple(SERVERS), metavar="apache|nginx",
         help="instead, cause everyday troubles under this web server, and judge by a client",
     )  # fmt: skip
@@ -65,6 +71,8 @@ def run(words: argparse.Namespace) -> int:
         if has_others or words.nodes != 2 or not is_fencing_on or words.steps < 1:
             raise LabError("--troubles takes only --steps (at least 1), --seed and --only")
         return 0 if troubles.run(words.troubles, seed, words.steps, names, _say) else 1
+    if words.beside_pacemaker:
+        return _compare(words, seed)
     if words.faults is None:
         faults = math.ceil(words.steps / STEPS_PER_FAULT)
         commands = words.steps - faults
@@ -104,6 +112,26 @@ def run(words: argparse.Namespace) -> int:
         campaign.prepare()
         results = campaign.run(rounds, clients)
     return _conclude(results, clients, campaign.broken_off)
+
+
+def _compare(words: argparse.Namespace, seed: int) -> int:
+    has_others = words.faults is not None or words.real_time or words.only or words.fencing != "on"
+    if has_others or words.nodes < 2 or words.steps < 1:
+        raise LabError(
+            "--beside-pacemaker takes only --nodes (at least 2), --steps (at least 1), --seed and"
+            " --output"
+        )
+    folder = Path(words.output, f"{words.nodes}-nodes-beside-pacemaker-seed-{seed}")
+    _say(f"seed {seed}: {words.nodes} nodes, {words.steps} steps, records and logs in {folder}")
+    comparison = Comparison(
+        lab_name=words.name,
+        nodes=words.nodes,
+        seed=seed,
+        steps=words.steps,
+        folder=folder,
+        say=_say,
+    )
+    return 0 if comparison.run() else 1
 
 
 def _conclude(results: list[RoundResult], clients: Clients, broken_off: str) -> int:
