@@ -11,6 +11,7 @@ import pytest
 from real_things import need_programs
 from tests.harness.labs import CheckedLab
 
+from paceline.lab import Member
 from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, Database, wait_for
 
@@ -209,8 +210,12 @@ def set_up_pgbackrest(database: Database) -> None:
         host.shell(FOLDERS).check()
         host.write_text("/srv/backrest/pem", pem, mode="0600")
         host.write_text("/etc/pgbackrest.conf", BACKREST + server + text)
-        start = f"setsid -f {AS_POSTGRES} pgbackrest server >/dev/null 2>&1 </dev/null"
-        host.shell(f"cd /; chown postgres /srv/backrest/pem; {start}").check()
+        start_pgbackrest(host)
+
+
+def start_pgbackrest(host: Member) -> None:
+    start = f"setsid -f {AS_POSTGRES} pgbackrest server >/dev/null 2>&1 </dev/null"
+    host.shell(f"cd /; chown postgres /srv/backrest/pem; {start}").check()
 
 
 def test_pgbackrest_archives_through_a_switchover_and_a_rejoin_and_restores_to_a_point(
@@ -237,9 +242,10 @@ def test_pgbackrest_archives_through_a_switchover_and_a_rejoin_and_restores_to_a
     rows.append(database.ask("insert into commits default values returning id"))
     database.administer(primary, "select pg_create_restore_point('before')")
     database.administer(primary, "drop table commits")
-    lab.client.shell(f"cd /; {backrest} check", timeout_s=300).check()
     lab.boot_fenced("worker3")
     database.wait_until_whole()
+    start_pgbackrest(lab.node("worker3"))  # The check needs every node, and archives the last WAL.
+    wait_for("the archive", lambda: lab.client.shell(f"cd /; {backrest} check").check())
     assert "pg_rewind" in shown(database)["members"][2]["last_rejoin"]
 
     database.shell(primary, "paceline service remove db")

@@ -50,6 +50,12 @@ def test_each_kind_of_harm_is_reported_for_the_product_that_did_it():
     assert differences(harmless, harmful) == differences(harmful, harmful) == []
 
 
+def test_endless_restarts_are_harm_only_if_the_other_product_settles():
+    slow, fast = (Effect(ended=("Store",) * count, is_settled=False) for count in (3, 9))
+    assert differences([fast], [slow]) == []
+    assert (0, "did not settle: the cluster") in differences([fast], [Effect()])
+
+
 def test_other_node_for_a_service_is_no_harm():
     assert differences([Effect(running=ON_1)], [Effect(running=ON_2)]) == []
 

@@ -17,6 +17,7 @@ class Harm(StrEnum):
     STOPPED = "interrupted"
     DOWN = "left down"
     REFUSED = "failed"
+    UNSETTLED = "did not settle"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,22 +75,26 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
     """Yield the harm in `ours` that `theirs` lacks. Both are the steps of one episode.
 
     Interruptions and fencings are added up from the episode's start: a product that has already
-    moved a service has no need to move it in a later step.
+    moved a service has no need to move it in a later step. If `theirs` kept restarting services,
+    what ended and what ran at the time limit cannot be compared.
     """
     ended: Counter[str] = Counter()
     fenced = 0
     for index, (our, their) in enumerate(zip(ours, theirs, strict=True)):
-        ended.update(our.ended)
-        ended.subtract(their.ended)
         fenced += len(our.fenced) - len(their.fenced)
-        down = Counter(name for name, _ in their.running) - Counter(name for name, _ in our.running)
-        more_ended = Counter(our.ended) - Counter(their.ended)
+        down, more_ended = Counter[str](), Counter[str]()
+        if their.is_settled:
+            ended.update(our.ended)
+            ended.subtract(their.ended)
+            down = Counter(x for x, _ in their.running) - Counter(x for x, _ in our.running)
+            more_ended = Counter(our.ended) - Counter(their.ended)
         found = {
             Harm.TWICE: {*our.twice} - {*their.twice},
             Harm.FENCED: {*our.fenced} if fenced > 0 else set(),
             Harm.STOPPED: {name for name in more_ended if ended[name] > 0},
             Harm.DOWN: {*down},
             Harm.REFUSED: {our.error} if our.error and not their.error else set(),
+            Harm.UNSETTLED: {"the cluster"} if their.is_settled and not our.is_settled else set(),
         }
         for harm, subjects in found.items():
             if subjects:

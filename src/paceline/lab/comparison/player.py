@@ -225,7 +225,7 @@ class Player:
                 for node in running:
                     time.sleep(_NOTICE_S)
                     node.shell("timeout 10 crm_resource --wait", timeout_s=_LOOK_TIMEOUT_S)
-                return True
+                return not any(map(_has_quorum, running))
             status = quorate[0].shell(_STATUS, timeout_s=_LOOK_TIMEOUT_S).out
             nodes = _NODE.findall(status)
             return (

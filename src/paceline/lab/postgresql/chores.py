@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 
 from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.database import DATA, LOCAL_PSQL, SERVICE, Database, wait_for
@@ -107,11 +108,13 @@ def _use_up_connections(scene: Scene) -> list[str]:
 
 def _raise_limit_on_primary(scene: Scene) -> list[str]:
     limit = int(scene.database.ask("show max_worker_processes")) + 1
-    scene.database.administer(scene.primary, f"alter system set max_worker_processes = {limit}")
+    sql = f"alter system set max_worker_processes = {limit}"
+    scene.database.administer(scene.primary, sql)
     scene.run(scene.primary, f"pcs resource restart {SERVICE}-clone")
     found = scene.database.judge_overview(scene.database.wait_until_whole())
     for node in scene.database.lab.spec.node_names:
-        scene.database.administer(node, f"alter system set max_worker_processes = {limit}")
+        # The agent may be restarting a standby just now, with the primary's limit.
+        wait_for(node, partial(scene.database.administer, node, f"{sql}; select 1"))
     scene.run(scene.primary, f"paceline service restart {SERVICE}")
     return found
 
