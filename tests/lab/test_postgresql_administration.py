@@ -235,7 +235,8 @@ def test_pgbackrest_archives_through_a_switchover_and_a_rejoin_and_restores_to_a
     database.wait_until_whole()
     for node in ("worker1", "worker2"):
         lab.cut("worker3", node, device=PUBLIC.device)
-    database.administer("worker3", "insert into commits default values; checkpoint")
+    unreplicated = "set synchronous_commit = local; insert into commits default values; checkpoint"
+    database.administer("worker3", unreplicated)
     lab.crash("worker3")
     lab.heal()
     primary = wait_for("a new primary", lambda: database.find_primary(1))

@@ -52,7 +52,7 @@ def test_each_kind_of_harm_is_reported_for_the_product_that_did_it():
 
 def test_endless_restarts_are_harm_only_if_the_other_product_settles():
     slow, fast = (Effect(ended=("Store",) * count, is_settled=False) for count in (3, 9))
-    assert differences([fast], [slow]) == []
+    assert differences([fast, Effect(ended=("Store",))], [slow, Effect()]) == []
     assert (0, "did not settle: the cluster") in differences([fast], [Effect()])
 
 

@@ -76,7 +76,7 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
 
     Interruptions and fencings are added up from the episode's start: a product that has already
     moved a service has no need to move it in a later step. If `theirs` kept restarting services,
-    what ended and what ran at the time limit cannot be compared.
+    what ran at the time limit cannot be compared, nor what ended in that step and the next.
     """
     ended: Counter[str] = Counter()
     fenced = 0
@@ -84,9 +84,10 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
         fenced += len(our.fenced) - len(their.fenced)
         down, more_ended = Counter[str](), Counter[str]()
         if their.is_settled:
+            down = Counter(x for x, _ in their.running) - Counter(x for x, _ in our.running)
+        if all(each.is_settled for each in theirs[max(0, index - 1) : index + 1]):
             ended.update(our.ended)
             ended.subtract(their.ended)
-            down = Counter(x for x, _ in their.running) - Counter(x for x, _ in our.running)
             more_ended = Counter(our.ended) - Counter(their.ended)
         found = {
             Harm.TWICE: {*our.twice} - {*their.twice},

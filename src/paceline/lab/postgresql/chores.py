@@ -8,7 +8,7 @@ import shlex
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from paceline.lab.layout import PUBLIC
@@ -111,7 +111,7 @@ def _raise_limit_on_primary(scene: Scene) -> list[str]:
     sql = f"alter system set max_worker_processes = {limit}"
     scene.database.administer(scene.primary, sql)
     scene.run(scene.primary, f"pcs resource restart {SERVICE}-clone")
-    found = scene.database.judge_overview(scene.database.wait_until_whole())
+    found = replace(scene, primary=scene.database.wait_until_whole()).look()
     for node in scene.database.lab.spec.node_names:
         # The agent may be restarting a standby just now, with the primary's limit.
         wait_for(node, partial(scene.database.administer, node, f"{sql}; select 1"))
