@@ -76,7 +76,7 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
 
     Interruptions and fencings are added up from the episode's start: a product that has already
     moved a service has no need to move it in a later step. If `theirs` kept restarting services,
-    what ran at the time limit cannot be compared, nor what ended in that step and the next.
+    what ran at the timeout cannot be compared, nor what ended in that step and the next.
     """
     ended: Counter[str] = Counter()
     fenced = 0

@@ -201,7 +201,7 @@ class Player:
         return found
 
     def _settle(self) -> bool:
-        """Wait until the cluster is idle and nothing acts; return False after the time limit."""
+        """Wait until the cluster is idle and nothing acts; return False after the timeout."""
         deadline = time.monotonic() + _SETTLE_S_MAX
         while time.monotonic() < deadline:
             is_idle = self._is_idle()
