@@ -110,9 +110,7 @@ def test_bad_update_changes_nothing(cluster, options, error):
 def test_interface_is_named_only_if_all_nodes_have_it(cluster):
     system = cluster.system("node2")
     system.interfaces = {system.addresses[0]: "ens3"}
-    said = cluster.run(WEB)
-    assert "have different names (ens3, eth0)" in said
-    assert "nic=" not in said
+    assert "nic=" not in cluster.run(WEB)
     cluster.run("paceline resource update web-ip nic=eth0")
     assert "needs the interface eth0" in cluster.run("paceline service verify", 1)
 

@@ -50,6 +50,7 @@ from paceline.adapters.executor.shortage import PATIENCE_MS, SHORT_PATIENCE_MS, 
 from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.executor.unit_journal import journal_commands
+from paceline.adapters.executor.virtual_ip import may_miss_address, with_address_located
 from paceline.adapters.node_paths import STARTED_FOLDER
 from paceline.adapters.process import tool_calls
 from paceline.adapters.process.diagnosis import DiagnosisFolder
@@ -65,6 +66,7 @@ from paceline.adapters.storage.secret_values import (
     with_secret_values,
     without_secrets,
 )
+from paceline.adapters.thread_pool import start_threads
 from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.agents import read_fence_agent
 from paceline.cib.parse.attributes import number_or
@@ -119,6 +121,7 @@ class AgentRunner:
         self._programs = ProgramLinks(folders)
         self._diagnosis = DiagnosisFolder(folders.diagnosis)
         self._inspector = Inspector(loop)
+        self._locator = start_threads("addresses")  # A stop must not wait for other work.
         self._systemd = SystemdUnits(folders.systemd)
         self._services = ServiceClasses(
             folders.boot_files(SERVICES_FOLDER), folders.lsb, folders.systemd
@@ -249,6 +252,8 @@ class AgentRunner:
         match agent_class:
             case "ocf" if replica := find_replica(operation):
                 self._spawn_task(self._run_container(operation, agent, replica, secrets, on_answer))
+            case "ocf" if may_miss_address(action, agent):
+                self._spawn_task(self._run_address(operation, agent, secrets, on_answer))
             case "ocf":
                 self._run_ocf(operation, agent, secrets, on_answer)
             case "lsb":
@@ -337,6 +342,7 @@ class AgentRunner:
             async with asyncio.timeout(wait_ms_max / 1000):
                 await asyncio.gather(*self._tasks)
                 await self._idle.wait()
+        self._locator.shutdown(wait=False)
         self._systemd.close()
         self._log.close()
 
@@ -351,6 +357,12 @@ class AgentRunner:
             self._later(on_answer, _no_program(Path(path), name))
             return
         self._run_command(operation, command, secrets, on_answer, is_lsb=False)
+
+    async def _run_address(
+        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
+    ) -> None:
+        operation = await self._loop.run_in_executor(self._locator, with_address_located, operation)
+        self._run_ocf(operation, agent, secrets, on_answer)
 
     async def _run_container(
         self,

@@ -3,12 +3,12 @@
 import ctypes
 import socket
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import DeadInterface, interface_of
 
-_UP, _LOOPBACK, _RUNNING = 0x1, 0x8, 0x40
+_UP, _LOOPBACK, _RUNNING, _NO_ARP = 0x1, 0x8, 0x40, 0x80
 _ADDRESS_BYTES: dict[int, slice] = {socket.AF_INET: slice(4, 8), socket.AF_INET6: slice(8, 24)}
 """Where a `sockaddr` of each family has its address."""
 _NEWS_GROUPS = 0x1 | 0x10 | 0x100
@@ -38,6 +38,7 @@ class Interface:
 
     is_enabled: bool
     has_carrier: bool
+    has_arp: bool = True
     addresses: frozenset[Address] = frozenset()
 
     @property
@@ -64,6 +65,7 @@ def read_interfaces(libc: ctypes.CDLL) -> dict[str, Interface]:
         name: Interface(
             is_enabled=bool(bits & _UP),
             has_carrier=bool(bits & _RUNNING),
+            has_arp=not bits & _NO_ARP,
             addresses=frozenset(addresses.get(name, ())),
         )
         for name, bits in flags.items()
@@ -145,9 +147,7 @@ class InterfaceMemory:
         for name, now in interfaces.items():
             if not now.has_carrier and name in before:
                 addresses = now.addresses | before[name].addresses
-                self._known[name] = Interface(
-                    is_enabled=now.is_enabled, has_carrier=False, addresses=addresses
-                )
+                self._known[name] = replace(now, addresses=addresses)
 
     def dead(self) -> tuple[DeadInterface, ...]:
         """Return the interfaces without a carrier, with the networks that no other one serves."""

@@ -12,21 +12,15 @@ from paceline.ports.host_calls import HostInspected, InspectHost
 def with_interfaces(job: Job, addresses: Sequence[str]) -> Job:
     """Check these new addresses, and return the job with the interface of each.
 
-    Without `nic` and `cidr_netmask`, IPaddr2 reports a successful stop on a disabled interface, and
-    leaves the address there. Two nodes have it once that interface is enabled again.
+    Without `nic` and `cidr_netmask`, the monitor of IPaddr2 fails on a disabled interface. That
+    would stop the service even if no other node could take it.
     """
     hosts = job.inspect(InspectHost(with_network=True)) if addresses else {}
     found = {}
     for address in (each for each in addresses if _is_usable(job, each, hosts)):
         places = {find_interface(address, host) for host in hosts.values()}
-        if len(names := sorted({name for name, _ in places})) == 1:
+        if len({name for name, _ in places}) == 1:
             found[address] = min(places)
-        elif all(names):
-            job.request.findings.warn(
-                "interfaces-differ",
-                f"the nodes' interfaces for {address} have different names ({', '.join(names)}). "
-                "If you disable one with 'ip link', remove the address before you enable it again.",
-            )
     return replace(job, interfaces=found)
 
 

@@ -1,0 +1,67 @@
+"""Tell IPaddr2 where its address is, so that a stop or a probe finds it.
+
+Without `nic` and `cidr_netmask` the agent takes both from the routing table. A disabled interface
+has no route, and neither has one that lost its own address. The agent then reports the virtual IP
+as stopped and leaves it, and two nodes have it once the interface works again.
+"""
+
+import ctypes
+from collections.abc import Mapping
+from ipaddress import ip_address
+
+from msgspec.structs import replace
+
+from paceline.adapters.host.interfaces import Interface, read_interfaces
+from paceline.model.health.node_report import interface_of
+from paceline.model.operation import Operation
+from paceline.model.plan import Agent, PlannedAction
+from paceline.model.values.booleans import is_true
+
+
+def may_miss_address(action: PlannedAction, agent: Agent) -> bool:
+    """Say whether this is a stop or a probe in which IPaddr2 would depend on a route."""
+    if (agent.provider, agent.agent_type) != ("heartbeat", "IPaddr2"):
+        return False
+    given = {name for name, value in action.parameters if value}
+    return (
+        action.task in ("stop", "monitor")
+        and not action.interval_ms
+        and not {"nic", "cidr_netmask"} <= given
+        and "network_namespace" not in given
+    )
+
+
+def with_address_located(operation: Operation) -> Operation:
+    """Return the operation with its address's interface, if the kernel has one. It may block."""
+    try:
+        found = locate(operation.action, read_interfaces(ctypes.CDLL(None)))
+    except (OSError, ValueError):  # The agent must still run, and reports an invalid address.
+        return operation
+    parameters = dict(operation.action.parameters) | found
+    action = replace(operation.action, parameters=tuple(parameters.items()))
+    return replace(operation, action=action)
+
+
+def locate(action: PlannedAction, interfaces: Mapping[str, Interface]) -> dict[str, str]:
+    """Return `nic` and `cidr_netmask` if exactly one interface has the address. Given ones stay.
+
+    Interfaces without ARP count only if they are named: the servers behind a load balancer keep
+    its address on one. Raises ValueError for an invalid address.
+    """
+    given = dict(action.parameters)
+    wanted = ip_address(given.get("ip", ""))
+    if is_true(given.get("unique_clone_address", "")):
+        wanted += int(dict(action.meta).get("clone", "0"))
+    nic = interface_of(given.get("nic", ""))
+    netmask = given.get("cidr_netmask") or given.get("netmask")
+    places = [
+        (name, int.from_bytes(mask).bit_count())
+        for name, each in interfaces.items()
+        if (name == nic if nic else each.has_arp)
+        for address, mask in each.addresses
+        if address == wanted.packed
+    ]
+    if len(places) != 1:
+        return {}
+    name, length = places[0]
+    return {"nic": given.get("nic") or name, "cidr_netmask": netmask or str(length)}
