@@ -67,6 +67,8 @@ class FenceDevices:
         self._chance = chance
         self._machines = machines
         self.trouble = ""
+        self.switching_ms = (200, 3_000)
+        """The shortest and the longest time that a healthy device needs to act."""
         self.ledger: list[LedgerEntry] = []
         self.lied_about: set[NodeName] = set()
         """Nodes that were said to be off, and were not; until they lose power, or are seen."""
@@ -87,7 +89,7 @@ class FenceDevices:
         )
         self.ledger.append(entry)
         trouble = self.trouble
-        acts_us = SENT_US + self._chance.between(200, 3_000) * MS
+        acts_us = SENT_US + self._chance.between(*self.switching_ms) * MS
         if trouble == "slow":
             acts_us += self._chance.between(5_000, 40_000) * MS
         answers_us = acts_us + self._chance.between(20, 1_000) * MS

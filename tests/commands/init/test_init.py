@@ -103,7 +103,8 @@ def test_bmcs_are_found_and_their_passwords_stay_out_of_the_configuration(bare):
 def test_dry_run_prints_the_steps_of_the_real_run_and_leaves_no_token(bare):
     planned = steps(bare(f"{IPMI} --test-fencing --dry-run"))
     assert bare.is_untouched
-    measured = "pcs stonith update fence-node1 pcmk_delay_base=node1:3s"  # Only a test can tell.
+    # Only a test can tell the delay.
+    measured = "pcs stonith update fence-node1 pcmk_delay_base=node1:2200ms"
     assert steps(bare(f"{IPMI} --test-fencing")) == [*planned, measured]
     assert planned[-1] == "pcs stonith test node2 --yes"
 

@@ -1,6 +1,7 @@
 """Offer the real fencing test for the nodes that were never fenced."""
 
 from collections.abc import Sequence
+from math import ceil
 
 from paceline.cib.features.fence_tests import under_test
 from paceline.cib.fencing.devices import read_devices
@@ -56,11 +57,14 @@ def _fit_delay(site: Site, took_ms: int) -> None:
         first, _, given = (device.find_special("pcmk_delay_base") or "").partition(":")
         kind = next((x for x in POWER_KINDS.values() if x.agent.value == device.agent_type), None)
         if kind and device.id.startswith("fence-") and given == f"{kind.delay_s}s":
-            delay_s = min(-(-head_start_ms(took_ms * 5 // 4) // 1000), DELAY_S_MAX)
+            delay_ms = race_delay_ms(took_ms)
             site.request.progress(
-                f"The device took {length_text(took_ms)}, so {first} needs a lead of {delay_s} s."
+                f"The device took {length_text(took_ms)}, so {first} needs a lead of "
+                f"{length_text(delay_ms)}."
             )
-            if delay_s != kind.delay_s:
-                site.steps.run(
-                    "stonith", "update", device.id, f"pcmk_delay_base={first}:{delay_s}s"
-                )
+            site.steps.run("stonith", "update", device.id, f"pcmk_delay_base={first}:{delay_ms}ms")
+
+
+def race_delay_ms(took_ms: int) -> int:
+    """Return the lead that wins a fence race, even if the device is a quarter slower then."""
+    return min(ceil(head_start_ms(took_ms * 5 // 4) / 100) * 100, DELAY_S_MAX * 1000)
