@@ -12,8 +12,8 @@ from paceline.model.service.readiness import find_obstacles
 from paceline.model.service.service_checks import parse_target, results_of, verdict_of
 from paceline.model.service.service_failover import (
     AVOID_PREFIX,
+    FAILED_MARKS,
     Evidence,
-    Mark,
     Memory,
     decide,
     marks_of,
@@ -84,7 +84,7 @@ class Marks:
     def _recall(self, resource: str) -> Memory:
         """Go on with the mark of an earlier process."""
         mark = self._published.get(resource, "")
-        is_kept = mark in (Mark.FAILED, Mark.FAILED_EARLIER)
+        is_kept = mark in FAILED_MARKS
         return Memory(mark=mark, marked_ms=_now_ms()) if is_kept else Memory()
 
     def update(self) -> None:

@@ -7,11 +7,9 @@ import msgspec
 from msgspec.structs import replace
 
 from paceline.cib.access.masking import find_secrets, mask_document
-from paceline.cib.features.services import read_services
 from paceline.cib.tree import parse_cib
 from paceline.commands.history.show import chosen_episodes
 from paceline.commands.peers.dry_run import ring_of
-from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.problems.gather import gather
@@ -104,19 +102,17 @@ def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
     known = gather(ports, read)
     now = known.situation or situation_without_reasons(known.snapshot, known.view)
     found = with_past(overview_of(now, find_problems(known)), known.episodes)
-    failovers = _failovers(known, read, ports) if known.situation and known.is_live else ()
-    return now, replace(found, is_read_only=read.is_read_only, failovers=failovers)
+    return now, replace(found, is_read_only=read.is_read_only, failovers=_failovers(known))
 
 
-def _failovers(known: Known, read: CibSnapshot, ports: Ports) -> tuple[Outlook, ...]:
-    services = list(read_services(known.snapshot.configuration).values())
+def _failovers(known: Known) -> tuple[Outlook, ...]:
     return tuple(
         Outlook(
             service=name,
             level=Level.WELL if each.state == YES else Level.WARNING,
             text=f"{name} {each.text}",
         )
-        for name, each in read_failovers(ports, read, services).items()
+        for name, each in known.failovers.items()
     )
 
 

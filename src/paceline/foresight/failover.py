@@ -14,8 +14,8 @@ from paceline.foresight.known_failures import RC_ERROR
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
-from paceline.model.service.readiness import find_obstacles
-from paceline.model.service.service_failover import Mark, marks_of
+from paceline.model.service.readiness import find_obstacles, find_result
+from paceline.model.service.service_failover import FAILED_MARKS, Mark, marks_of
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 
@@ -98,11 +98,13 @@ def _starts(now: Snapshot, service: Service, nodes: Mapping[str, str]) -> list[O
 
 def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
     main = service.resources[0]
-    result = next((x for x in now.status.readiness if (x.resource, x.node) == (main, node)), None)
+    result = find_result(now.status.readiness, main, node)
     if not service.kind:
         return Failover(UNKNOWN, node, f"{node} is examined only for services of 'service add'")
     if result is None or result.unchecked:
         return Failover(UNKNOWN, node, f"{node} has not been examined")
-    if marks_of(now.status.nodes, main).get(node) in (Mark.FAILED, Mark.FAILED_EARLIER):
+    if marks_of(now.status.nodes, main).get(node) in FAILED_MARKS:
         return Failover(UNKNOWN, node, f"its check has recently failed on {node}")
+    if result.failed:
+        return Failover(UNKNOWN, node, f"it has not run on {node} since it failed there")
     return Failover(YES, node)

@@ -24,10 +24,11 @@ from paceline.model.health.problem import (
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.readiness import find_obstacles
 from paceline.model.service.service_checks import ServiceCheck, parse_target, results_of, verdict_of
-from paceline.model.service.service_failover import AVOID_MS, WORTH_TRYING, Mark, marks_of
+from paceline.model.service.service_failover import FAILED_MARKS, WORTH_TRYING, marks_of
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
+from paceline.problems.readiness import remedies_after_failure
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""
@@ -63,7 +64,7 @@ def check_problems(known: Known) -> Iterator[Problem]:
 
 
 def _failed_on(marks: Mapping[str, str]) -> list[str]:
-    return [node for node, mark in marks.items() if mark in (Mark.FAILED, Mark.FAILED_EARLIER)]
+    return [node for node, mark in marks.items() if mark in FAILED_MARKS]
 
 
 def _is_managed(known: Known, name: str) -> bool:
@@ -156,15 +157,8 @@ def _moved_away(check: ServiceCheck, service: str, node: str) -> Problem:
         key=node,
         title=f"{check.resource} avoids {node}, where it did not answer clients",
         cause=f"Its end-to-end check failed while it ran on {node}, and may fail again after a "
-        f"failover. This warning ends after {AVOID_MS // 60_000} minutes, or when it serves there.",
-        remedies=(
-            Remedy(text=f"See what happened on {node}", command="paceline history"),
-            Remedy(
-                text="Once you have fixed the server, firewall or network there, try it",
-                command=f"paceline service move {check.resource} {node}",
-                warning="Clients are not served during the move",
-            ),
-        ),
+        "failover.",
+        remedies=remedies_after_failure(check.resource, node),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
     )
 

@@ -46,7 +46,9 @@ CHECKS: tuple[Check, ...] = (
 
 def find_problems(known: Known) -> tuple[Problem, ...]:
     """Return one problem for each root cause, the worst first, with its consequences inside."""
-    found = (with_beginning(known, problem) for check in CHECKS for problem in check(known))
+    found = [with_beginning(known, problem) for check in CHECKS for problem in check(known)]
+    # The checks name causes. If they know none, the forecast still decides whether all is well.
+    found = found or list(readiness.failover_problems(known))
     return group_by_cause(found, known.acknowledgements, known.now_ms)
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from paceline.display.overview.situation import Situation
 from paceline.display.status.view import StatusView
 from paceline.foresight.design.mistake import DesignCheck
+from paceline.foresight.failover import Failover
 from paceline.model.config_change import ConfigChange
 from paceline.model.corosync.corosync_conf import Section
 from paceline.model.health.problem import Acknowledgement, Problem
@@ -62,6 +63,8 @@ class Known:
     fenced_ms: Mapping[str, int] = field(default_factory=dict)
     """When each node was last fenced, according to the history."""
     design: DesignCheck = field(default_factory=DesignCheck)
+    failovers: Mapping[str, Failover] = field(default_factory=dict)
+    """Whether each running service would survive the loss of its node, by its name."""
     acknowledgements: Mapping[str, Acknowledgement] = field(default_factory=dict)
     """By problem id."""
 

@@ -6,6 +6,7 @@ from paceline.cib.features.services import read_services
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text
 from paceline.display.services import is_disabled, serving_nodes
+from paceline.foresight.failover import YES
 from paceline.model.health.problem import (
     Impact,
     Problem,
@@ -46,8 +47,68 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             is_wanted = member.kind is NodeKind.MEMBER and (member.name in named or not any(named))
             if is_wanted and member.has_joined and member.name not in (*obstacles, *holders):
                 yield _unknown(known, service, member, results)
+        for each in results:
+            if each.failed and each.node not in holders:
+                yield _failed_earlier(service, each)
         yield from _differences(service, results, holders)
         yield from _certificates(service, results, holders, known.now_ms)
+
+
+def failover_problems(known: Known) -> Iterator[Problem]:
+    """Yield each service that would not, or may not, survive the loss of its node."""
+    doubtful = {name: each for name, each in known.failovers.items() if each.state != YES}
+    for name, outlook in doubtful.items():
+        service = read_services(known.snapshot.configuration)[name]
+        main = service.resources[0]
+        yield Problem(
+            code="cannot-fail-over",
+            severity=Severity.WARNING,
+            subject=resource(main),
+            title=f"it {outlook.text}",
+            cause=f"If its node fails, {name} may stay down.",
+            remedies=(
+                Remedy(
+                    text="See what keeps it off the other nodes", command=f"paceline why {main}"
+                ),
+                Remedy(text="See what each failure would do", command="paceline foresee --single"),
+            ),
+            affected=_at_risk(service),
+        )
+
+
+def remedies_after_failure(name: str, node: str) -> tuple[Remedy, ...]:
+    """Return how to end the doubt about a node that a service has left after failures."""
+    return (
+        Remedy(text=f"See what happened on {node}", command="paceline history"),
+        Remedy(
+            text="Once you have fixed the cause, clear the failure",
+            command=f"pcs resource cleanup {name} node={node}",
+        ),
+        Remedy(
+            text="Or prove that it works there",
+            command=f"paceline service move {name} {node}",
+            warning="Clients are not served during the move",
+        ),
+    )
+
+
+def _failed_earlier(service: Service, result: Readiness) -> Problem:
+    main, node = result.resource, result.node
+    return Problem(
+        code="failed-earlier",
+        severity=Severity.WARNING,
+        subject=resource(main),
+        key=node,
+        title=f"{service.name} has not run on {node} since it failed there",
+        cause="It may fail again after a failover: an examination cannot find every cause.",
+        remedies=remedies_after_failure(main, node),
+        affected=_at_risk(service),
+        caused_by=(
+            problem_id("resource-failed", result.failed),
+            *(problem_id(code, main, node) for code in ("check-moved", "not-ready")),
+            problem_id("check-failed", main),
+        ),
+    )
 
 
 def _at_risk(service: Service) -> tuple[Impact, ...]:

@@ -9,6 +9,7 @@ from tests.commands.service.hosts_with_servers import DISK, RUNNING
 from tests.commands.service.test_add import NFS, NODES, STATUS_PAGE, WEB, Cluster
 
 from paceline.model.service.readiness import READINESS_PREFIX
+from paceline.model.service.service_failover import AVOID_PREFIX
 from paceline.ports.host_calls import HostChanged, Listener, PathKind, PathState
 
 SITE = "/etc/apache2/sites-enabled/site.conf"
@@ -124,6 +125,53 @@ def test_ready_standby_that_may_not_run_the_service_is_no_failover(cluster):
     cluster.run("paceline constraint location web avoids node2")
     assert "web cannot fail over: no other node may run it" in cluster.run("paceline service list")
     assert overview(cluster)["failovers"][0]["level"] == "warning"
+
+
+def test_overview_is_not_green_while_the_forecast_finds_no_failover(cluster):
+    cluster.run("paceline stonith create power fence_dummy pcmk_host_list=node1,node2")
+    cluster.run("paceline property set stonith-enabled=true")
+    assert overview(cluster)["headline"] == "No problems found"
+    cluster.run("paceline constraint location web rule score=-INFINITY '#uname' ne node1")
+    headline = overview(cluster)["headline"]
+    assert headline == "web is at risk: it cannot fail over: no other node may run it"
+
+
+def fail_start(cluster):
+    cluster.replicas.failing = {("start", "node2")}
+    cluster.run("paceline node standby node1")
+    cluster.run("paceline node unstandby node1")
+    cluster.replicas.failing = set()
+    cluster.replicas.rest()
+    cluster.run("paceline service verify")
+    cluster.replicas.tick(70_000)
+    cluster.replicas.rest()
+    assert "No failcounts" in cluster.run("paceline resource failcount show")
+
+
+def fail_check(cluster):
+    for mark in ("failed-earlier", None):
+        assert cluster.set_attributes({f"{AVOID_PREFIX}web": mark}, node="node2").is_ok
+        cluster.run("paceline service verify")
+
+
+@pytest.mark.parametrize("fail", [fail_start, fail_check])
+@pytest.mark.parametrize("cure", ["resource cleanup web", "resource cleanup", "service move web"])
+def test_expired_failure_leaves_a_node_in_doubt_until_it_is_cured(cluster, fail, cure):
+    fail(cluster)
+    cluster.run("paceline resource cleanup web node=node1")
+    assert "has not run there since it failed" in cluster.run("paceline service verify")
+    assert titles(cluster) == {"failed-earlier": "web has not run on node2 since it failed there"}
+    assert "web may be unable to fail over" in cluster.run("paceline service list")
+    cluster.run(f"paceline {cure}")
+    assert "failed" not in cluster.run("paceline service verify")
+    assert titles(cluster) == {}
+
+
+@pytest.mark.parametrize(("mark", "is_kept"), [("failed-earlier", False), ("no-carrier", True)])
+def test_cleanup_removes_only_the_mark_of_a_failure(cluster, mark, is_kept):
+    assert cluster.set_attributes({f"{AVOID_PREFIX}web": mark}, node="node2").is_ok
+    cluster.run("paceline resource cleanup web-server")
+    assert (mark in cluster.run("paceline status --full")) == is_kept
 
 
 def test_different_configuration_is_reported_but_not_comments_or_node_names(cluster):

@@ -8,6 +8,8 @@ from enum import IntEnum
 from msgspec import structs
 
 from paceline.cib.features.acknowledgements import read_acknowledgements
+from paceline.cib.features.services import read_services
+from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports
@@ -56,6 +58,7 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
     situation, view, plan_error = _look(snapshot, now_ms, decides=is_deep and not read.is_partial)
     asks_node = is_live and depth >= Depth.STATUS
     episodes = _episodes(ports) if is_live and is_deep else ()
+    services = read_services(snapshot.configuration) if is_live and situation else {}
     return Known(
         snapshot=snapshot,
         view=view,
@@ -67,6 +70,7 @@ def gather(ports: Ports, read: CibSnapshot, depth: Depth = Depth.OVERVIEW) -> Kn
         fenced_ms=kept_fencings(ports) if asks_node else {},
         episodes=episodes,
         design=design_of(snapshot, ports.agents) if situation else DesignCheck(),
+        failovers=read_failovers(ports, read, list(services.values())),
         changes=_changes(ports, read, view) if is_deep else (),
         fencings=_fencings(ports, snapshot.status, episodes),
         acknowledgements=read_acknowledgements(snapshot.configuration.options, now_ms),

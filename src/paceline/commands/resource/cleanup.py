@@ -16,6 +16,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.service_failures import clear_service_failures
 from paceline.commands.request.waiting import wait_for_change, wait_limit_ms, wait_until_idle
 from paceline.commands.status.status import read_view
 from paceline.display.status.view import StatusView, primitives
@@ -78,6 +79,8 @@ def _clear(request: Request, ports: Ports, *, only_failed: bool) -> Outcome:
     )
     if not answer.is_ok:
         raise UnreachableError(answer.message)
+    if "operation" not in limits:
+        clear_service_failures(request, ports, view, resources, node)
     _settle(request, dataclasses.replace(ports, read_before_change=lambda: before), resources)
     where = [node] if node else [each.name for each in view.nodes if each.is_online]
     what = resources or ("all resources",)

@@ -23,7 +23,13 @@ from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import find_obstacles
-from paceline.model.service.service_failover import AVOID_PREFIX, BONUS, Mark, marks_of
+from paceline.model.service.service_failover import (
+    AVOID_PREFIX,
+    BONUS,
+    FAILED_MARKS,
+    Mark,
+    marks_of,
+)
 from paceline.model.service.services import Service
 
 
@@ -91,7 +97,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     for node in (each for each in target if marks.get(each)):
         if marks[node] == Mark.NOT_READY:
             continue  # `resource move` outweighs the mark, and warns.
-        if marks[node] not in (Mark.FAILED, Mark.FAILED_EARLIER):
+        if marks[node] not in FAILED_MARKS:
             message = f"{node} cannot reach the network of '{service.name}' ({marks[node]})"
             raise refusal("node-cut-off", message, advice=f"  See: {request.program} overview")
         if request.has("dry-run"):

@@ -9,7 +9,8 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.snapshots import status_of
+from paceline.commands.request.service_failures import publish_readiness, with_failure
+from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.examining import examine, for_one_node
 from paceline.commands.service.kinds import RECIPES
@@ -64,12 +65,11 @@ def examine_service(job: Job, service: Service) -> list[Readiness]:
     ports, before = job.ports, _status(job.ports)
     online = {each.name for each in before.nodes if each.has_joined}
     results = [examine(job, service, node) for node in job.nodes if node in online]
-    changed = [each for each in results if each not in before.readiness]
+    now = cluster_of(ports.cib.read(), ports.now_ms())  # A cleanup may have run meanwhile.
+    results = [with_failure(each, now) for each in results]
+    changed = [each for each in results if each not in now.status.readiness]
     for each in changed:
-        value = msgspec.json.encode(each).decode()
-        ports.daemon.set_attributes(
-            {READINESS_PREFIX + each.resource: value}, node=each.node, private=True
-        )
+        publish_readiness(ports, each)
     if changed and not job.request.has("local"):
         _wait_for_marks(ports, service.resources[0], before)
     return results
@@ -116,6 +116,8 @@ def _lines(service: Service, results: Sequence[Readiness]) -> Iterator[str]:
     for each in results:
         state = "NOT READY" if each.obstacles else "ready"
         yield f"  {each.node}: {f'unknown: {each.unchecked}' if each.unchecked else state}"
+        if each.failed:
+            yield "    but the service has not run there since it failed"
         for obstacle in each.obstacles:
             yield f"    {obstacle.text}"
             yield from (f"      {line}" for line in obstacle.evidence)

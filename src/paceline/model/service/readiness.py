@@ -62,6 +62,8 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     setup: Setup | None = None
     firewall: tuple[tuple[int, Firewall], ...] = ()
     """By port."""
+    failed: str = ""
+    """A primitive whose failure drove the service off this node, and has not run here since."""
 
 
 def readiness_in(attributes: Iterable[tuple[str, str]]) -> list[Readiness]:
@@ -72,6 +74,11 @@ def readiness_in(attributes: Iterable[tuple[str, str]]) -> list[Readiness]:
             with suppress(ValueError):
                 found.append(parse_stored(value, Readiness))
     return found
+
+
+def find_result(results: Iterable[Readiness], resource: str, node: str) -> Readiness | None:
+    """Return one node's result for a service."""
+    return next((each for each in results if (each.resource, each.node) == (resource, node)), None)
 
 
 def find_obstacles(results: Iterable[Readiness], resource: str) -> dict[str, tuple[Obstacle, ...]]:

@@ -57,6 +57,7 @@ class Mark(StrEnum):
     NOT_READY = "not-ready"
 
 
+FAILED_MARKS = (Mark.FAILED, Mark.FAILED_EARLIER)
 WORTH_TRYING = ("", Mark.FAILED_EARLIER, Mark.NOT_READY)
 """When clients are not served, such a node is better than none, and gives up its mark."""
 
