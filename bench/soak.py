@@ -22,6 +22,7 @@ import msgspec
 from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 from scale import dummies
+from scenarios import VIRTUAL_IP
 from usage import API, DAEMON, HISTORY, HTTPS, SCHEDULER, WATCH, NodeUsage, Process
 from web import Browser, open_browser
 
@@ -55,6 +56,7 @@ LOGS_MIB = (
 SET_UP = """set -e
 cibadmin --replace --scope resources --xml-file /tmp/resources.xml
 pcs stonith create power fence_lab
+paceline service add web --server apache --address {address}/24
 pcs monitoring allow {client}
 pcs alert webhook http://{client}:8080/ quiet=0
 pcs status wait
@@ -202,7 +204,7 @@ def _fill(lab: Lab) -> None:
         node.write_text("/etc/paceline/paceline.conf", f"PACELINE_HISTORY_MIB={HISTORY_MIB}\n")
     set_up(lab, lambda _: None)
     lab.nodes[0].write_text("/tmp/resources.xml", dummies(RESOURCES))
-    _run(lab, SET_UP.format(client=lab.client.address))
+    _run(lab, SET_UP.format(client=lab.client.address, address=VIRTUAL_IP))
 
 
 def _run(lab: Lab, script: str) -> None:
@@ -326,8 +328,9 @@ def section() -> str:
     soaked = msgspec.json.decode(KEPT.read_bytes(), type=Soaked)
     return (
         "## Soak test\n\n"
-        f"Three nodes with {RESOURCES} resources repeat one round: a resource with a new name is"
-        " created, fails and is\ndeleted, attributes and a parameter change, and a node goes into"
+        f"Three nodes with {RESOURCES} resources and a web service repeat one round: a resource"
+        " with a new name is created, fails and is\ndeleted, attributes and a parameter change,"
+        " and a node goes into"
         f" standby and back. Once in {ROUNDS_PER_CRASH} rounds,\none node loses power and is"
         " fenced. The other two are sampled after each round. A row has the medians of the\nnode"
         " that did worse. *Flat* compares the last quarter with the second. The history and the"
