@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from tests.commands.cluster_line import ClusterLine
@@ -20,6 +21,8 @@ from paceline.commands.request.contract import UsageError
 from paceline.model.corosync.corosync_conf import ConfNode, parse_corosync_conf, read_nodes
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError
+from paceline.model.status import ClusterStatus
+from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon
 from paceline.ports.node_calls import FileName, Service
 
@@ -306,6 +309,19 @@ def test_no_votes_are_taken_while_a_node_that_stays_lacks_something(
     ) as raised:
         remove_nodes(asked.request, hanging)
     assert "pcs cluster node remove worker3 --skip-offline" in str(raised.value)
+    assert len(_members(network, "worker1")) == 3
+
+
+def test_removal_of_an_awaited_node_names_the_command_that_ends_the_wait(network):
+    ports = ports_of(network, "worker1")
+    add_node(ask("cluster node add", "worker3").request, ports)
+    status = ClusterStatus(now_ms=0, is_quorate=False, awaited=("worker3",))
+    read = CibSnapshot(document=b"<cib/>", version="1", status=status)
+    waiting = replace(ports, cib=SimpleNamespace(read=lambda: read, is_live=True))
+    asked = ask("cluster node remove", "worker3", **{"skip-offline": ""})
+    with pytest.raises(InvalidRequestError, match="waiting for worker3") as raised:
+        remove_nodes(asked.request, waiting)
+    assert "pcs stonith confirm worker3" in raised.value.reports[0].advice
     assert len(_members(network, "worker1")) == 3
 
 

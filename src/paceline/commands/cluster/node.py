@@ -267,7 +267,16 @@ def _check_not_outdated(ports: Ports, staying: Sequence[str]) -> None:
     if status is None or status.is_quorate:
         return
     online = {node.name for node in status.nodes if node.is_online}
-    if apart := [name for name in staying if name not in online]:
+    apart = [name for name in staying if name not in online]
+    if apart and (absent := [name for name in status.awaited if name not in staying]):
+        raise refusal(
+            "node-behind",
+            f"this node is waiting for {', '.join(absent)}, which may have a newer configuration; "
+            "nothing was changed on the remaining nodes",
+            advice="  If that node is off for good, give up what only it has, and then repeat this "
+            f"command:  pcs stonith confirm {absent[0]}",
+        )
+    if apart:
         raise refusal(
             "node-behind",
             f"this node has no quorum, and {', '.join(apart)} may have a newer configuration; "

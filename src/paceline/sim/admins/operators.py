@@ -300,6 +300,9 @@ class Operators:
         members, sight = self.network.members, self.sight(machine)
         for destroyed in (each for each in members if not each.has_cluster):
             self.network.reload(conf_of(machine.node_list))
+            if destroyed.name in sight.status.awaited:
+                confirm = ("pcs", "stonith", "confirm", destroyed.name, "--force")
+                return [Line(argv=confirm, vouches_off=destroyed.name)]
             return [Line(argv=("pcs", "cluster", "node", "remove", destroyed.name))]
         names = {each.name for each in members}
         forget = [
