@@ -155,14 +155,16 @@ def fail_check(cluster):
 
 
 @pytest.mark.parametrize("fail", [fail_start, fail_check])
-@pytest.mark.parametrize("cure", ["resource cleanup web", "resource cleanup", "service move web"])
+@pytest.mark.parametrize(
+    "cure", ["pcs resource cleanup web", "crm_resource --cleanup", "paceline service move web"]
+)
 def test_expired_failure_leaves_a_node_in_doubt_until_it_is_cured(cluster, fail, cure):
     fail(cluster)
     cluster.run("paceline resource cleanup web node=node1")
     assert "has not run there since it failed" in cluster.run("paceline service verify")
     assert titles(cluster) == {"failed-earlier": "web has not run on node2 since it failed there"}
     assert "web may be unable to fail over" in cluster.run("paceline service list")
-    cluster.run(f"paceline {cure}")
+    cluster.run(cure)
     assert "failed" not in cluster.run("paceline service verify")
     assert titles(cluster) == {}
 

@@ -9,7 +9,6 @@ from collections.abc import Collection
 import msgspec
 from msgspec.structs import replace
 
-from paceline.commands.request.contract import Ports, Request
 from paceline.display.status.view import StatusView, find_resources, primitives, view_of
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness, find_result
 from paceline.model.service.service_failover import AVOID_PREFIX, FAILED_MARKS, marks_of
@@ -18,6 +17,8 @@ from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
 from paceline.model.status import ClusterStatus
 from paceline.model.values.scores import INFINITY
+from paceline.ports.cib_store import CibStore
+from paceline.ports.daemon import Daemon
 
 
 def with_failure(result: Readiness, now: Snapshot) -> Readiness:
@@ -40,26 +41,27 @@ def with_failure(result: Readiness, now: Snapshot) -> Readiness:
     return replace(result, failed=next((x for x in stopped if x in {*failed, earlier.failed}), ""))
 
 
-def publish_readiness(ports: Ports, result: Readiness) -> bool:
+def publish_readiness(daemon: Daemon, result: Readiness) -> bool:
     """Store a result in its node's attribute; say whether the cluster has accepted that."""
     values = {READINESS_PREFIX + result.resource: msgspec.json.encode(result).decode()}
-    return ports.daemon.set_attributes(values, node=result.node, private=True).is_ok
+    return daemon.set_attributes(values, node=result.node, private=True).is_ok
 
 
 def clear_service_failures(
-    request: Request, ports: Ports, view: StatusView, resources: Collection[str], node: str
-) -> None:
-    """Forget where the services of these primitives, or all, have failed: on one node or on all."""
-    status = ports.cib.read().status
+    daemon: Daemon, cib: CibStore, view: StatusView, resources: Collection[str], node: str
+) -> list[str]:
+    """Forget where the services of these primitives, or all, have failed: on one node or on all.
+
+    Return a warning for each failure that stays, as when the user lacks the right.
+    """
+    status, kept = cib.read().status, list[str]()
     if status is None:
-        return
+        return kept
     for name, place in _failures(status):
         is_meant = not resources or any(each.id in resources for each in _parts(view, name))
-        if is_meant and node in ("", place) and not _clear(ports, status, name, place):
-            request.findings.warn(
-                "service-failure-kept",
-                f"the warning that '{name}' has failed on {place} was not cleared; try it as root",
-            )
+        if is_meant and node in ("", place) and not _clear(daemon, status, name, place):
+            kept.append(f"the failure of service '{name}' on {place} was kept; try it as root")
+    return kept
 
 
 def _failures(status: ClusterStatus) -> list[tuple[str, str]]:
@@ -73,12 +75,12 @@ def _failures(status: ClusterStatus) -> list[tuple[str, str]]:
     return sorted(marked | {(each.resource, each.node) for each in status.readiness if each.failed})
 
 
-def _clear(ports: Ports, status: ClusterStatus, name: str, node: str) -> bool:
+def _clear(daemon: Daemon, status: ClusterStatus, name: str, node: str) -> bool:
     is_marked = marks_of(status.nodes, name).get(node) in FAILED_MARKS
-    if is_marked and not ports.daemon.set_attributes({AVOID_PREFIX + name: None}, node=node).is_ok:
+    if is_marked and not daemon.set_attributes({AVOID_PREFIX + name: None}, node=node).is_ok:
         return False
     result = find_result(status.readiness, name, node)
-    return not (result and result.failed) or publish_readiness(ports, replace(result, failed=""))
+    return not (result and result.failed) or publish_readiness(daemon, replace(result, failed=""))
 
 
 def _parts(view: StatusView, name: str) -> list[ResourceState]:

@@ -80,7 +80,8 @@ def _clear(request: Request, ports: Ports, *, only_failed: bool) -> Outcome:
     if not answer.is_ok:
         raise UnreachableError(answer.message)
     if "operation" not in limits:
-        clear_service_failures(request, ports, view, resources, node)
+        for warning in clear_service_failures(ports.daemon, ports.cib, view, resources, node):
+            request.findings.warn("service-failure-kept", warning)
     _settle(request, dataclasses.replace(ports, read_before_change=lambda: before), resources)
     where = [node] if node else [each.name for each in view.nodes if each.is_online]
     what = resources or ("all resources",)

@@ -69,7 +69,7 @@ def examine_service(job: Job, service: Service) -> list[Readiness]:
     results = [with_failure(each, now) for each in results]
     changed = [each for each in results if each not in now.status.readiness]
     for each in changed:
-        publish_readiness(ports, each)
+        publish_readiness(ports.daemon, each)
     if changed and not job.request.has("local"):
         _wait_for_marks(ports, service.resources[0], before)
     return results

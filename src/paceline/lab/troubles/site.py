@@ -37,6 +37,7 @@ DEBIAN_FRONTEND=noninteractive dpkg -i /mnt/*.deb
 install /mnt/fence_lab /usr/sbin/fence_lab
 echo "served by $(hostname)" >{PAGE}
 {Path(sys.executable).parent}/paceline install
+ln -sf {Path(sys.executable).parent}/pcs /usr/local/bin/pcs
 echo hacluster:secret | chpasswd
 systemctl enable --now paceline-api
 """

@@ -13,6 +13,7 @@ from paceline.cib.edit.moves import (
     node_of,
 )
 from paceline.cib.tree import Element, parse_cib, remove
+from paceline.commands.request.service_failures import clear_service_failures
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.tools.answers import Answer, failed
 from paceline.commands.tools.contract import ToolPorts, check_accepted
@@ -255,6 +256,10 @@ def clear_history(given: Given, ports: ToolPorts) -> Answer:
             interval_ms=interval,
         )
     )
+    if not given.has("operation"):
+        node = nodes[0] if nodes else ""
+        for warning in clear_service_failures(ports.daemon, ports.cib, view, resources, node):
+            ports.write_err(f"Warning: {warning}\n")
     _settle(ports, SETTLE_MS, resources)
     return Answer(f"Cleaned up {what} on {where}")
 
