@@ -103,7 +103,8 @@ class _Runner:
         while not self._is_stopped:
             self._wake.clear()
             began_ms = _now_ms()
-            problem, is_local = probe(target, check.timeout_ms), self._is_local
+            problem = probe(target, check.timeout_ms, is_strict=check.is_strict)
+            is_local = self._is_local
             if not problem:
                 self._network = None
             # The first failure is not published, so the network is not asked for it.

@@ -21,8 +21,8 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     `programs` are names to find in the system's PATH, or absolute paths. `paths` and `files` may
     be glob patterns; of `files` the text is returned too. `disks` are block devices.
     `neighbors` are addresses in the node's own networks, for which it asks who has them.
-    `certificates` are PEM files. `sites` are asked as by an end-to-end check, each as a URL and
-    the host name to send.
+    `certificates` are PEM files. `sites` are asked as by a strict end-to-end check, each as a URL
+    and the host name to send.
     """
 
     programs: tuple[str, ...] = ()

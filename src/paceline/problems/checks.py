@@ -23,8 +23,15 @@ from paceline.model.health.problem import (
 )
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.readiness import find_obstacles
-from paceline.model.service.service_checks import ServiceCheck, parse_target, results_of, verdict_of
-from paceline.model.service.service_failover import FAILED_MARKS, WORTH_TRYING, marks_of
+from paceline.model.service.service_checks import (
+    HTTP_STATUS,
+    PAGE_MISSING,
+    ServiceCheck,
+    parse_target,
+    results_of,
+    verdict_of,
+)
+from paceline.model.service.service_failover import FAILED_MARKS, NO_ANSWER, WORTH_TRYING, marks_of
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
@@ -108,7 +115,6 @@ def _failed(
     marks: Mapping[str, str],
 ) -> Problem:
     target, place = parse_target(check.url), nodes[0]
-    port = target.port
     obstacles = find_obstacles(known.snapshot.status.readiness, check.resource).get(place, ())
     is_blocked = any(each.code == "firewall" for each in obstacles)
     is_managed = _is_managed(known, check.resource)
@@ -127,18 +133,7 @@ def _failed(
         f"according to its {'last ' * (not is_managed)}monitor, but "
         f"its end-to-end check fails from {verdict.node}. {follows}",
         evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
-        remedies=(
-            *moves,
-            Remedy(
-                text=f"On {place}, check that it listens on the virtual IP, and that the firewall "
-                f"allows port {port}",
-                command=f"ss -ltnp sport = :{port}",
-            ),
-            Remedy(
-                text="If the service itself is at fault, restart it",
-                command=f"paceline service restart {check.resource}",
-            ),
-        ),
+        remedies=(*moves, *_cures(check, verdict.problem, place)),
         affected=(Impact(service=service, since_ms=verdict.since_ms),),
         since_ms=verdict.since_ms,
         caused_by=(
@@ -147,6 +142,32 @@ def _failed(
             *([problem_id("not-ready", check.resource, place)] if is_blocked else ()),
         ),
     )
+
+
+def _cures(check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:
+    """A server that accepts the connection has proved its port and the firewall."""
+    restart = Remedy(
+        text="If the service itself is at fault, restart it",
+        command=f"paceline service restart {check.resource}",
+    )
+    if symptom in PAGE_MISSING:
+        return (
+            Remedy(text=f"On {place}, check that the page exists and that the server may read it"),
+            Remedy(
+                text="If it is gone on purpose, set another URL with 'paceline service check add'"
+            ),
+        )
+    if symptom.startswith(HTTP_STATUS):
+        return Remedy(text=f"On {place}, check the server's error log and its backend"), restart
+    if symptom.startswith(NO_ANSWER):
+        return (restart,)
+    port = parse_target(check.url).port
+    listening = Remedy(
+        text=f"On {place}, check that it listens on the virtual IP, and that the firewall "
+        f"allows port {port}",
+        command=f"ss -ltnp sport = :{port}",
+    )
+    return listening, restart
 
 
 def _moved_away(check: ServiceCheck, service: str, node: str) -> Problem:

@@ -89,10 +89,10 @@ def test_silent_node_does_not_keep_the_others_from_being_cleaned(cluster: Cluste
     assert STATUS_PAGE not in cluster.system("node1").paths
 
 
-def fail_check(cluster: Cluster, url: str) -> str:
+def fail_check(cluster: Cluster, url: str, problem: str = "no route") -> str:
     cluster.replicas.rest()
     result = CheckResult(
-        node="node2", resource="web", url=url, since_ms=cluster.replicas.wall_ms, problem="no route"
+        node="node2", resource="web", url=url, since_ms=cluster.replicas.wall_ms, problem=problem
     )
     attributes = {f"{RESULT_PREFIX}web": msgspec.json.encode(result).decode()}
     assert cluster.set_attributes(attributes, node="node2", private=True).is_ok
@@ -116,6 +116,21 @@ def test_check_through_another_address_is_an_outage(cluster: Cluster) -> None:
     cluster.run(WEB)
     cluster.run("paceline service check add web http://192.0.2.1/")
     assert "web is DOWN" in fail_check(cluster, "http://192.0.2.1/")
+
+
+@pytest.mark.parametrize(
+    ("symptom", "advice"),
+    [
+        ("connection refused", "firewall"),
+        ("no answer within 4 s", "restart it"),
+        ("HTTP status 503", "backend"),
+        ("HTTP status 403", "may read it"),
+    ],
+)
+def test_first_advice_fits_the_symptom(cluster, symptom, advice):
+    cluster.run(WEB)
+    first = json.loads(fail_check(cluster, "http://192.168.222.30:80/", symptom))["concerns"][0]
+    assert advice in first["remedies"][0]["text"]
 
 
 def test_undo_skips_what_an_agent_has_changed_since(cluster: Cluster) -> None:

@@ -92,3 +92,20 @@ def test_service_of_an_earlier_release_keeps_its_agent(cluster):
     cluster.run("paceline service update web --address 192.168.222.29")
     assert "web-server (ocf:heartbeat:apache)" in cluster.run("paceline service show web")
     assert not any("service.d" in path for path in cluster.system("node1").paths)
+
+
+@pytest.mark.parametrize("problem", ["", "HTTP status 404", "HTTP status 503"])
+def test_check_is_strict_only_for_a_site_that_has_a_start_page(cluster, problem):
+    with_nginx(cluster, "listen 80;", 80, lambda url, _: "closed" if "https" in url else problem)
+    cluster.run(f"{WEB} --server nginx")
+    cluster.run("paceline service update web --address 192.168.222.29/24")
+    assert (", strict" in cluster.run("paceline service show web")) == (not problem)
+
+
+def test_check_that_fails_at_once_needs_force(cluster):
+    with_nginx(cluster, "listen 80;", 80, lambda url, _: "HTTP status 404" * ("helth" in url))
+    cluster.run(f"{WEB} --server nginx")
+    line = "paceline service update web --check http://192.168.222.30/helth"
+    assert "fails on node1 (HTTP status 404)" in cluster.refused(line)
+    cluster.run(line.replace("helth", "health"))
+    cluster.run(f"{line} --force")

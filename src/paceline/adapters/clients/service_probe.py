@@ -13,7 +13,7 @@ import struct
 import time
 from functools import cache
 
-from paceline.model.service.service_checks import Target
+from paceline.model.service.service_checks import HTTP_STATUS, PAGE_MISSING, Target
 
 CONNECT_S_MAX = 1.2
 """Room for one lost SYN. Longer waits would only delay noticing that the address is back."""
@@ -25,8 +25,13 @@ _UNAVAILABLE = {"57P03": "starting up or shutting down", "53300": "out of connec
 """PostgreSQL's error codes that turn every client away. Any other, as for a login, is an answer."""
 
 
-def probe(target: Target, timeout_ms: int) -> str:
-    """Return what is wrong, or "" if the service answers."""
+def probe(target: Target, timeout_ms: int, *, is_strict: bool = False) -> str:
+    """Return what is wrong, or "" if the service answers. With `is_strict` a page must exist."""
+    problem = _ask(target, timeout_ms)
+    return "" if problem in PAGE_MISSING and not is_strict else problem
+
+
+def _ask(target: Target, timeout_ms: int) -> str:
     timeout_s = timeout_ms / 1000
     deadline = time.monotonic() + timeout_s
     try:
@@ -83,7 +88,8 @@ def _ask_http(link: socket.socket, target: Target, deadline: float) -> str:
     answer = _receive(link, len("HTTP/1.1 200"), deadline)
     if (found := _STATUS_LINE.match(answer)) is None:
         return "the answer is not HTTP" if answer else "the connection was closed without an answer"
-    return f"HTTP status {int(found[1])}" if int(found[1]) >= _SERVER_ERROR else ""
+    problem = f"{HTTP_STATUS} {int(found[1])}"
+    return problem if int(found[1]) >= _SERVER_ERROR or problem in PAGE_MISSING else ""
 
 
 def _ask_postgresql(link: socket.socket, deadline: float) -> str:

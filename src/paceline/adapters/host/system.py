@@ -228,7 +228,7 @@ def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
         targets = [parse_target(url, name) for url, name in sites]
     except ValueError as error:
         raise refusal("bad-request", str(error)) from error
-    return tuple(probe(each, SITE_MS_MAX) for each in targets)
+    return tuple(probe(each, SITE_MS_MAX, is_strict=True) for each in targets)
 
 
 def _family() -> str:

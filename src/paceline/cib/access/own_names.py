@@ -98,6 +98,7 @@ FEATURES = (
         names=(
             OwnName(Place.META, service_meta.CHECK, LINE, parse_target),
             OwnName(Place.META, service_meta.CHECK_HOST, WORD, parse_host_name),
+            OwnName(Place.META, service_meta.CHECK_STRICT, WORD, services.parse_check_flag),
             OwnName(Place.META, service_meta.CHECK_INTERVAL, WORD, services.parse_check_duration),
             OwnName(Place.META, service_meta.CHECK_TIMEOUT, WORD, services.parse_check_duration),
         ),

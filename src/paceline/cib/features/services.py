@@ -8,6 +8,7 @@ from paceline.cib.options.service_meta import (
     CHECK,
     CHECK_HOST,
     CHECK_INTERVAL,
+    CHECK_STRICT,
     CHECK_TIMEOUT,
     KIND,
     OPTIONS,
@@ -129,7 +130,9 @@ def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
         if url := meta.get(CHECK):
             interval, timeout = meta.get(CHECK_INTERVAL, ""), meta.get(CHECK_TIMEOUT, "")
             check = make_check(resource.id, url, interval, timeout, meta.get(CHECK_HOST, ""))
-            found[str(resource.id)] = replace(check, moves_service=resource.id in rules)
+            found[str(resource.id)] = replace(
+                check, is_strict=is_true(meta.get(CHECK_STRICT)), moves_service=resource.id in rules
+            )
     return found
 
 
@@ -211,6 +214,13 @@ def make_check(
     except ValueError as error:
         # The URL is not kept: it may hold a password.
         return ServiceCheck(resource=resource, url="", fault=str(error))
+
+
+def parse_check_flag(text: str) -> bool:
+    """Return a setting of a check that is on or off. Raises ValueError."""
+    if not is_true(text) and not is_false(text):
+        raise ValueError(f"'{text}' is neither true nor false")
+    return is_true(text)
 
 
 def parse_check_duration(text: str, what: str = "value") -> int:

@@ -130,12 +130,13 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     hosts = check_nodes(job, plan)
     job.request.findings.stop_if_errors()
+    check = Check(plan.check, plan.check_host, plan.is_check_strict)
     commands = (
         *plan.commands,
         *bans(job, plan),
         *group_settings(job, plan),
         *failover(job, plan),
-        record(recipe, job, plan, Check(plan.check, plan.check_host) if plan.check else None),
+        record(recipe, job, plan, check if plan.check else None),
     )
     job.steps.check_configure(commands)
     found = agree_on_units(job, hosts)

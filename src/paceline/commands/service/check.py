@@ -1,5 +1,7 @@
 """`service check add`, `remove` and `failover`: the end-to-end check of any resource."""
 
+from itertools import zip_longest
+
 from paceline.cib.features.services import (
     check_unambiguous,
     failover_rule,
@@ -10,7 +12,13 @@ from paceline.cib.features.services import (
     why_check_cannot_move,
     with_inner,
 )
-from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_INTERVAL, CHECK_TIMEOUT
+from paceline.cib.options.service_meta import (
+    CHECK,
+    CHECK_HOST,
+    CHECK_INTERVAL,
+    CHECK_STRICT,
+    CHECK_TIMEOUT,
+)
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import (
     Alias,
@@ -29,6 +37,8 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 
+_SETTINGS = (CHECK, CHECK_INTERVAL, CHECK_TIMEOUT, CHECK_HOST, CHECK_STRICT)
+
 
 def add_check(request: Request, ports: Ports) -> Outcome:
     """Add a check, or replace it."""
@@ -40,7 +50,10 @@ def add_check(request: Request, ports: Ports) -> Outcome:
     host = request.value("host") or ""
     if fault := make_check(resource, url, interval, timeout, host).fault:
         raise refusal("invalid-check", f"invalid check: {fault}")
-    return _apply(request, ports, _settings(resource, url, interval, timeout, host))
+    if request.has("strict") and not url.lower().startswith("http"):
+        raise refusal("invalid-check", "invalid check: --strict is only for HTTP and HTTPS")
+    strict = "true" * request.has("strict")
+    return _apply(request, ports, _settings(resource, url, interval, timeout, host, strict))
 
 
 def remove_check(request: Request, ports: Ports) -> Outcome:
@@ -86,11 +99,10 @@ def _find_resource(configuration: Configuration, name: str) -> str:
     return name
 
 
-def _settings(
-    resource: str, url: str = "", interval: str = "", timeout: str = "", host: str = ""
-) -> Words:
-    values = {CHECK: url, CHECK_INTERVAL: interval, CHECK_TIMEOUT: timeout, CHECK_HOST: host}
-    return ("resource", "meta", resource, *(f"{name}={value}" for name, value in values.items()))
+def _settings(resource: str, *values: str) -> Words:
+    """Set the meta attributes in the order of `_SETTINGS`, and remove those without a value."""
+    pairs = zip_longest(_SETTINGS, values, fillvalue="")
+    return ("resource", "meta", resource, *map("=".join, pairs))
 
 
 def _apply(request: Request, ports: Ports, *commands: Words) -> Outcome:
@@ -106,11 +118,12 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<service or resource> <url>",
-        options=("interval=<duration>", "timeout=<duration>", "host=<name>"),
+        options=("interval=<duration>", "timeout=<duration>", "host=<name>", "strict"),
         help="Have another node check a service as a client would, or replace that check.",
         details="The URL is http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or "
         "postgresql://ADDRESS[:PORT]. By default it is checked every 2 seconds, and may take 5 "
-        "seconds to answer. --host names the site, for a web server that serves by name. The "
+        "seconds to answer. --host names the site, for a web server that serves by name. With "
+        "--strict, the HTTP statuses 403 and 404 are failures too. The "
         "result appears in the status, alerts, metrics and history. It "
         "moves the service only after 'service check failover' has allowed that.",
     ),

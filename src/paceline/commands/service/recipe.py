@@ -14,6 +14,7 @@ from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
 from paceline.model.service.readiness import Setup
+from paceline.model.service.service_checks import PAGE_MISSING
 from paceline.model.service.services import Service
 from paceline.model.values.json import Json
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost
@@ -84,10 +85,16 @@ class OwnFile(NamedTuple):
 
 
 class Check(NamedTuple):
-    """The URL of an end-to-end check, and the name of the site if it needs one."""
+    """The URL of an end-to-end check, with two settings of `ServiceCheck`."""
 
     url: str
     host: str = ""
+    is_strict: bool = False
+
+    def find_problem(self, job: "Job", node: str) -> str:
+        """Ask once from a node. Return what is wrong, or ""."""
+        sites = job.hosts.inspect((node,), InspectHost(sites=((self.url, self.host),)))[node].sites
+        return next((each for each in sites if self.is_strict or each not in PAGE_MISSING), "")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -147,6 +154,7 @@ class Plan:
     commands: tuple[Words, ...]
     check: str = ""
     check_host: str = ""
+    is_check_strict: bool = False
     check_timeout: str = ""
     find_check: Callable[[str], Check | None] | None = None
     """Ask the server, on the node where it now runs, which check it answers."""

@@ -8,7 +8,7 @@ from paceline.cib.features.services import (
     why_check_cannot_move,
 )
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
-from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_TIMEOUT
+from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_STRICT, CHECK_TIMEOUT
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
@@ -73,17 +73,21 @@ def _pairs(job: Job, plan: Plan, check: Check | None) -> list[str]:
     if check is None:
         return []
     if job.is_configured:
-        return [f"{CHECK}={check.url}", f"{CHECK_HOST}={check.host}"]
-    values = {CHECK: check.url, CHECK_HOST: check.host, CHECK_TIMEOUT: plan.check_timeout}
+        return [f"{name}={value}" for name, value in _meta_of(check).items()]
+    values = _meta_of(check) | {CHECK_TIMEOUT: plan.check_timeout}
     return [f"{name}={value}" for name, value in values.items() if value]
 
 
+def _meta_of(check: Check) -> dict[str, str]:
+    return {CHECK: check.url, CHECK_HOST: check.host, CHECK_STRICT: "true" * check.is_strict}
+
+
 def correct_check(job: Job, plan: Plan) -> None:
-    """Ask the server, which runs by now, whether it needs TLS or a name."""
+    """Ask the server, which runs by now, whether it needs TLS or a name, and has a page."""
     read, main = job.ports.cib.read(), plan.resources[0]
     nodes = serving_nodes(view_of_snapshot(read, job.ports.now_ms()), plan.resources)
     present = read_checks(read_configuration(read.document)).get(main)
     found = plan.find_check(nodes[0]) if plan.find_check and nodes and present else None
-    if found and present and found != (present.url, present.host):
-        words = (f"{CHECK}={found.url}", f"{CHECK_HOST}={found.host}")
+    if found and present and found != (present.url, present.host, present.is_strict):
+        words = (f"{name}={value}" for name, value in _meta_of(found).items())
         job.steps.configure([("resource", "meta", main, *words)])

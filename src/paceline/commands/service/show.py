@@ -189,6 +189,7 @@ def _check_lines(shown: Shown, now_ms: int) -> list[str]:
         return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]
     acts = "moves the service if it fails" if check.moves_service else "only observes"
     every = f"every {length_text(check.interval_ms)}{f', as {check.host}' * bool(check.host)}"
+    every += ", strict" * check.is_strict
     lines = [f"End-to-end check: {shown.check_state} ({every}), {acts}"]
     lines += [
         f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"

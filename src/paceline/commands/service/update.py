@@ -179,7 +179,8 @@ def _choose_check(
         host = present.host if present and url.startswith("http") else ""
         if fault := make_check(main, url, host=host).fault:
             raise refusal("invalid-check", f"invalid check: {fault}")
-        return Check(url, host)
+        is_strict = bool(present and present.is_strict and url.startswith("http"))
+        return _try_check(job, main, Check(url, host, is_strict))
     if present is None:
         return Check(plan.check) if plan.check and not old.check else None
     former = {*had, *([parse_target(old.check).host] if old.check else ())}
@@ -190,7 +191,23 @@ def _choose_check(
     if not is_port_new:
         netloc = netloc.rpartition(":")[0] + (f":{parts.port}" if parts.port else "")
     scheme = planned.scheme if is_port_new and parts.scheme.startswith("http") else parts.scheme
-    return Check(parts._replace(scheme=scheme, netloc=netloc).geturl(), present.host)
+    return Check(
+        parts._replace(scheme=scheme, netloc=netloc).geturl(), present.host, present.is_strict
+    )
+
+
+def _try_check(job: Job, main: str, check: Check) -> Check:
+    """Refuse a check that the running service fails: a typing mistake would move the service."""
+    request = job.request
+    nodes = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (main,))
+    can_try = nodes and not request.is_forced and not any(map(request.has, _OPTIONS))
+    if can_try and (problem := check.find_problem(job, nodes[0])):
+        raise refusal(
+            "check-failed",
+            f"the new check fails on {nodes[0]} ({problem}), so nothing was changed",
+            advice="  Correct the URL. If it is right, add --force.",
+        )
+    return check
 
 
 def _apply(
@@ -243,7 +260,8 @@ COMMANDS = (
         details="All that depends on the change follows in the same step, such as the check and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
         "further addresses; 'none' removes them. Before --port, change the server's own "
-        "configuration on all nodes; --force goes on if the port is not found there. "
+        "configuration on all nodes; --force goes on if the port is not found there, or if the "
+        "URL of --check fails now. "
         "The other options are as for 'service add'. A database takes them without a restart. "
         "Without options, the other parts follow an address that was changed with pcs.",
     ),

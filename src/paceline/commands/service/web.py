@@ -47,6 +47,7 @@ from paceline.commands.service.web_status_page import (
     status_port,
 )
 from paceline.model.service.readiness import Setup
+from paceline.model.service.service_checks import HTTP_STATUS
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 CHECK_TIMEOUT = "4s"
@@ -126,6 +127,7 @@ def plan(job: Job) -> Plan:
         adjust=lambda: warm.switch(job, is_warm=is_warm),
         check=check.url,
         check_host=check.host,
+        is_check_strict=check.is_strict,
         check_timeout=CHECK_TIMEOUT,
         find_check=None if is_tcp else lambda node: ask(node, address_of(job)),
         detected={
@@ -298,13 +300,13 @@ def _ask_server(job: Job, port: int, names: Sequence[str], node: str, address: s
         sites = tuple((f"{scheme}://{host}:{port}/", name) for name in ("", *names))
         problems = job.hosts.inspect((node,), InspectHost(sites=sites))[node].sites
         answered = [
-            (bool(problem), name)
+            (problem, name)
             for problem, (_, name) in zip(problems, sites, strict=False)
-            if not problem or problem.startswith("HTTP status")
+            if not problem or problem.startswith(HTTP_STATUS)
         ]
         if answered:
-            _, name = min(answered, key=lambda each: each[0])
-            return Check(f"{endpoint(job, scheme, port)}/", name)
+            problem, name = min(answered, key=lambda each: each[0])  # The lowest status.
+            return Check(f"{endpoint(job, scheme, port)}/", name, is_strict=not problem)
     return None
 
 

@@ -19,7 +19,8 @@ from paceline.commands.service.recipe import Check, Job, Words, address_of
 from paceline.commands.service.setups import mount_points
 from paceline.commands.service.web_servers import Listen
 from paceline.display.services import serving_nodes
-from paceline.ports.host_calls import HostInspected, InspectHost
+from paceline.model.service.readiness import SERVER_SILENT
+from paceline.ports.host_calls import HostInspected
 
 _QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
 _ONE_WAY = ("kind=Optional", "symmetrical=false")
@@ -99,14 +100,14 @@ def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> N
         x.ip for x in map(ip_interface, host.addresses) if wanted in x.network and x.ip != wanted
     ]
     check = read_checks(read_configuration(read.document)).get(job.name)
-    url, name = (check.url, check.host) if check and not check.fault else planned
-    parts = urlsplit(url)
+    asked = check if check and not check.fault else planned
+    parts = urlsplit(asked.url)
     if node not in running or not own or parts.hostname != str(wanted):
         return
     place = f"[{own[0]}]" if own[0].version == 6 else str(own[0])
     url = parts._replace(netloc=place + (f":{parts.port}" if parts.port else "")).geturl()
-    for problem in filter(
-        None, job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node].sites
-    ):
+    # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
+    name = asked.host or (str(wanted) if wanted.version == 4 and url.startswith("http") else "")
+    if problem := Check(url, name, asked.is_strict).find_problem(job, node):
         advice = f"See its log, or restart it: pcs resource restart {clone_of(job)} {node}"
-        job.error("no-answer", f"the server on {node} does not answer ({problem})", advice)
+        job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)

@@ -82,6 +82,8 @@ def troubles_of(server: Server) -> list[Trouble]:
         "cable pulled": ("ip link set $PORT down", "ip link set $PORT up"),
         "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
         "interface disabled": ("ip link set public0 down", "ip link set public0 up"),
+        "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
+        "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
         "port blocked": (
             f"nft '{chain}; add rule inet trouble in tcp dport 80 drop'",
             "nft delete table inet trouble",
@@ -100,7 +102,6 @@ def troubles_of(server: Server) -> list[Trouble]:
     }
     latent = {
         "typo in the configuration": (f"echo 'Lisen 81;' >{extra}", f"rm {extra}"),
-        "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
         "program missing": (f"chmod -x /usr/sbin/{unit}", f"chmod +x /usr/sbin/{unit}"),
         "unit masked": (f"systemctl mask {unit}", f"systemctl unmask {unit}"),
         "server started by hand": (f"systemctl start {unit}", f"systemctl stop {unit}"),

@@ -17,7 +17,7 @@ READINESS_PREFIX = "paceline-ready-"
 """Followed by the id of the service's main resource, this is the attribute's name."""
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
-FILE_MISSING = "file-missing"
+FILE_MISSING, SERVER_SILENT = "file-missing", "no-answer"
 
 
 class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):

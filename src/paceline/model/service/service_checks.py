@@ -19,6 +19,9 @@ INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
 RETRY_MS, RETRYING_MS_MAX = 250, 120_000
 """A failing service is asked more often, for as long as a slow failover takes."""
 DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
+HTTP_STATUS = "HTTP status"
+PAGE_MISSING = (f"{HTTP_STATUS} 403", f"{HTTP_STATUS} 404")
+"""What missing or unreadable content causes. Some healthy sites answer so too, as an API does."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,6 +75,8 @@ class ServiceCheck:
     url: str
     host: str = ""
     """The site's name, for the Host header and TLS. By default it is the URL's address."""
+    is_strict: bool = False
+    """The page must exist: `PAGE_MISSING` is a failure."""
     interval_ms: int = INTERVAL_MS
     timeout_ms: int = TIMEOUT_MS
     fault: str = ""
