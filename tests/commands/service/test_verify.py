@@ -223,3 +223,21 @@ def test_service_that_comes_back_gets_its_files(cluster, way):
     assert STATUS_PAGE not in cluster.system("node2").paths
     cluster.run(f"paceline {way}")
     assert all(STATUS_PAGE in cluster.system(name).paths for name in NODES)
+
+
+def test_page_that_the_server_can_read_only_on_the_other_node_is_found(cluster):
+    for system in map(cluster.system, NODES):
+        system.write(SITE, f"User www-data\n{system.paths[SITE].text}")
+    cluster.run("paceline service verify")
+    answer(cluster.system("node1"), "find", out="/srv/www/index.html\n")
+    assert "/srv/www on node2 has no index page" in cluster.run("paceline service verify", 1)
+
+
+def test_standby_whose_configuration_lacks_the_port_is_not_ready(cluster):
+    system = cluster.system("node2")
+    for path, state in list(system.paths.items()):
+        if "Listen 80" in state.text:
+            system.write(path, state.text.replace("Listen 80", "Listen 8080"))
+    assert "node2 is not configured to listen on port 80" in cluster.run(
+        "paceline service verify", 1
+    )

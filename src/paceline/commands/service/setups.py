@@ -4,9 +4,11 @@ import hashlib
 import re
 from collections.abc import Iterable, Mapping
 from glob import escape
+from itertools import chain
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
+from paceline.model.errors import InvalidRequestError
 from paceline.model.service.readiness import Setup
 from paceline.model.values.booleans import is_true
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
@@ -16,6 +18,7 @@ PATHS_MAX = 200
 KEYS_MAX = 10
 """Each costs two programs at every examination."""
 DIGEST_LENGTH = 8
+_INDEX_PAGES = ("index.html", "index.htm", "index.php")
 _COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
 _PROGRAM = re.compile(r"^ExecStart=[-@:+!]*(/[^\s$%\\]+)(?:\s|$)", re.MULTILINE)
 
@@ -59,6 +62,21 @@ def read_setup(
         folders=tuple((each, each in filled) for each in own),
         certificates=tuple(host.certificates.items()),
     )
+
+
+def read_pages(
+    job: Job, node: str, user: str, folders: Iterable[str]
+) -> tuple[tuple[str, bool], ...]:
+    """Say for each content folder whether this user can read an index page in it."""
+    pages = {x: [f"{x}/{name}" for name in _INDEX_PAGES] for x in _on_own_disk(job, folders)}
+    if not user or not pages:
+        return ()
+    words = ("find", "-L", *chain(*pages.values()), "-maxdepth", "0", "-readable")
+    try:
+        found = set(job.hosts.query(node, RunProgram(argv=words, user=user)).out.splitlines())
+    except InvalidRequestError:  # The user was guessed wrong: the server's own test has passed.
+        return ()
+    return tuple((folder, not found.isdisjoint(paths)) for folder, paths in pages.items())
 
 
 def _digest(text: str, node: str) -> str:

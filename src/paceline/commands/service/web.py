@@ -10,6 +10,8 @@ from functools import partial
 from glob import escape
 from ipaddress import ip_interface
 
+from msgspec.structs import replace
+
 from paceline.commands.request.questions import ask_value
 from paceline.commands.service import web_servers as servers
 from paceline.commands.service import web_warm as warm
@@ -35,6 +37,7 @@ from paceline.commands.service.setups import (
     PATHS_MAX,
     check_keys,
     mount_points,
+    read_pages,
     read_setup,
     read_unit,
     without_comments,
@@ -115,7 +118,7 @@ def plan(job: Job) -> Plan:
     def examine(node: str) -> Setup | None:
         if is_warm:
             warm.check_answers(job, node, hosts[node], check)
-        return _examine(job, layout, node, hosts[node], texts[node])
+        return _examine(job, layout, node, hosts[node], texts[node], port)
 
     server = ("resource", "create", f"{job.name}-server", *agent)
     return Plan(
@@ -311,7 +314,7 @@ def _ask_server(job: Job, port: int, names: Sequence[str], node: str, address: s
 
 
 def _examine(
-    job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts
+    job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts, port: int
 ) -> Setup | None:
     if any(each.code == "invalid-server-config" for each in job.request.findings.reports):
         return None  # The server has not named its files.
@@ -319,7 +322,7 @@ def _examine(
     text = without_comments("\n".join(texts.values()))
     check_keys(job, node, servers.read_key_pairs(text))
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
-    return read_setup(
+    setup = read_setup(
         job,
         node,
         {**texts, **unit},
@@ -327,6 +330,10 @@ def _examine(
         folders=servers.read_folders(text),
         certificates=servers.read_certificates(text),
     )
+    sockets = (each.socket for each in servers.read_listens(layout.server, text))
+    listens = any(x.port == port and servers.is_reached_at(x, address_of(job)) for x in sockets)
+    pages = read_pages(job, node, servers.read_user(text), servers.read_folders(text))
+    return replace(setup, pages=pages, ports=((port, listens),))
 
 
 def after_remove(job: Job) -> Sequence[str]:

@@ -132,6 +132,11 @@ def read_folders(text: str) -> list[str]:
     ]
 
 
+def read_user(text: str) -> str:
+    """Return the user that reads the content, or "". Debian's Apache names it in a variable."""
+    return next(iter(_values("user", text)), "").replace("${APACHE_RUN_USER}", "www-data")
+
+
 def read_certificates(text: str) -> list[str]:
     """Return the files of the sites' certificates."""
     named = _values("ssl_certificate|SSLCertificateFile", text) + re.findall(r"\scrt +(\S+)", text)

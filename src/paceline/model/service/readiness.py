@@ -5,9 +5,10 @@ only beside another node's: an empty folder is in order if it is empty everywher
 may add fields; unknown ones are ignored.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from enum import StrEnum
+from typing import TypeVar
 
 from msgspec import Struct
 
@@ -18,6 +19,7 @@ READINESS_PREFIX = "paceline-ready-"
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
 FILE_MISSING, SERVER_SILENT = "file-missing", "no-answer"
+_Key = TypeVar("_Key")
 
 
 class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -43,13 +45,16 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What should be the same on all nodes of a service.
 
     By path: the checksum of each configuration file, whether each content folder has anything in
-    it, and when each certificate expires.
+    it and a start page that the server may read, and when each certificate expires. `ports` says
+    whether the configuration names the service's port.
     """
 
     version: str = ""
     files: tuple[tuple[str, str], ...] = ()
     folders: tuple[tuple[str, bool], ...] = ()
+    pages: tuple[tuple[str, bool], ...] = ()
     certificates: tuple[tuple[str, int], ...] = ()
+    ports: tuple[tuple[int, bool], ...] = ()
 
 
 class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -98,16 +103,40 @@ def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle
                 advice=f"Allow port {port}/tcp on {own.node}. To see its rules, run there",
                 command="nft list ruleset",
             )
-    for folder, has_files in own.setup.folders if own.setup else ():
-        filled = [
-            each.node for each in results if each.setup and (folder, True) in each.setup.folders
-        ]
-        if filled and not has_files:
+    empty = _find_lacking(own, results, lambda setup: setup.folders)
+    for folder, other in empty.items():
+        yield Obstacle(
+            code="content-missing",
+            text=f"{folder} is missing or empty on {own.node}",
+            advice=f"Copy it from {other}",
+        )
+    for folder, other in _find_lacking(own, results, lambda setup: setup.pages).items():
+        if folder not in empty:
             yield Obstacle(
                 code="content-missing",
-                text=f"{folder} is missing or empty on {own.node}",
-                advice=f"Copy it from {filled[0]}",
+                text=f"{folder} on {own.node} has no index page that the server may read",
+                advice=f"Compare its files, owners and modes with those on {other}",
             )
+    for port, other in _find_lacking(own, results, lambda setup: setup.ports).items():
+        yield Obstacle(
+            code="not-listening",
+            text=f"the server on {own.node} is not configured to listen on port {port}",
+            advice=f"Compare its configuration with that on {other}",
+        )
+
+
+def _find_lacking(
+    own: Readiness,
+    results: Sequence[Readiness],
+    facts_of: Callable[[Setup], Sequence[tuple[_Key, bool]]],
+) -> dict[_Key, str]:
+    """Return what a node lacks, each with the first node that has it."""
+    return {
+        key: other.node
+        for key, has_it in (facts_of(own.setup) if own.setup else ())
+        for other in reversed(results)
+        if not has_it and other.setup and (key, True) in facts_of(other.setup)
+    }
 
 
 def find_differences(one: Setup, other: Setup) -> list[str]:
