@@ -6,6 +6,7 @@ from paceline.cib.fencing.ability import find_unfenceable
 from paceline.display.diagnosis.operations import diagnose_operation, main_failure
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import failure_text
+from paceline.display.services import serving_nodes
 from paceline.display.status.view import places, primitives
 from paceline.history.changes import find_change_before
 from paceline.model.agents.diagnosis import Diagnosis
@@ -39,7 +40,13 @@ def diagnose(known: Known, name: str) -> Diagnosis:
     main = main_failure(failures)
     configuration = known.snapshot.configuration
     change = find_change_before(known.changes, main, configuration)
+    if main.interval_ms and _count(known, name) == 1 and serving_nodes(known.view, (name,)):
+        change = None  # It has recovered with that change, so undoing it could only do harm.
     return diagnose_operation(main, configuration, others=failures, change=change)
+
+
+def _count(known: Known, name: str) -> int:
+    return sum(each.count for each in known.view.fail_counts if base_name(each.resource) == name)
 
 
 def _problem(
@@ -58,8 +65,7 @@ def _problem(
     running = {on.node for each in instances if not each.is_failed for on in places(each)}
     # Another instance of a clone says nothing about the one that failed.
     is_running = main.node in running if len(instances) > 1 else bool(running)
-    counts = (each.count for each in known.view.fail_counts if base_name(each.resource) == name)
-    if 1 < (count := sum(counts)) < INFINITY:
+    if 1 < (count := _count(known, name)) < INFINITY:
         cause += f" It has failed {count} times."
     if is_blocked:
         cause += " The cluster is not allowed to recover it."

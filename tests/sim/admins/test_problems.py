@@ -287,3 +287,13 @@ def test_remote_node_that_was_disconnected_is_not_called_fenced():
         cluster.change("pcs resource disable remote1")
         assert cluster.fenced() == []
         assert "was fenced" not in cluster.run("paceline overview").out
+
+
+def test_change_is_not_blamed_for_a_single_failure_that_the_resource_recovered_from(cluster):
+    cluster.change("pcs resource update c fake=new --force")
+    fails("c", "monitor", "node2")(cluster)
+    cluster.wait(20)
+    screen = first_screen(cluster)
+    assert "c has failed" in screen
+    assert "changed the configuration:" not in screen.partition("Recent")[0]
+    assert "ndo the change" not in screen
