@@ -65,6 +65,22 @@ def test_probe_judges_the_answer(scheme: str, answer: bytes | None, problem: str
         assert probe(parse_target(f"{scheme}://127.0.0.1:{port}"), 60_000) == problem
 
 
+@pytest.mark.parametrize(
+    ("status", "fails"), [(302, False), (401, False), (403, True), (404, True)]
+)
+def test_strict_probe_also_needs_the_page(status, fails):
+    with server(b"HTTP/1.1 %d X\r\n\r\n" % status) as port:
+        problem = probe(parse_target(f"http://127.0.0.1:{port}"), 60_000, is_strict=True)
+    assert problem == f"HTTP status {status}" * fails
+
+
+def test_strict_is_stored_with_an_http_check_only(cluster):
+    add = "paceline service check add website --strict"
+    assert "only for HTTP" in cluster.run(f"{add} tcp://192.0.2.1:80", 1)
+    cluster.run(f"{add} http://192.0.2.1/")
+    assert ", strict" in cluster.run("paceline service show website")
+
+
 def test_silent_server_and_closed_port_fail() -> None:
     with server(None) as port:
         assert probe(parse_target(f"http://127.0.0.1:{port}"), 200) == "no answer within 0.2 s"

@@ -58,6 +58,8 @@ def foresee_failovers(
                 found[service.name] = Failover(NO, why=waiting[0])
             elif targets:
                 found[service.name] = _arrival(now, service, targets[0])
+            elif not any(each.is_online for each in view.nodes if each.name != holder):
+                found[service.name] = Failover(NO, why="no other node is online")
             elif holder in course.unfenced:
                 found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
             elif others:

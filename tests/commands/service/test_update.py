@@ -8,7 +8,7 @@ from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.hosts_with_servers import RUNNING, install
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
 
-from paceline.ports.host_calls import Listener
+from paceline.ports.host_calls import HostChanged, Listener
 
 UPDATE = "paceline service update web"
 
@@ -176,3 +176,39 @@ def test_stop_and_update_in_maintenance_mode_change_nothing(cluster):
     for line in ("paceline service stop web", f"{UPDATE} --address 192.168.222.29"):
         assert "in maintenance" in cluster.run(line, 1)
     assert cluster.versions == before
+
+
+@pytest.mark.parametrize("options", ["", "--warm"])
+def test_restart_leaves_a_server_running_that_would_not_start_again(cluster, options):
+    cluster.run(f"{WEB} {options}")
+    cluster.system("node1").run = lambda _: HostChanged(status=1, err="Invalid command 'Lisen'")
+    assert "Invalid command 'Lisen'" in cluster.refused("paceline service restart web")
+    assert "successfully restarted" in cluster.run("paceline service restart web --force")
+
+
+def test_warm_service_stays_with_the_only_server_that_answers(cluster):
+    cluster.run(f"{WEB} --warm")
+    cluster.system("node2").answer_site = lambda _, name: "HTTP status 503" * name.endswith(".30")
+    for line in ("move web", "move web node2"):
+        assert "node2 does not answer" in cluster.refused(f"paceline service {line}")
+    assert "the one on node1 was left running" in cluster.run("paceline service restart web", 1)
+    actions = [x.action for x in cluster.replicas["node1"].executed]
+    assert not [x for x in actions if x.task == "stop" and x.resource.startswith("web-")]
+
+
+@pytest.mark.parametrize("options", ["", "--warm", "--warm=no"])
+def test_update_removes_the_ban_that_a_killed_one_has_left(cluster, options):
+    cluster.run(f"{WEB} --warm")
+    steps = cluster.run(f"{UPDATE} --warm=no --dry-run").splitlines()
+    cluster.run(next(x[2:] for x in steps if x.startswith("+ pcs constraint location")))
+    assert "can fail over to node2" in cluster.run(f"{UPDATE} {options}")
+
+
+def test_start_tries_again_after_it_has_failed_everywhere(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline service stop web")
+    assert "'web' is stopped" in cluster.refused("paceline service move web")
+    cluster.replicas.failing = {("start", "node1"), ("start", "node2")}
+    cluster.run("paceline service start web", 1)
+    cluster.replicas.failing = set()
+    assert "is running on" in cluster.run("paceline service start web")

@@ -58,7 +58,7 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
         offer_ports(job, plan)
         prepare_nodes(job, plan)
         disable_units(job, plan)
-        retry_failed_starts(job, plan.resources)
+        retry_failed_starts(job.steps, job.ports, plan.resources)
     else:
         found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:

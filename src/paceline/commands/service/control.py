@@ -1,6 +1,7 @@
 """`service start`, `stop`, `restart` and `move`: the `resource` commands for a whole service."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from itertools import dropwhile
 
 from paceline.cib.features.services import (
@@ -17,12 +18,13 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, unknown_service
-from paceline.display.services import serving_nodes
+from paceline.commands.service.state import retry_failed_starts
+from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.readiness import find_obstacles
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle, find_obstacles
 from paceline.model.service.service_failover import (
     AVOID_PREFIX,
     BONUS,
@@ -32,11 +34,14 @@ from paceline.model.service.service_failover import (
 )
 from paceline.model.service.services import Service
 
+_FIX_OR_FORCE = "  Correct that, and repeat this command. To restart it anyway, add --force."
+
 
 def start(request: Request, ports: Ports) -> Outcome:
     """Enable all resources of a service, and wait until they run."""
     service = _find(request, ports)
     check_managed(request, ports, service)
+    retry_failed_starts(Steps(request, ports), ports, service.resources)
     return _run(request, ports, service, "resource", "enable", *service.resources, "--wait")
 
 
@@ -54,9 +59,13 @@ def restart(request: Request, ports: Ports) -> Outcome:
     """
     service = _find(request, ports)
     if (recipe := RECIPES.get(service.kind)) and recipe.restart:
+        if request.is_forced:
+            raise UsageError(f"--force is not supported for a {service.kind} service")
         return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     (main, *_) = find_resources(view.resources, service.resources[0])
+    if not request.is_forced:
+        _check_can_start(request, ports, service, serving_nodes(view, service.resources[-1:]))
     if service.answers.get("warm"):
         return _restart_warm(request, ports, service, view)
     members = main.children if main.kind == "group" else ()
@@ -78,9 +87,57 @@ def _restart_warm(request: Request, ports: Ports, service: Service, view: Status
     """Restart one server at a time. The address leaves its node first, so that one goes last."""
     clone, holders = service.resources[-1], serving_nodes(view, service.resources)
     *standbys, last = sorted(serving_nodes(view, (clone,)), key=holders.__contains__) or [""]
+    steps = Steps(request, ports)
     for node in standbys:
-        Steps(request, ports).run("resource", "restart", clone, node)
+        steps.run("resource", "restart", clone, node)
+        silent = (
+            {} if steps.is_dry_run or request.is_forced else _find_silent(steps, ports, service)
+        )
+        if node in silent and last not in silent:
+            raise refusal(
+                "not-ready",
+                f"after its restart, {silent[node]}; so the one on {last} was left running",
+                advice=_FIX_OR_FORCE,
+            )
     return _run(request, ports, service, "resource", "restart", clone, *filter(None, [last]))
+
+
+def _examine(steps: Steps, ports: Ports, service: Service) -> list[tuple[str, Obstacle]]:
+    """Return what each node finds wrong by itself. A user who may not ask gets the last results."""
+    steps.read("service", "verify", service.name)
+    return [
+        (each.node, obstacle)
+        for each in status_of(ports.cib.read(), ports.now_ms()).readiness
+        if each.resource == service.resources[0]
+        for obstacle in each.obstacles
+    ]
+
+
+def _find_silent(steps: Steps, ports: Ports, service: Service) -> dict[str, str]:
+    """Return the nodes whose warm server does not answer, each with a clause that says so."""
+    return {node: x.text for node, x in _examine(steps, ports, service) if x.code == SERVER_SILENT}
+
+
+def _check_can_start(
+    request: Request, ports: Ports, service: Service, nodes: Sequence[str]
+) -> None:
+    """Refuse to stop a server that would not start again."""
+    for node, obstacle in _examine(Steps(request, ports), ports, service):
+        if node in nodes and obstacle.code != SERVER_SILENT:
+            lines = (f"nothing was restarted, because {obstacle.text}", *obstacle.evidence)
+            raise refusal("not-ready", "\n  ".join(lines), advice=_FIX_OR_FORCE)
+
+
+def _check_answers(
+    request: Request, ports: Ports, service: Service, targets: Sequence[str]
+) -> None:
+    """Refuse to take the address of a warm service to a server that does not answer."""
+    silent = _find_silent(Steps(request, ports), ports, service)
+    if targets and all(node in silent for node in targets):
+        advice = f"  To see all that was found: {request.program} service verify {service.name}"
+        raise refusal(
+            "not-ready", f"nothing was moved, because {silent[targets[0]]}", advice=advice
+        )
 
 
 def move(request: Request, ports: Ports) -> Outcome:
@@ -92,6 +149,12 @@ def move(request: Request, ports: Ports) -> Outcome:
     if any(each.is_promotable for each in find_resources(view.resources, main)):
         advice = f"  To move its primary: {request.program} service switchover {service.name}"
         raise refusal("service-replicated", f"'{service.name}' is replicated", advice=advice)
+    if is_disabled(view, main):
+        advice = f"  To start it: {request.program} service start {service.name}"
+        raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
+    if service.answers.get("warm"):
+        standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
+        _check_answers(request, ports, service, target or sorted(standbys))
     target = target or _choose_ready(request, ports, service)
     marks = marks_of(status_of(ports.cib.read(), ports.now_ms()).nodes, main)
     for node in (each for each in target if marks.get(each)):
@@ -179,6 +242,14 @@ def _command(handler: Callable[[Request, Ports], Outcome], text: str, more: str 
 COMMANDS = (
     _command(start, "Start a service that was stopped, and wait until it runs."),
     _command(stop, "Stop a service, and keep it stopped."),
-    _command(restart, "Restart a service's server where it runs; a database one node at a time."),
+    replace(
+        _command(
+            restart, "Restart a service's server where it runs; a database one node at a time."
+        ),
+        options=("dry-run", "force"),
+        details="It first examines the node, and refuses if the server would not start again. A "
+        "warm service keeps its last server if a restarted one does not answer. --force skips both "
+        "checks, and is not for a database.",
+    ),
     _command(move, "Move a service to another node.", " [<node>]"),
 )

@@ -5,7 +5,9 @@ from collections.abc import Sequence
 from paceline.cib.features.services import read_checks
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import gather
+from paceline.commands.request.contract import Ports
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
+from paceline.commands.request.steps import Steps
 from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
 from paceline.commands.service.recipe import Job
 from paceline.display.problems import problem_line
@@ -22,18 +24,18 @@ CHECK_WAIT_MS_MAX = 15_000
 CHECK_POLL_MS = 300
 
 
-def retry_failed_starts(job: Job, resources: Sequence[str]) -> None:
+def retry_failed_starts(steps: Steps, ports: Ports, resources: Sequence[str]) -> None:
     """Clear the failed starts of a service: the user may have fixed their cause.
 
     Of a service that is up, only clones are retried, for their standbys. Anything else might move.
     """
-    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
     states = tuple(state for name in resources for state in find_resources(view.resources, name))
     if serving_nodes(view, resources):
         states = tuple(state for state in states if state.kind == "clone")
     for name in sorted(failed & {base_name(each.id) for each in primitives(states)}):
-        job.steps.run("resource", "cleanup", name)
+        steps.run("resource", "cleanup", name)
 
 
 def has_given_up(job: Job, resources: Sequence[str]) -> bool:

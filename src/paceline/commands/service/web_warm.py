@@ -19,6 +19,7 @@ from paceline.commands.service.recipe import Check, Job, Words, address_of
 from paceline.commands.service.setups import mount_points
 from paceline.commands.service.web_servers import Listen
 from paceline.display.services import serving_nodes
+from paceline.model.errors import InvalidRequestError
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.ports.host_calls import HostInspected
 
@@ -71,15 +72,26 @@ def warm_commands(job: Job) -> tuple[Words, ...]:
 def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     """Return the commands that make a configured service warm or cold. Its server keeps running."""
     root, server, clone = read_cib(job.ports), f"{job.name}-server", clone_of(job)
+    ban = f"location-{clone}-ending"
+    lift = ("constraint", "delete", ban)
     if has_id(root, clone) == is_warm or not job.request.has("warm"):
-        return ()
+        return (lift,) if has_id(root, ban) else ()  # A command that was killed has left it.
     if is_warm:
         return (("resource", "group", "remove", job.name, server), *warm_commands(job))
     holders = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (job.name,))
     # A primitive that is found on several nodes would be restarted.
     only_there = ("score=-INFINITY", f"#uname ne {next(iter(holders), job.nodes[0])}")
-    job.steps.run("constraint", "location", clone, "rule", *only_there)
-    job.steps.run("status", "wait", "10min")
+    with job.ports.interrupts.deferred():
+        if not has_id(root, ban):
+            job.steps.run(
+                "constraint", "location", clone, "rule", f"constraint-id={ban}", *only_there
+            )
+        try:
+            with job.ports.interrupts.allowed():
+                job.steps.run("status", "wait", "10min")
+        except (InvalidRequestError, KeyboardInterrupt):
+            job.steps.run(*lift)
+            raise
     ids = (
         each.get("id", "")
         for each in read_cib(job.ports).iterfind("configuration/constraints/*")
