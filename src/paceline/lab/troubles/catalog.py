@@ -37,7 +37,7 @@ SERVERS = {
     "apache": Server(
         name="apache",
         unit="apache2",
-        packages=("apache2", "apache2-data", "apache2-utils", "logrotate"),
+        packages=("apache2", "apache2-bin", "apache2-data", "apache2-utils", "logrotate"),
         folder="/etc/apache2/conf-enabled",
         overloaded="Redirect 503 /",
     ),
