@@ -18,7 +18,7 @@ from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.host.boot_units import boot_links, is_enabled
 from paceline.adapters.host.disks import shortage_of
-from paceline.adapters.host.interfaces import Interface, InterfaceMemory, read_interfaces
+from paceline.adapters.interfaces import Interface, InterfaceMemory, read_interfaces
 from paceline.adapters.node_paths import node_paths
 from paceline.daemon import reports
 from paceline.daemon.reports import REPEAT_MS, Reporter, ReportExchange
@@ -184,7 +184,7 @@ def test_agents_and_programs_are_found_without_running_them(tmp_path: Path) -> N
 
 IN_OWN_NETWORK = """
 import subprocess
-from paceline.adapters.host.interfaces import InterfaceWatch
+from paceline.adapters.interfaces import InterfaceWatch
 watch = InterfaceWatch()
 assert watch.read_if_changed() is not None
 for change in ("link set lo up", "addr add 192.0.2.1/24 dev lo", "link set lo down"):

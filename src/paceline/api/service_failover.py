@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
+from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.cib.features.services import Checked
 from paceline.model.errors import UnreachableError
 from paceline.model.service.readiness import find_obstacles

@@ -17,8 +17,8 @@ from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.service import unit_name
 from paceline.adapters.host.boot_units import boot_links, is_enabled
 from paceline.adapters.host.disks import short_disks
-from paceline.adapters.host.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.host.node_files import LocalNodeFiles
+from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.storage.cib_mirror import find_superseded
 from paceline.cib.parse.document import read_configuration

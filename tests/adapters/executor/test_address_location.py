@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from paceline.adapters.executor.virtual_ip import locate
-from paceline.adapters.host.interfaces import Interface
+from paceline.adapters.interfaces import Interface
 
 
 def interface(*addresses, has_arp=True):

@@ -11,7 +11,7 @@ from ipaddress import ip_address
 
 from msgspec.structs import replace
 
-from paceline.adapters.host.interfaces import Interface, read_interfaces
+from paceline.adapters.interfaces import Interface, read_interfaces
 from paceline.model.health.node_report import interface_of
 from paceline.model.operation import Operation
 from paceline.model.plan import Agent, PlannedAction
