@@ -2,6 +2,7 @@
 
 import argparse
 import math
+import signal
 from pathlib import Path
 from random import SystemRandom
 
@@ -70,6 +71,8 @@ def run(words: argparse.Namespace) -> int:
         has_others = words.faults is not None or words.real_time or words.output != FOLDER_DEFAULT
         if has_others or words.nodes != 2 or not is_fencing_on or words.steps < 1:
             raise LabError("--troubles takes only --steps (at least 1), --seed and --only")
+        # These nodes would outlive the process, so `kill` must remove them as Ctrl-C does.
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
         return 0 if troubles.run(words.troubles, seed, words.steps, names, _say) else 1
     if words.beside_pacemaker:
         return _compare(words, seed)
