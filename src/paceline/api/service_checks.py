@@ -11,6 +11,7 @@ import logging
 import threading
 import time
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from ipaddress import ip_address
 from pathlib import Path
 
@@ -52,6 +53,8 @@ PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
 WATCH_MS, BUSY_MS = 30_000, 250
 NETWORK_S = 2.0
 """How long a node relies on what its network has answered."""
+LEARN_S = 60.0
+"""How often a node notes the hosts that it can ask in an outage."""
 
 Publish = Callable[[str, CheckResult | None], bool]
 
@@ -141,6 +144,7 @@ class CheckWatch:
         """`cib_file` is the daemon's copy of the configuration."""
         self._daemon, self._cib_file, self._neighbors = daemon, cib_file, neighbors
         self._marks = Marks(daemon)
+        self._learning_due_s = 0.0
         self._configuration: Configuration | None = None
         self._file_mark: tuple[int, int] | None = None
         self._file_has_checks = False
@@ -173,12 +177,20 @@ class CheckWatch:
                 self._look()
                 self._mark = mark
             self._marks.update()
+            self._learn_neighbors()
         except UnreachableError:
             self._keep_only({})
             self._version = self._mark = ""
             self._is_clean = not self._file_has_checks
             return IDLE_S
         return max(PAUSE_S_MIN, PAUSE_FACTOR * (time.thread_time() - began))
+
+    def _learn_neighbors(self) -> None:
+        if self._checked and time.monotonic() >= self._learning_due_s:
+            self._learning_due_s = time.monotonic() + LEARN_S
+            for check in (each.check for each in self._checked if each.check.moves_service):
+                with suppress(ValueError):  # A host name says nothing about the network.
+                    self._neighbors.learn(ip_address(parse_target(check.url).host))
 
     def _has_checks(self) -> bool:
         try:

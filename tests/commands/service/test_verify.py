@@ -241,3 +241,10 @@ def test_standby_whose_configuration_lacks_the_port_is_not_ready(cluster):
     assert "node2 is not configured to listen on port 80" in cluster.run(
         "paceline service verify", 1
     )
+
+
+@pytest.mark.parametrize(("routed", "other"), [NODES, NODES[::-1]])
+def test_node_that_alone_has_no_default_route_is_not_ready(cluster, routed, other):
+    answer(cluster.system(routed), "ip", out="default via 192.168.222.1 dev eth0\n")
+    cluster.run("paceline service verify", 1)
+    assert f"{other} has no default route" in titles(cluster)["not-ready"]

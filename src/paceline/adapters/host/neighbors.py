@@ -12,7 +12,7 @@ from paceline.model.values.json import Json
 WAITS_S = (0.1, 0.4, 0.7)
 """Together they cover the kernel's second ARP request, a second after the first."""
 DISCARD_PORT = 9
-ASKED_MAX = 5
+KNOWN_MAX = 4
 
 Address = IPv4Address | IPv6Address
 Network = IPv4Network | IPv6Network
@@ -24,7 +24,8 @@ class Neighbors:
     def __init__(self, run_ip: Callable[[Sequence[str]], bytes]) -> None:
         """`run_ip` runs the program `ip` with these arguments, and returns its output."""
         self._run_ip = run_ip
-        self._was_local: set[Address] = set()
+        self._known: dict[Address, tuple[Address, ...]] = {}
+        """For each address whose network is or was local, the other hosts that were met there."""
 
     def addresses(self) -> dict[str, str]:
         """Return the enabled interface of each global address, which has its prefix length."""
@@ -45,19 +46,29 @@ class Neighbors:
 
         It asks for the address itself, for the gateways, and for hosts that it has met there.
         """
+        if not self.learn(address):
+            return address in self._known  # An interface that is down can lose its addresses.
+        return not self._resolve((address, *self._known[address]))
+
+    def learn(self, address: Address) -> bool:
+        """Remember some hosts in the network of an address; say whether that network is local.
+
+        The kernel forgets them when an interface goes down, and after a while of silence.
+        """
         network = self._find_network(address)
         if network is None:
-            return address in self._was_local  # An interface that is down can lose its addresses.
-        self._was_local.add(address)
+            return False
         family = f"-{address.version}"
         known = (
             *(row.get("gateway") for row in self._rows(family, "route", "show")),
             *(row.get("dst") for row in self._rows(family, "neighbor", "show") if "lladdr" in row),
+            *map(str, self._known.get(address, ())),
             *(row.get("dst") for row in self._rows(family, "neighbor", "show", "nud", "failed")),
         )
         others = (ip_address(each) for each in known if isinstance(each, str))
-        asked = dict.fromkeys((address, *(each for each in others if each in network)))
-        return not self._resolve(tuple(asked)[:ASKED_MAX])
+        hosts = dict.fromkeys(each for each in others if each in network and each != address)
+        self._known[address] = tuple(hosts)[:KNOWN_MAX]
+        return True
 
     def _find_network(self, address: Address) -> Network | None:
         networks = (ip_interface(each).network for each in self.addresses())

@@ -41,7 +41,7 @@ def for_one_node(job: Job, node: str) -> Job:
 def examine(job: Job, service: Service, node: str) -> Readiness:
     """Return what keeps a node from running the service, or why that is unknown."""
     job, main = for_one_node(job, node), service.resources[0]
-    setup, firewall, unchecked = None, {}, ""
+    setup, firewall, has_default_route, unchecked = None, {}, None, ""
     found: list[Obstacle] = []
     try:
         # A warm server runs on every node, so only the addresses tell a standby.
@@ -52,6 +52,7 @@ def examine(job: Job, service: Service, node: str) -> Readiness:
         host = check_software(job, plan)[node]
         setup = plan.examine(node) if plan.examine else None
         firewall = _read_firewall(job, plan, host)
+        has_default_route = _has_default_route(job, node)
         found += _missing_files(job, plan)
         # During a move, the service's own address and server would be in its way.
         if not had_part and not _has_part(job, service):
@@ -68,6 +69,7 @@ def examine(job: Job, service: Service, node: str) -> Readiness:
         unchecked="" if obstacles else unchecked[:LINE_LENGTH_MAX],
         setup=setup,
         firewall=tuple(firewall.items()),
+        has_default_route=has_default_route,
     )
 
 
@@ -143,6 +145,15 @@ def _address(name: str, ip: str, nic: str, node: str, host: HostInspected) -> It
             advice="Let the agent choose the interface, which restarts the service",
             command=f"pcs resource update {name} nic=",
         )
+
+
+def _has_default_route(job: Job, node: str) -> bool | None:
+    """The end-to-end check comes from the same network, and passes without one."""
+    if not (address := address_of(job)):
+        return None
+    words = ("ip", "-6" if ":" in address else "-4", "route", "show", "table", "all", "default")
+    shown = job.hosts.query(node, RunProgram(argv=words))
+    return None if shown.status else any(x.startswith("default") for x in shown.out.splitlines())
 
 
 def _read_firewall(job: Job, plan: Plan, host: HostInspected) -> dict[int, Firewall]:

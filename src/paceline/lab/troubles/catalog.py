@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from random import Random
 
-ADDRESS = "10.20.0.30"
+ADDRESS, GATEWAY = "10.20.0.30", "10.20.0.1"
 PAGE = "/var/www/html/index.html"
 CARRIER_S, FAILOVER_S = 3.0, 20.0
 """The longest downtime after a lost carrier, and after any other trouble of the active node."""
@@ -78,10 +78,11 @@ def troubles_of(server: Server) -> list[Trouble]:
     )
     reload = f"if systemctl -q is-active {unit}; then systemctl reload {unit}; fi"
     kill = f"systemctl kill -s KILL {unit}"
+    route = f"ip route replace default via {GATEWAY}"
     anywhere = {
         "cable pulled": ("ip link set $PORT down", "ip link set $PORT up"),
         "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
-        "interface disabled": ("ip link set public0 down", "ip link set public0 up"),
+        "interface disabled": ("ip link set public0 down", f"ip link set public0 up; {route}"),
         "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
         "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
         "port blocked": (
@@ -102,6 +103,7 @@ def troubles_of(server: Server) -> list[Trouble]:
     }
     latent = {
         "typo in the configuration": (f"echo 'Lisen 81;' >{extra}", f"rm {extra}"),
+        "default route lost": ("ip route delete default", route),
         "program missing": (f"chmod -x /usr/sbin/{unit}", f"chmod +x /usr/sbin/{unit}"),
         "unit masked": (f"systemctl mask {unit}", f"systemctl unmask {unit}"),
         "server started by hand": (f"systemctl start {unit}", f"systemctl stop {unit}"),

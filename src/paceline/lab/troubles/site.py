@@ -20,10 +20,9 @@ from tempfile import TemporaryDirectory
 from paceline.lab import layout, wire
 from paceline.lab.members import LabError
 from paceline.lab.systemd_node import SystemdNode
-from paceline.lab.troubles.catalog import ADDRESS, PAGE, Server
+from paceline.lab.troubles.catalog import ADDRESS, GATEWAY, PAGE, Server
 
 NAMES = ("worker1", "worker2")
-GATEWAY = "10.20.0.1"
 _STATUS_OFF = 2
 _FENCE_AGENT = f"""\
 #!/bin/sh

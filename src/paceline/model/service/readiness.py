@@ -67,6 +67,8 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     setup: Setup | None = None
     firewall: tuple[tuple[int, Firewall], ...] = ()
     """By port."""
+    has_default_route: bool | None = None
+    """For the IP version of the service's address; None if it has none."""
     failed: str = ""
     """A primitive whose failure drove the service off this node, and has not run here since."""
 
@@ -103,6 +105,14 @@ def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle
                 advice=f"Allow port {port}/tcp on {own.node}. To see its rules, run there",
                 command="nft list ruleset",
             )
+    routed = [each.node for each in results if each.has_default_route]
+    if routed and own.has_default_route is False:
+        yield Obstacle(
+            code="no-route",
+            text=f"{own.node} has no default route, which clients in other networks need",
+            advice=f"Add the one that {routed[0]} has. To see it, run there",
+            command="ip route show default; ip -6 route show default",
+        )
     empty = _find_lacking(own, results, lambda setup: setup.folders)
     for folder, other in empty.items():
         yield Obstacle(
