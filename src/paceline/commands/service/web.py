@@ -69,6 +69,7 @@ _QUICK_STOP = """\
 # Written by 'paceline service add web'. A failover waits until a hung server has been killed.
 [Service]
 TimeoutStopSec=3
+TimeoutStopFailureMode=kill
 """
 
 Texts = Mapping[str, str]
