@@ -109,3 +109,9 @@ def test_check_that_fails_at_once_needs_force(cluster):
     assert "fails on node1 (HTTP status 404)" in cluster.refused(line)
     cluster.run(line.replace("helth", "health"))
     cluster.run(f"{line} --force")
+
+
+def test_warm_site_that_has_its_page_only_at_the_virtual_ip_is_ready(cluster):
+    with_nginx(cluster, "listen 80;", 80, lambda url, _: "HTTP status 404" * (".30:" not in url))
+    assert "can fail over to node2" in cluster.run(f"{WEB} --server nginx --warm")
+    assert ", strict" in cluster.run("paceline service show web")

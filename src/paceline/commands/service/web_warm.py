@@ -120,6 +120,7 @@ def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> N
     url = parts._replace(netloc=place + (f":{parts.port}" if parts.port else "")).geturl()
     # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
     name = asked.host or (str(wanted) if wanted.version == 4 and url.startswith("http") else "")
-    if problem := Check(url, name, asked.is_strict).find_problem(job, node):
+    # Never strictly: a virtual host for the virtual IP has no page at the node's own address.
+    if problem := Check(url, name).find_problem(job, node):
         advice = f"See its log, or restart it: pcs resource restart {clone_of(job)} {node}"
         job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
