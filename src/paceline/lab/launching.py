@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from paceline.lab.layout import LabPaths
+from paceline.lab.machines.system import has_amx
 from paceline.lab.programs import LAUNCHERS_VARIABLE
 
 READY_TIMEOUT_S = 120
@@ -50,6 +51,7 @@ def check_machine(*, for_machines: bool = False, for_controllers: bool = False) 
     is_user = os.geteuid() != 0
     needed = {**_NEEDED, **(_NEEDED_BY_USERS if is_user else {})}
     needed |= _NEEDED_BY_MACHINES if for_machines else {}
+    needed |= {"cc": "gcc libc6-dev"} if for_machines and has_amx() else {}
     needed |= {"ipmi_sim": _NEEDED_BY_MACHINES["ipmi_sim"]} if for_controllers else {}
     path = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
     missing = {

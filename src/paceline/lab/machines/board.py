@@ -43,8 +43,10 @@ class Board:
         """Start the kernel, in a session of its own: one that panics ends all of its group."""
         self._member = member
         self._has_panicked = threading.Event()
+        library = str(kernel.REGISTERS_LIBRARY)
+        preload = {"LD_PRELOAD": library} if os.path.exists(library) else {}
         self._kernel = os.posix_spawn(
-            kernel.PROGRAM, kernel.arguments(member), kernel.ENVIRONMENT, setsid=True
+            kernel.PROGRAM, kernel.arguments(member), kernel.ENVIRONMENT | preload, setsid=True
         )
         set_niceness(self._kernel, _NICENESS)
 

@@ -14,6 +14,8 @@ from paceline.lab.machines import line
 
 PROGRAM = "/usr/bin/linux.uml"
 ENVIRONMENT = {"PATH": layout.SEARCH_PATH, "TMPDIR": "/dev/shm", "HOME": "/tmp"}
+REGISTERS_LIBRARY = MACHINE_PARTS / "registers.so"
+"""Built from `registers.c`, only on a host that needs it."""
 MEMORY_MIB = 1024
 _LINE_HARDWARE_ADDRESS = "02:00:00:00:00:01"
 _SMALL_PACKETS = "gso_max_segs 1"

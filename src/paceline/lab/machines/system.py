@@ -67,6 +67,11 @@ def make_image(path: Path, size_mib: int) -> None:
         image.truncate(size_mib << 20)
 
 
+def has_amx() -> bool:
+    """Say whether the host's processor needs `registers.c`."""
+    return "amx_tile" in Path("/proc/cpuinfo").read_text()
+
+
 def make_parts(folder: Path, member: str) -> None:
     """Make what the enclosure sees as `layout.MACHINE_PARTS`. Raises NetAdminError."""
     folder.mkdir()
@@ -83,6 +88,13 @@ def make_parts(folder: Path, member: str) -> None:
         (folder / name).chmod(0o755)
     for name in ("board", "attendant"):
         programs.write_lab_program(folder / name, f"paceline.lab.machines.{name}")
+    if has_amx():
+        source = Path(__file__).with_name("registers.c")
+        library = folder / kernel.REGISTERS_LIBRARY.name
+        # Bound at once: the kernel's stacks are too small for the dynamic linker.
+        run_checked(
+            ["cc", "-O2", "-shared", "-fPIC", "-Wl,-z,now", "-o", str(library), str(source)]
+        )
 
 
 def make_bootable(root: Path) -> None:
