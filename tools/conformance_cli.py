@@ -14,7 +14,9 @@ import stat
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
+from datetime import UTC, datetime
 from importlib import import_module
 from pathlib import Path
 
@@ -33,6 +35,8 @@ sys.stderr.write(err)
 sys.exit(status)
 """
 BACKLOG = 64
+KIT_DATE = datetime(2026, 11, 1, tzinfo=UTC)
+"""The commands run on this day. The kit's answers say which of its rules had expired in 2026."""
 COMPARED = {
     "0.11": {
         "exit status and state": ("rc", "state"),
@@ -119,6 +123,8 @@ def _serve(listener: socket.socket) -> None:
 
     import_module("paceline.cli.local")
     all_commands()
+    offset_ns = int(KIT_DATE.timestamp()) * 10**9 - time.monotonic_ns()
+    time.time_ns = lambda: time.monotonic_ns() + offset_ns
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     while True:
         link, _address = listener.accept()
