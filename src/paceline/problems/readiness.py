@@ -61,7 +61,7 @@ def failover_problems(known: Known) -> Iterator[Problem]:
         service = read_services(known.snapshot.configuration)[name]
         main = service.resources[0]
         yield Problem(
-            code="cannot-fail-over",
+            code="failover-in-doubt",
             severity=Severity.WARNING,
             subject=resource(main),
             title=f"it {outlook.text}",

@@ -61,7 +61,7 @@ PROBLEM_KINDS = {
     "not-ready": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "readiness-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "failed-earlier": ProblemKind(Alert.NEVER, InStatus.HINTED),
-    "cannot-fail-over": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "failover-in-doubt": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "setup-differs": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "site-certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "commits-wait": ProblemKind(Alert.NEVER, InStatus.HINTED),
