@@ -213,6 +213,18 @@ def test_node_is_removed_and_added_again(lab: Lab, browser: Browser) -> None:
     assert "Online: worker1 worker2 worker3" in run(lab, "pcs status nodes")
 
 
+def test_check_stays_strict_with_a_new_url(lab: Lab, browser: Browser) -> None:
+    run(lab, "paceline service check failover shop off")
+    run(lab, "paceline service check add shop http://192.168.222.29/ --strict")
+    browser.go("#services/shop")
+    browser.click("summary", "Set the end-to-end check")
+    browser.fill("[name=url]", "http://192.168.222.29/health")
+    browser.press("Enter")
+    browser.sees("form", "Added to the pending edits")
+    browser.go("#changes")
+    browser.sees("#view", "service check add .*--strict .*/health")
+
+
 def test_service_is_removed(lab: Lab, browser: Browser) -> None:
     browser.go("#services/shop")
     browser.click("button", "Remove")

@@ -23,7 +23,7 @@ EDITS = tuple(each.split() for each in _EDITS.split(","))
 """How the commands begin that may be staged."""
 EDIT_OPTIONS = frozenset({
     "force", "disabled", "no-default-ops", "agent-validation", "group", "before", "after",
-    "autodelete", "monitor", "promoted", "interval", "timeout", "host",
+    "autodelete", "monitor", "promoted", "interval", "timeout", "host", "strict",
 })  # fmt: skip
 
 _RECIPE = ("*",)

@@ -23,7 +23,7 @@ import { setting } from "./setting.js";
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {Record<string, string>} options
- * @property {{url: string, host: string, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
+ * @property {{url: string, host: string, is_strict: boolean, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
  * @property {string} seen_by
  * @property {string | null} availability
  * @property {Record<State, number>} totals_ms
@@ -191,8 +191,11 @@ const checkSetting = ({ name, check }) =>
       const times = check
         ? [`--interval=${check.interval_ms}ms`, `--timeout=${check.timeout_ms}ms`]
         : [];
-      const host = check?.host && url.trim().startsWith("http") ? [`--host=${check.host}`] : [];
-      return withValues(["service", "check", "add", ...times, ...host], name, url.trim());
+      const isHttp = url.trim().startsWith("http");
+      const host = check?.host && isHttp ? [`--host=${check.host}`] : [];
+      const strict = check?.is_strict && isHttp ? ["--strict"] : [];
+      const options = [...times, ...host, ...strict];
+      return withValues(["service", "check", "add", ...options], name, url.trim());
     },
     remove: check && withValues(["service", "check", "remove"], name),
   });
