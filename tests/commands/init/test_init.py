@@ -197,7 +197,7 @@ def test_only_root_may_run_it(bare):
 
 def test_missing_agent_names_the_node_and_the_package(bare):
     bare.give("node2", programs=())
-    assert "on node2:  apt install fence-agents ipmitool" in bare(IPMI, 1)
+    assert "on node2:  apt install fence-agents-ipmilan ipmitool" in bare(IPMI, 1)
 
 
 def test_device_avoids_a_node_that_cannot_reach_its_own_bmc(bare):

@@ -78,6 +78,8 @@ def check_installed(site: Site, packages: Mapping[str, str]) -> None:
     for name, machine in site.machines.items():
         if missing := [program for program in packages if program not in machine.has.programs]:
             install = " ".join(dict.fromkeys(packages[program] for program in missing))
+            if "fence-agents-" in install:
+                install += "\n  On Debian 12 and Ubuntu, the agent's package is fence-agents."
             site.request.findings.error(
                 "not-installed",
                 f"{name}: not installed: {', '.join(missing)}",

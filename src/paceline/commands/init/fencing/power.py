@@ -42,7 +42,8 @@ _ADVICE: Mapping[str, str] = {
 
 def plan_power(site: Site, name: str, kind: PowerKind) -> FencingPlan:
     """Return the plan for the kind called `name`. Raises InvalidRequestError."""
-    check_installed(site, {kind.agent.value: "fence-agents", **{each: each for each in kind.needs}})
+    package = kind.agent.value.replace("fence_", "fence-agents-").replace("_", "-")
+    check_installed(site, {kind.agent.value: package, **{each: each for each in kind.needs}})
     given = by_node(site, "fence-plug")
     switches = ask_switches(site, kind)
     uuids = distinct_uuids({node: machine.has.uuid for node, machine in site.machines.items()})

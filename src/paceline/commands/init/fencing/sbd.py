@@ -24,7 +24,7 @@ def find_shared_disks(site: Site) -> list[Disk]:
 
 def plan_sbd(site: Site) -> FencingPlan:
     """Return the plan. Raises InvalidRequestError."""
-    check_installed(site, {"sbd": "sbd", "fence_sbd": "fence-agents"})
+    check_installed(site, {"sbd": "sbd", "fence_sbd": "fence-agents-sbd"})
     watchdogs, paths = find_watchdogs(site), _ask_disks(site)
     empty = [path for path in paths if not _is_prepared(site, path)]
     question = f"Overwrite the beginning of {', '.join(empty)}?"
