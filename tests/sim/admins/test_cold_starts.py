@@ -3,6 +3,8 @@
 import pytest
 from calm_cluster import calm_cluster
 
+from paceline.replica.log.journal_records import decode_record
+from paceline.replica.member.recovery import recover
 from paceline.sim.admins.drawing import Line
 
 SERVICE = "ocf:heartbeat:Dummy"
@@ -81,6 +83,21 @@ def test_changes_after_a_confirmation_win_and_the_others_are_set_aside(alone):
     plug_in(alone, "node2")
     assert "Mine" in resources(alone, "node2")
     assert set_aside(alone) == ["node2"]
+
+
+def test_later_changes_of_the_confirmed_node_are_reported_and_stay_on_its_disk(alone):
+    confirm = Line(argv=("pcs", "stonith", "confirm", "node2", "--force"), vouches_off="node2")
+    assert "Do not start node2 alone" in alone.run(confirm).err
+    alone.do(f"pcs resource create Mine {SERVICE}")
+    unplug(alone, "node1")
+    plug_in(alone, "node2")
+    alone.do(f"pcs resource create Late {SERVICE}", on="node2")
+    plug_in(alone, "node1")
+    assert set_aside(alone) == ["node2"]
+    assert len(alone.nodes_of("R")) == len(alone.nodes_of("Mine")) == 1
+    unplug(alone, "node2")
+    (kept,) = recover(alone.machine("node2").disk.open(None, None)).superseded
+    assert b'id="Late"' in decode_record(kept).state.configuration
 
 
 def rebuild_without_node3(cluster):

@@ -26,7 +26,8 @@ FENCE_MS_MAX = 300_000
 """A fencing with retries over several levels may take minutes; after this the answer is unknown."""
 GIVES_UP_CHANGES = (
     "{node} may also have a newer configuration. Once you change anything here, the changes that"
-    " only {node} has are set aside."
+    " only {node} has are set aside. Do not start {node} alone after that: it cannot know, and"
+    " its further changes would be set aside too."
 )
 DANGER = (
     "If node '{node}' is not powered off or it does have access to shared resources, data "
