@@ -104,6 +104,14 @@ def test_planned_move_examines_the_nodes_first_and_warns(cluster):
         assert "moves to node2, which is not ready: /srv/www is missing" in said
 
 
+@pytest.mark.parametrize("line", ["service move web", "resource move web node2"])
+def test_move_to_a_marked_node_is_refused_with_its_obstacle(cluster, line):
+    cluster.system("node2").paths.pop("/srv/www")
+    assert cluster.set_attributes({f"{AVOID_PREFIX}web": "not-ready"}, node="node2").is_ok
+    cluster.run("paceline service verify", 1)
+    assert "node2 is not ready: /srv/www is missing" in cluster.refused(f"paceline {line}")
+
+
 def test_patch_run_does_not_begin_without_a_ready_node(cluster):
     cluster.system("node2").paths.pop("/srv/www")
     said = cluster.run("paceline cluster patch --yes -- apt-get", 1)
@@ -248,3 +256,10 @@ def test_node_that_alone_has_no_default_route_is_not_ready(cluster, routed, othe
     answer(cluster.system(routed), "ip", out="default via 192.168.222.1 dev eth0\n")
     cluster.run("paceline service verify", 1)
     assert f"{other} has no default route" in titles(cluster)["not-ready"]
+
+
+def test_default_route_that_moves_with_the_service_is_not_missed_on_the_standby(cluster):
+    answer(cluster.system("node1"), "ip", out="default via 192.168.222.1 dev eth0\n")
+    route = "ocf:heartbeat:Route destination=default gateway=192.168.222.1"
+    cluster.run(f"paceline resource create way {route} --group web --force")
+    assert "NOT READY" not in cluster.run("paceline service verify")

@@ -44,6 +44,7 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
+from paceline.model.service.readiness import find_obstacles
 from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
 
@@ -345,6 +346,9 @@ def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node
     element = find_resource(parse_cib(snapshot.document), resource_id)
     back = foresee_return(now, with_configuration(now, after), element)
     if back:
+        for name, obstacles in find_obstacles(now.status.readiness, resource_id).items():
+            if obstacles and name != back and node in ("", name):
+                request.findings.error("not-ready", f"{name} is not ready: {obstacles[0].text}")
         _report_return(request, resource_id, node, back)
         request.findings.refuse_if_errors()
 

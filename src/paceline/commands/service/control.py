@@ -159,7 +159,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     marks = marks_of(status_of(ports.cib.read(), ports.now_ms()).nodes, main)
     for node in (each for each in target if marks.get(each)):
         if marks[node] == Mark.NOT_READY:
-            continue  # `resource move` outweighs the mark, and warns.
+            continue  # `resource move` names the obstacle.
         if marks[node] not in FAILED_MARKS:
             message = f"{node} cannot reach the network of '{service.name}' ({marks[node]})"
             raise refusal("node-cut-off", message, advice=f"  See: {request.program} overview")

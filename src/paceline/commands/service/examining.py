@@ -13,7 +13,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.addresses import find_interface, find_network_problem
 from paceline.commands.service.kinds import RECIPES
-from paceline.commands.service.lookup import parameter_of
+from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.packet_filter import read_stance
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
@@ -29,6 +29,7 @@ from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 """A result must stay one small message."""
+_DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
 _RULESETS = (("nft", "--stateless", "--terse", "list", "ruleset"), ("iptables-save",))
 
 
@@ -149,7 +150,11 @@ def _address(name: str, ip: str, nic: str, node: str, host: HostInspected) -> It
 
 def _has_default_route(job: Job, node: str) -> bool | None:
     """The end-to-end check comes from the same network, and passes without one."""
-    if not (address := address_of(job)):
+    is_moved_by_cluster = any(
+        each.agent.agent_type == "Route" and parameter_of(each, "destination") in _DEFAULT_ROUTES
+        for each in configured_primitives(job)
+    )
+    if is_moved_by_cluster or not (address := address_of(job)):
         return None
     words = ("ip", "-6" if ":" in address else "-4", "route", "show", "table", "all", "default")
     shown = job.hosts.query(node, RunProgram(argv=words))

@@ -68,7 +68,7 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     firewall: tuple[tuple[int, Firewall], ...] = ()
     """By port."""
     has_default_route: bool | None = None
-    """For the IP version of the service's address; None if it has none."""
+    """For the IP version of the service's address; None without one, or with a Route resource."""
     failed: str = ""
     """A primitive whose failure drove the service off this node, and has not run here since."""
 
