@@ -15,6 +15,7 @@ from paceline.lab.troubles.site import open_site
 GENEROUS_S = 60
 CHOSEN = {
     (Place.ACTIVE, "interface disabled"),
+    (Place.ACTIVE, "default route lost"),
     (Place.ACTIVE, "server hangs"),
     (Place.STANDBY, "typo in the configuration"),
 }

@@ -1,4 +1,4 @@
-"""Have this node examined for its services: regularly, and soon after the cluster has changed.
+"""Have this node examined for its services: regularly, and soon after a change.
 
 All else is done by the commands `service verify` and `service repair`.
 """
@@ -13,6 +13,7 @@ from functools import partial
 import msgspec
 
 from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.host.routes import count_default_routes
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.watched_work import WatchedWork
 from paceline.cib.options.service_meta import SERVICE
@@ -56,17 +57,20 @@ class ReadinessWatch:
         """Watch for ever. After the last service has gone, its results are removed."""
         seen = examined = ""
         examined_s, had_work, situation = -PAUSE_S_MIN, False, object()
+        routes = count_default_routes()
         while True:
             time.sleep(LOOK_S)
             has_work = work.exists()
             before, seen = seen, watch(self._daemon, "", 0) if has_work or had_work else ""
             waited_s = time.monotonic() - examined_s
             has_settled = seen == before != examined and waited_s >= PAUSE_S_MIN
-            is_due = waited_s >= INTERVAL_MS / 1000
+            is_rerouted = has_work and waited_s >= PAUSE_S_MIN and routes != count_default_routes()
+            is_due = waited_s >= INTERVAL_MS / 1000 or is_rerouted
             if seen and (has_settled or is_due):
                 examined, earlier, situation = seen, situation, self._situation()
                 if is_due or situation != earlier:
                     examined_s, had_work = time.monotonic(), has_work
+                    routes = count_default_routes()
                     self._examine_in_time()
 
     def _situation(self) -> object:

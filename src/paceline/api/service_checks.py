@@ -62,7 +62,7 @@ Publish = Callable[[str, CheckResult | None], bool]
 def start_service_checks(environment: Mapping[str, str]) -> None:
     """Keep checking, in threads that end with the process."""
     cib_file = node_paths(environment).state / CIB_NAME
-    watch = CheckWatch(DaemonClient(environment), cib_file, LocalSystem(environment).neighbors)
+    watch = CheckWatch(DaemonClient(environment), cib_file, LocalSystem(environment))
     threading.Thread(target=watch.run, name="checks", daemon=True).start()
 
 
@@ -140,10 +140,10 @@ class _Runner:
 class CheckWatch:
     """Starts and stops this node's runners as the cluster changes."""
 
-    def __init__(self, daemon: Daemon, cib_file: Path, neighbors: Neighbors) -> None:
+    def __init__(self, daemon: Daemon, cib_file: Path, system: LocalSystem) -> None:
         """`cib_file` is the daemon's copy of the configuration."""
-        self._daemon, self._cib_file, self._neighbors = daemon, cib_file, neighbors
-        self._marks = Marks(daemon)
+        self._daemon, self._cib_file, self._neighbors = daemon, cib_file, system.neighbors
+        self._marks = Marks(daemon, system.abort_connections)
         self._learning_due_s = 0.0
         self._configuration: Configuration | None = None
         self._file_mark: tuple[int, int] | None = None

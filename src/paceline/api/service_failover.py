@@ -1,7 +1,7 @@
 """Keep the marks by which services avoid this node (`model.service.service_failover`)."""
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -16,6 +16,7 @@ from paceline.model.service.service_failover import (
     Evidence,
     Memory,
     decide,
+    find_dead_addresses,
     marks_of,
 )
 from paceline.model.snapshot import Snapshot
@@ -41,6 +42,12 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
         is_up=all(holders),
         is_managed=not is_failing or _is_managed(snapshot, check.resource),
         host=parse_target(check.url).host,
+        addresses=checked.addresses,
+        routes={
+            each.node: each.has_default_route
+            for each in status.readiness
+            if each.resource == check.resource
+        },
         is_ready=not find_obstacles(status.readiness, check.resource).get(local),
         is_cut_off=any(each.is_cut_off for each in results if each.node == local),
         verdict=verdict_of(results),
@@ -58,9 +65,10 @@ def _is_managed(snapshot: Snapshot, resource: str) -> bool:
 class Marks:
     """Decides about this node, and sets its attributes."""
 
-    def __init__(self, daemon: Daemon) -> None:
-        """Begin without evidence."""
-        self._daemon = daemon
+    def __init__(self, daemon: Daemon, abort_connections: Callable[[str], None]) -> None:
+        """`abort_connections` ends the TCP connections of a local address."""
+        self._daemon, self._abort_connections = daemon, abort_connections
+        self._aborted: set[str] = set()
         self._watch, self._interfaces = InterfaceWatch(), InterfaceMemory()
         self._evidence: Mapping[str, Evidence] = {}
         self._memories: dict[str, Memory] = {}
@@ -88,8 +96,8 @@ class Marks:
         return Memory(mark=mark, marked_ms=_now_ms()) if is_kept else Memory()
 
     def update(self) -> None:
-        """Decide, and publish what has changed."""
-        wanted = dict.fromkeys(self._published, "")
+        """Decide, publish what has changed, and abort the connections that delay a move."""
+        wanted, dead = dict.fromkeys(self._published, ""), set[str]()
         # The daemon's report has the interfaces too, but up to four seconds later.
         with suppress(OSError):
             if self._evidence and (interfaces := self._watch.read_if_changed()) is not None:
@@ -97,9 +105,13 @@ class Marks:
         for name, known in self._evidence.items():
             evidence = replace(known, dead_interfaces=self._interfaces.dead())
             self._memories[name], wanted[name] = decide(self._memories[name], evidence, _now_ms())
+            dead |= find_dead_addresses(evidence)
         for name, mark in wanted.items():
             if mark != self._published.get(name, "") and self._publish(name, mark):
                 self._published = {n: m for n, m in (self._published | {name: mark}).items() if m}
+        for address in sorted(dead - self._aborted):
+            self._abort_connections(address)
+        self._aborted = dead
 
     def _publish(self, resource: str, mark: str) -> bool:
         values = {AVOID_PREFIX + resource: str(mark) or None}

@@ -27,7 +27,7 @@ class Site:
     def __init__(self, cluster, nodes):
         self.cluster, self.nodes = cluster, nodes
         self.broken, self.cut_off, self.unplugged = {}, set(), set()
-        self.not_ready = set()
+        self.not_ready, self.unrouted = set(), set()
         self._memories = defaultdict(Memory)
 
     @property
@@ -70,7 +70,9 @@ class Site:
         (checked,) = read_checked(configuration)
         snapshot = Snapshot(configuration=configuration, status=status)
         evidence = evidence_of(snapshot, checked, [set(self.cluster.nodes_of("web"))])
-        evidence = dataclasses.replace(evidence, is_ready=node not in self.not_ready)
+        routes = {each: each not in self.unrouted for each in self.nodes}
+        is_ready = node not in self.not_ready and (routes[node] or not any(routes.values()))
+        evidence = dataclasses.replace(evidence, is_ready=is_ready, routes=routes)
         if node in self.unplugged:
             evidence = dataclasses.replace(evidence, dead_interfaces=DEAD)
         self._memories[node], mark = decide(self._memories[node], evidence, world.clock.now_ms)
@@ -130,6 +132,26 @@ def test_node_that_is_not_ready_gets_the_service_only_as_the_last_resort():
         site.not_ready = {"node2"}
         site.wait(60)
         assert site.holder == "node2"
+
+
+def test_service_leaves_a_node_that_loses_its_route_and_stays_if_it_is_sent_back():
+    with running() as site:
+        site.unrouted = {"node1"}
+        site.wait(10)
+        for step in ("standby", "unstandby"):
+            site.cluster.do(f"pcs node {step} node2")
+            site.wait(15)
+        assert site.path == ["node1", "node2", "node1"]
+
+
+@pytest.mark.parametrize("how", ["unrouted", "not_ready", "unplugged"])
+def test_lost_route_moves_nothing_to_a_node_that_is_no_better(how):
+    with running() as site:
+        site.unrouted = {"node1"}
+        site.wait(3)
+        getattr(site, how).add("node2")
+        site.wait(30)
+        assert site.path == ["node1"]
 
 
 def test_each_node_is_tried_once_when_the_backend_is_down():

@@ -8,6 +8,7 @@ import re
 import shutil
 import stat
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from ipaddress import ip_address
 from pathlib import Path
 from typing import assert_never
@@ -130,6 +131,12 @@ class LocalSystem:
         if "\0" in name or ("/" in name and not name.startswith("/")):
             return ""
         return shutil.which(name, path=self._path) or ""
+
+    def abort_connections(self, address: str) -> None:
+        """End the TCP connections of a local address, if the kernel can. Listeners stay."""
+        with suppress(ValueError):
+            if not (local := ip_address(address)).is_unspecified:  # To `ss`, that means all.
+                self._run("ss", "--kill", "--tcp", "--numeric", "src", f"[{local}]")
 
     def _run(self, *argv: str, timeout_ms: int = ASK_MS_MAX, stdin: bytes = b"") -> Completed:
         program = self._which(argv[0]) or argv[0]

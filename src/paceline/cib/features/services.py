@@ -178,17 +178,21 @@ def present_answers(configuration: Configuration, service: Service) -> dict[str,
     return answers
 
 
-def asks_former_address(configuration: Configuration, check: ServiceCheck) -> bool:
-    """Say whether the virtual IP of a check's service was changed, and the check was not."""
-    host = parse_target(check.url).host
-    addresses = {
+def _virtual_ips(resources: Iterable[ConfiguredResource]) -> dict[ResourceId, str]:
+    return {
         each.id: value.lower()
-        for each in primitives_in(configuration.resources)
+        for each in primitives_in(resources)
         if each.agent.agent_type.startswith("IPaddr")
         for one in each.parameters
         for name, value in one.pairs
         if name == "ip"
     }
+
+
+def asks_former_address(configuration: Configuration, check: ServiceCheck) -> bool:
+    """Say whether the virtual IP of a check's service was changed, and the check was not."""
+    host = parse_target(check.url).host
+    addresses = _virtual_ips(configuration.resources)
     for service in read_services(configuration).values():
         first = service.answers.get("address", "").partition("/")[0].lower()
         present = addresses.get(ResourceId(f"{service.name}-ip"))
@@ -236,10 +240,11 @@ def parse_check_duration(text: str, what: str = "value") -> int:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Checked:
-    """A check that is to be run, and the ids of the primitives of its resource."""
+    """A check that is to be run, with its resource's primitives and virtual IPs."""
 
     check: ServiceCheck
     parts: tuple[str, ...]
+    addresses: tuple[str, ...]
     is_promotable: bool
 
 
@@ -264,6 +269,11 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
                 is_promotable = isinstance(top, Clone) and (
                     top.is_master_element or is_true(own_meta(top).get("promotable"))
                 )
-                parts = tuple(each.id for each in primitives_in((resource,)))
-                found.append(Checked(check=check, parts=parts, is_promotable=is_promotable))
+                checked = Checked(
+                    check=check,
+                    parts=tuple(each.id for each in primitives_in((resource,))),
+                    addresses=tuple(_virtual_ips((resource,)).values()),
+                    is_promotable=is_promotable,
+                )
+                found.append(checked)
     return tuple(found)

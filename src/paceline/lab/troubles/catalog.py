@@ -79,10 +79,16 @@ def troubles_of(server: Server) -> list[Trouble]:
     reload = f"if systemctl -q is-active {unit}; then systemctl reload {unit}; fi"
     kill = f"systemctl kill -s KILL {unit}"
     route = f"ip route replace default via {GATEWAY}"
+    # A server that stops waits for this request, and a busy site always has one.
+    begin_request = f"exec 3<>/dev/tcp/{ADDRESS}/80; printf GET >&3; sleep 0.1"
     anywhere = {
-        "cable pulled": ("ip link set $PORT down", "ip link set $PORT up"),
+        "cable pulled": (
+            f"bash -c '{begin_request}; ip link set $PORT down'",
+            "ip link set $PORT up",
+        ),
         "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
         "interface disabled": ("ip link set public0 down", f"ip link set public0 up; {route}"),
+        "default route lost": ("ip route delete default", route),
         "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
         "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
         "port blocked": (
@@ -103,7 +109,6 @@ def troubles_of(server: Server) -> list[Trouble]:
     }
     latent = {
         "typo in the configuration": (f"echo 'Lisen 81;' >{extra}", f"rm {extra}"),
-        "default route lost": ("ip route delete default", route),
         "program missing": (f"chmod -x /usr/sbin/{unit}", f"chmod +x /usr/sbin/{unit}"),
         "unit masked": (f"systemctl mask {unit}", f"systemctl unmask {unit}"),
         "server started by hand": (f"systemctl start {unit}", f"systemctl stop {unit}"),

@@ -1,9 +1,10 @@
 """Two nodes with systemd, set up with the README's commands.
 
-    client 10.20.0.1 -- switch --+-- public0 worker1 service0 --+
-                                 +-- public0 worker2 service0 --+  (Corosync)
+    client -- gateway -- switch --+-- public0 worker1 service0 --+
+                                  +-- public0 worker2 service0 --+  (Corosync)
 
-The switch and the client share a network namespace. The client is also the nodes' gateway.
+The client, the gateway and the switch share a network namespace. The client's address is in another
+network than the nodes', so they need their default route to answer it.
 """
 
 import os
@@ -23,6 +24,7 @@ from paceline.lab.systemd_node import SystemdNode
 from paceline.lab.troubles.catalog import ADDRESS, GATEWAY, PAGE, Server
 
 NAMES = ("worker1", "worker2")
+_CLIENT = "10.21.0.1"
 _STATUS_OFF = 2
 _FENCE_AGENT = f"""\
 #!/bin/sh
@@ -132,8 +134,15 @@ def _switch() -> Iterator[str]:
     name = f"paceline-troubles-{os.getpid()}"
     _run("ip", "netns", "add", name)
     try:
-        for line in ("link add switch up type bridge", f"address add {GATEWAY}/24 dev switch"):
+        for line in (
+            "link add switch up type bridge",
+            f"address add {GATEWAY}/24 dev switch",
+            f"address add {_CLIENT}/32 dev switch",
+            f"route add {ADDRESS} dev switch src {_CLIENT}",
+        ):
             _run("ip", "-n", name, *line.split())
+        # ARP requests then come from the gateway's address, as a router's do.
+        _run("ip", "netns", "exec", name, "sysctl", "-q", "net.ipv4.conf.switch.arp_announce=2")
         # A bridge takes the lowest hardware address of its ports, unless it has its own.
         _run("ip", "-n", name, "link", "set", "switch", "address", "02:00:00:00:00:01")
         yield name

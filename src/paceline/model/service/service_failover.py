@@ -8,6 +8,7 @@ better node if there is one, and never stops it: no score gets lower.
     no mark --clients are not served here, and another node is left to try--> failed
     failed --served elsewhere--> failed-earlier --time, or the service needs this node--> no mark
     no mark --a standby could not run the service--> not-ready --it can, or is needed--> no mark
+    no mark --it loses its default route while it has the service--> not-ready
 
 Each node is tried once in an outage. The last one has no node left to try, and keeps the service.
 """
@@ -33,6 +34,8 @@ CARRIER_MS = 400
 """A carrier must be lost at two looks."""
 OUTAGE_MS = 3_000
 """Long enough for a server's reload, and for a node that is cut off to notice it."""
+ROUTE_MS = 5_000
+"""If all nodes lose their default route together, the others report that within this time."""
 FIRST_ANSWER_MS, FIRST_CONNECTION_MS = 8_000, 60_000
 """The same after a start. A slow server refuses connections for long, though its unit is active."""
 CRASH_LOOP_MS = 60_000
@@ -101,8 +104,12 @@ class Evidence:
     verdict: CheckResult | None
     """What the check says, by `verdict_of`."""
     host: str
+    addresses: tuple[str, ...]
+    """The service's virtual IPs."""
     is_ready: bool = True
     """Nothing is known that would keep this node from running the service (`readiness`)."""
+    routes: Mapping[str, bool | None]
+    """Whether each examined node has a default route. The check passes without one."""
     dead_interfaces: tuple[DeadInterface, ...] = ()
 
 
@@ -116,10 +123,12 @@ class Memory:
     was_published: bool = False
     unplugged_ms: int | None = None
     """Since when this node has had no carrier."""
+    routed_ms: int | None = None
+    """When no node last had a better route; None unless this one had both route and service."""
     is_cut_off: bool = False
     """As it was when the service was last up. Otherwise its address cannot answer anyway."""
     phase: tuple[str, bool, str] = ("", False, "")
-    """The holder, whether it has a mark, and "passing", "failing" or ""."""
+    """The holder, whether its mark stands for an outage, and "passing", "failing" or ""."""
     phase_ms: int = 0
     has_answered: bool = False
     """The service has answered since it came to this node."""
@@ -137,7 +146,7 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
         unplugged_ms = now_ms if memory.unplugged_ms is None else memory.unplugged_ms
     was_published = bool(evidence.marks.get(evidence.node))
     memory = replace(memory, was_published=was_published, unplugged_ms=unplugged_ms)
-    memory = _follow(memory, evidence, now_ms)
+    memory = _follow(_follow_route(memory, evidence, now_ms), evidence, now_ms)
     if evidence.holder == evidence.node:
         mark = _as_holder(memory, evidence, now_ms)
     else:
@@ -156,7 +165,15 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
         and evidence.holder != evidence.node
         and not _is_needed(memory, now_ms)
     )
-    return memory, mark or (Mark.NOT_READY if is_spared else "")
+    has_lost_route = memory.routed_ms is not None and now_ms - memory.routed_ms >= ROUTE_MS
+    return memory, mark or (Mark.NOT_READY if is_spared or has_lost_route else "")
+
+
+def find_dead_addresses(evidence: Evidence) -> set[str]:
+    """Return the addresses on which a server that is stopping would wait in vain for clients."""
+    if evidence.holder != evidence.node or evidence.is_up:
+        return set()
+    return {each for each in evidence.addresses if is_unplugged(evidence.dead_interfaces, each)}
 
 
 def _is_needed(memory: Memory, now_ms: int) -> bool:
@@ -165,12 +182,23 @@ def _is_needed(memory: Memory, now_ms: int) -> bool:
     return is_holder_marked and now_ms - memory.phase_ms >= OTHERS_FIRST_MS
 
 
+def _follow_route(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
+    """Only a loss counts: a service that came to a node without a route may not need one."""
+    has_route = evidence.routes.get(evidence.node)
+    if evidence.holder != evidence.node or (memory.routed_ms is None and not has_route):
+        return replace(memory, routed_ms=None)
+    is_worse = has_route is False and any(evidence.routes.values())
+    return memory if is_worse else replace(memory, routed_ms=now_ms)
+
+
 def _follow(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     """Note since when the service has been as it is now."""
     verdict, state = evidence.verdict, ""
     if verdict is not None and evidence.is_up and evidence.is_managed:
         state = "failing" if verdict.problem else "passing"
-    phase = (evidence.holder, bool(evidence.marks.get(evidence.holder)), state)
+    # A holder without a route still serves its own network, so it needs no last resort.
+    is_marked = evidence.marks.get(evidence.holder, "") not in ("", Mark.NOT_READY)
+    phase = (evidence.holder, is_marked, state)
     if phase == memory.phase:
         return memory
     is_here = evidence.holder == evidence.node
