@@ -130,11 +130,7 @@ class RollingUpgrade:
                 self._lab.node(node).run(["paceline", "upgrade", "finish"]).check()
             case Act.RESTART:
                 node = owner
-                self._lab.nodes[0].run(["pcs", "cluster", "stop", "--all"]).check()
-                self._lab.nodes[0].run(["pcs", "cluster", "start", "--all", "--wait=60"]).check()
-                self._lab.nodes[0].run(["pcs", "status", "wait", "60"]).check()
-                # A grant does not outlive a stop of the whole cluster.
-                self._lab.nodes[0].shell(GRANT_TICKET).check()
+                self._restart_all()
             case Act.CRASH:  # whoever fences it switches it on again
                 node = owner
                 self._hands.cut_power([node])
@@ -158,6 +154,19 @@ class RollingUpgrade:
         self._check_releases()
         self._check_kept()
         self._check_agreed()
+
+    def _restart_all(self) -> None:
+        first = self._members[0]
+        # Releases before 0.3.1 can fence a remote node that is connected while all members stop.
+        disconnects = self._older >= {*MEMBERS, REMOTE}
+        if disconnects:
+            first.run(["pcs", "resource", "disable", REMOTE, "--wait=60"]).check()
+        first.run(["pcs", "cluster", "stop", "--all"]).check()
+        first.run(["pcs", "cluster", "start", "--all", "--wait=60"]).check()
+        if disconnects:
+            first.run(["pcs", "resource", "enable", REMOTE, "--wait=60"]).check()
+        first.run(["pcs", "status", "wait", "60"]).check()
+        first.shell(GRANT_TICKET).check()  # A grant does not outlive a stop of the whole cluster.
 
     def _replace(self, name: str, package: Path) -> None:
         """Upgrade one node as in `docs/guide/upgrading.md`; type the commands on another one."""
