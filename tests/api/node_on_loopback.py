@@ -3,6 +3,7 @@
 import asyncio
 import socket
 import threading
+import time
 from collections.abc import Coroutine
 from contextlib import closing
 from dataclasses import replace
@@ -159,6 +160,10 @@ class LoopbackNode:
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
         self._loop.close()
+
+    def stall(self, seconds: float) -> None:
+        """Let connections wait, as they do while the server starts on an overloaded node."""
+        self._loop.call_soon_threadsafe(time.sleep, seconds)
 
     def _run(self, work: Coroutine[object, object, int | None]) -> int:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(timeout=10) or 0

@@ -31,7 +31,7 @@ from paceline.ports.node_calls import (
     RevokeTokens,
     SayHello,
 )
-from paceline.ports.peers import Greeting, PeerProblem, Place, Trouble
+from paceline.ports.peers import CONNECT_MS_MAX, Greeting, PeerProblem, Place, Trouble
 
 Nodes = tuple[LoopbackNode, LoopbackNode]
 
@@ -89,6 +89,13 @@ def test_a_greeting_tells_name_and_key(nodes: Nodes) -> None:
 def test_a_token_opens_the_calls(nodes: Nodes) -> None:
     one, two = nodes
     _authenticate(one, two)
+    assert _ask(one, two) == Done(detail="revoked")
+
+
+def test_a_call_waits_for_a_server_that_starts_slowly(nodes: Nodes) -> None:
+    one, two = nodes
+    _authenticate(one, two)
+    two.stall(CONNECT_MS_MAX / 1000 + 1)
     assert _ask(one, two) == Done(detail="revoked")
 
 

@@ -14,6 +14,8 @@ CALL_MS_MAX = 60_000
 """The longest that one call may take, unless the caller says more."""
 CONNECT_MS_MAX = 5_000
 """How long a connection may take before a node counts as silent."""
+HANDSHAKE_MS_MAX = 20_000
+"""The same once it has accepted: its HTTPS server starts on demand, which is slow under load."""
 
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 

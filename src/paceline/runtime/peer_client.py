@@ -41,6 +41,7 @@ from paceline.ports.node_calls import (
 from paceline.ports.peers import (
     CALL_MS_MAX,
     CONNECT_MS_MAX,
+    HANDSHAKE_MS_MAX,
     MEANWHILE_S,
     Greeting,
     PeerProblem,
@@ -105,7 +106,7 @@ class NodePeers:
 
     def greet(self, places: Sequence[Place]) -> Iterator[tuple[Place, Greeting | PeerProblem]]:
         """Ask each for its name, all at once."""
-        limit_ms = self._request_timeout_ms or CONNECT_MS_MAX
+        limit_ms = self._request_timeout_ms or HANDSHAKE_MS_MAX
         futures = [(place, self._pool.submit(_greet, place, limit_ms)) for place in places]
         return (
             (place, self._wait_for(future, f"{place.name} has not responded on port {place.port}."))
@@ -242,7 +243,7 @@ class NodePeers:
         context: ssl.SSLContext,
         is_certified: bool,
     ) -> AnswerT:
-        link = open_link(place, context)
+        link = open_link(place, context, wait_ms_max=max(wait_ms_max, CONNECT_MS_MAX))
         try:
             if not (_is_pinned(link, host.fingerprint) or self._is_certified(link, host.name)):
                 raise _refuse_key(place, link)
@@ -332,7 +333,7 @@ def _ask_greeted(
     place = Place(name=greeting.name, address=greeting.address, port=greeting.port)
     name, body = CALL_NAMES[type(request)], msgspec.json.encode(request)
     try:
-        link = open_link(place, client_context())
+        link = open_link(place, client_context(), wait_ms_max=wait_ms_max)
         try:
             if not _is_pinned(link, greeting.fingerprint):
                 raise _refuse_key(place, link)

@@ -18,7 +18,14 @@ from paceline.adapters.auth.certificates import fingerprint
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.model.text.plain_text import as_plain_json
 from paceline.ports.node_calls import CallRefused, Hello, NodeAnswer
-from paceline.ports.peers import CONNECT_MS_MAX, Greeting, PeerProblem, Place, Trouble
+from paceline.ports.peers import (
+    CONNECT_MS_MAX,
+    HANDSHAKE_MS_MAX,
+    Greeting,
+    PeerProblem,
+    Place,
+    Trouble,
+)
 
 ANSWER_BYTES_MAX = 8 * 1024 * 1024
 SILENT_SECONDS = 5
@@ -124,7 +131,7 @@ def client_context() -> ssl.SSLContext:
 
 
 def open_link(
-    place: Place, context: ssl.SSLContext, *, wait_ms_max: int = CONNECT_MS_MAX
+    place: Place, context: ssl.SSLContext, *, wait_ms_max: int = HANDSHAKE_MS_MAX
 ) -> NodeLink:
     """Connect and do the handshake. Raises LinkError with what came of each address."""
     address = resolve(place.address or place.name)
@@ -134,7 +141,9 @@ def open_link(
         )
     problem: dict[str, str | int] = {"address": address, "port": place.port}
     try:
-        plain = socket.create_connection((address, place.port), timeout=wait_ms_max / 1000)
+        plain = socket.create_connection(
+            (address, place.port), timeout=min(wait_ms_max, CONNECT_MS_MAX) / 1000
+        )
     except TimeoutError as error:
         raise LinkError(_problem(Trouble.SILENT, problem, "")) from error
     except OSError as error:
@@ -142,6 +151,7 @@ def open_link(
         raise LinkError(_problem(trouble, problem, error.strerror or str(error))) from error
     try:
         notice_lost_peer(plain)
+        plain.settimeout(min(wait_ms_max, HANDSHAKE_MS_MAX) / 1000)
         return NodeLink(place, address, context.wrap_socket(plain))
     except (ssl.SSLError, OSError) as error:
         plain.close()

@@ -101,7 +101,8 @@ def explain(name: str, problem: PeerProblem, *, observer: str = "") -> str:
             )
         case Trouble.SILENT if problem.detail:
             lines = (
-                f"{where}: timed out: {problem.detail}: the host or its API service is hung",
+                f"{where}: timed out: {problem.detail}: "
+                "the host is overloaded, or its API service is hung",
                 f"on {name}:  systemctl restart paceline-api",
             )
         case Trouble.SILENT:
