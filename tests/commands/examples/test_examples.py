@@ -13,7 +13,7 @@ import pytest
 from msgspec.structs import replace
 from tests.certificates import issue
 from tests.commands.adopt.two_managers import Cluster as PacemakerCluster
-from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.examples.example_cluster import NODES, ExampleCluster
 from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import install
 from tests.commands.setup_in_memory import FENCE_PASSWORD
@@ -64,6 +64,13 @@ def web_certificate(cluster: ExampleCluster) -> None:
     cluster.files.write("web.pem", made.chain + made.key)
 
 
+def restart_replicas(cluster: ExampleCluster) -> None:
+    """`cluster stop` makes them leave, and the hosts' services in memory cannot start them."""
+    cluster.replicas.crash(*NODES)
+    cluster.replicas.start(*NODES)
+    cluster.replicas.rest()
+
+
 def set_running(cluster: ExampleCluster) -> None:
     cluster.host.active[Service.PACELINE] = True
 
@@ -98,7 +105,7 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "init": (bmcs,),
     "init node1": (ExampleCluster.forget_cluster, bmcs),
     "cluster node join": (bmcs,),
-    "cluster start": (STOP,),
+    "cluster start": (STOP, restart_replicas),
     "cluster cib-push": (
         "cluster cib original.xml", "cluster cib new.xml", "-f new.xml resource disable web",
     ),
@@ -113,7 +120,8 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "cluster node delete-guest": (VM, "cluster node add-guest"),
     "cluster node rename-corosync": (STOP,),
     "cluster node rename-cib": (
-        "constraint location add", STOP, "cluster node rename-corosync", set_running,
+        "constraint location add", STOP, "cluster node rename-corosync",
+        restart_replicas, set_running,
     ),
     "cluster rename": (STOP,),
     "cluster authkey corosync": (STOP,),
@@ -220,11 +228,16 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
     "cluster patch": (install_servers,),
     **{
         f"service {verb}": (install_servers, "resource delete web", "service add web")
-        for verb in ("list", "show", "remove", "restart", "move", "stop", "start")
+        for verb in (
+            "update", "verify", "repair",
+            "list", "show", "remove", "restart", "move", "stop", "start",
+        )
     },
     "service add postgresql": (install_postgresql,),
-    "service switchover": (install_postgresql, "service add postgresql"),
-    "service rejoin": (install_postgresql, "service add postgresql"),
+    **{
+        f"service {verb} pg": (install_postgresql, "service add postgresql")
+        for verb in ("set", "update", "switchover", "rejoin")
+    },
     "service check remove": ("service check add",),
     "service check failover": ("service check add",),
     "config undo": ("node attribute node1 rack=7", "node attribute node1 rack=8"),
