@@ -30,7 +30,7 @@ def test_gaps_include_one_that_has_not_ended():
 @pytest.mark.extra
 @pytest.mark.parametrize("name", SERVERS)
 def test_client_is_served_and_the_logs_rotate(name):
-    need_programs("/usr/sbin/apache2", "/usr/sbin/nginx", "apt-get")
+    need_programs("/usr/sbin/apache2", "/usr/sbin/nginx", "/usr/bin/apt-get")
     if why := systemd_node.why_not():
         pytest.skip(why)
     server = SERVERS[name]
