@@ -19,11 +19,10 @@ FOUND_BY = {
     "early-sync": ("S4", 76),
     "failed-fence": ("S8", 23),
     "forgetful-remote": ("S1", 2),
-    "forgotten-promise": ("S4", 335),
     "hasty-return": ("S4", 2),
     "hushed-damage": ("S7", 1),
     "late-results": ("S10", 1),
-    "lingering-agents": ("S1", 9),
+    "lingering-agents": ("S1", 14),
     "lone-majority": ("S4", 8),
     "lost-answers": ("L5", 2),
     "moody-planner": ("S6", 3),
@@ -33,15 +32,17 @@ FOUND_BY = {
     "no-fence": ("S13", 2),
     "own-order": ("S5", 1),
     "quiet-stall": ("S2", 2),
-    "same-life": ("S3", 14),
+    "same-life": ("S3", 7),
     "stale-plan": ("S13", 37),
-    "still-armed": ("N2", 1),
+    "still-armed": ("N2", 3),
     "trusting-fence": ("S3", 2),
     "well-fed": ("S3", 3),
 }
 """The promise that a plant breaks, and the first seed that shows it."""
+SCRIPTED = {"forgotten-promise"}
+"""Random faults hardly ever show this one, so `admins/test_cold_starts.py` has its steps."""
 SEEDS_MAX = 500
-"""Each plant is found within so many seeds, counted from 1."""
+"""Each other plant is found within so many seeds, counted from 1."""
 
 
 def run(seed: int, plant: Plant, wiring: Wiring) -> RunResult:
@@ -72,5 +73,5 @@ def test_interlock_alone_prevents_the_double_start(name: str) -> None:
 
 
 def test_every_plant_has_a_seed_within_500() -> None:
-    assert set(FOUND_BY) == set(PLANTS)
+    assert set(FOUND_BY) == set(PLANTS) - SCRIPTED
     assert max(seed for _, seed in FOUND_BY.values()) <= SEEDS_MAX

@@ -13,6 +13,7 @@ from paceline.sim.admins.world import CommandWorld
 from paceline.sim.cibs import SHAPES
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
+from paceline.sim.wiring import KEEPS_ALL, Wiring
 from paceline.sim.world import RunOptions
 
 COMMAND_MS_MAX = 120_000
@@ -91,12 +92,14 @@ def calm_cluster(
     has_watchdogs: bool = False,
     quorum_device: str = "none",
     remotes: int = 0,
+    wiring: Wiring = KEEPS_ALL,
 ) -> Iterator[CalmCluster]:
     """With `is_empty` it has only a fence device, and otherwise resources of every shape."""
     shapes = () if is_empty else SHAPES
     options = RunOptions(
         nodes=nodes,
         remotes=remotes,
+        wiring=wiring,
         fencing=True,
         shapes=shapes,
         admins="commands",

@@ -6,6 +6,7 @@ from calm_cluster import calm_cluster
 from paceline.replica.log.journal_records import decode_record
 from paceline.replica.member.recovery import recover
 from paceline.sim.admins.drawing import Line
+from paceline.sim.wiring import KEEPS_ALL, PLANTS
 
 SERVICE = "ocf:heartbeat:Dummy"
 STICKY = "pcs resource defaults update resource-stickiness=100"
@@ -98,6 +99,25 @@ def test_later_changes_of_the_confirmed_node_are_reported_and_stay_on_its_disk(a
     unplug(alone, "node2")
     (kept,) = recover(alone.machine("node2").disk.open(None, None)).superseded
     assert b'id="Late"' in decode_record(kept).state.configuration
+
+
+@pytest.mark.parametrize("forgets", [False, True])
+def test_change_is_lost_only_if_a_node_forgets_that_it_met_the_other(forgets):
+    wiring = PLANTS["forgotten-promise"].wiring if forgets else KEEPS_ALL
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit", wiring=wiring) as cluster:
+        unplug(cluster, "node2")
+        cluster.wait(60)
+        cluster.do(f"pcs resource create First {SERVICE}")
+        plug_in(cluster, "node2")
+        unplug(cluster, "node1")
+        cluster.wait(60)
+        cluster.do(f"pcs resource create Second {SERVICE}", on="node2")
+        unplug(cluster, "node2")
+        plug_in(cluster, "node1")
+        assert cluster.run(f"pcs resource create Third {SERVICE}").status == (0 if forgets else 1)
+        plug_in(cluster, "node2")
+        acknowledged = {"First", "Second", *["Third"] * forgets}
+        assert bool(acknowledged - {*resources(cluster, "node1")}) == forgets
 
 
 def rebuild_without_node3(cluster):
