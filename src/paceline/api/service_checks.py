@@ -52,7 +52,7 @@ PAUSE_S_MIN, PAUSE_FACTOR = 0.25, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
 WATCH_MS, BUSY_MS = 30_000, 250
 NETWORK_S = 2.0
-"""How long a node relies on what its network has answered."""
+"""How long a node relies on an answer from its network."""
 LEARN_S = 60.0
 """How often a node notes the hosts that it can ask in an outage."""
 
@@ -74,8 +74,7 @@ class _Runner:
     ) -> None:
         self.check, self._observer, self._publish = check, observer, publish
         self._neighbors = neighbors
-        self._network: tuple[float, bool] | None = None
-        """When the network was last asked in this outage, and whether it was silent."""
+        self._connected_until_s = 0.0
         self._wake, self._is_stopped = threading.Event(), False
         self._published: CheckResult | None = None
         self._holders: Holders = ()
@@ -103,15 +102,17 @@ class _Runner:
     def _run(self) -> None:
         check, observer = self.check, self._observer
         target = parse_target(check.url, check.host)
+        is_cut_off = False
         while not self._is_stopped:
             self._wake.clear()
             began_ms = _now_ms()
             problem = probe(target, check.timeout_ms, is_strict=check.is_strict)
-            is_local = self._is_local
+            is_local, was_cut_off = self._is_local, is_cut_off
             if not problem:
-                self._network = None
-            # The first failure is not published, so the network is not asked for it.
-            is_cut_off = bool(problem) and observer.is_failing and self._is_cut_off(target.host)
+                self._connected_until_s = 0.0
+            is_cut_off = bool(problem) and self._is_cut_off(target.host)
+            if problem and was_cut_off and not is_cut_off:
+                continue  # The network may have come back only after this request had failed.
             result = observer.see(
                 problem,
                 is_local=is_local,
@@ -126,15 +127,13 @@ class _Runner:
     def _is_cut_off(self, host: str) -> bool:
         """Say whether this node may be the cause of a failure. It is not if the cause is known."""
         if self._is_local or self._is_holder_unplugged or not all(self._holders):
-            self._network = None
-            return False
-        if self._network is None or time.monotonic() > self._network[0] + NETWORK_S:
-            try:
-                is_silent = self._neighbors.is_cut_off_from(ip_address(host))
-            except ValueError:  # A host name says nothing about the network.
-                is_silent = False
-            self._network = time.monotonic(), is_silent
-        return self._network[1]
+            self._connected_until_s = 0.0
+        elif time.monotonic() > self._connected_until_s:
+            with suppress(ValueError):  # A host name says nothing about the network.
+                if self._neighbors.is_cut_off_from(ip_address(host)):
+                    return True
+            self._connected_until_s = time.monotonic() + NETWORK_S
+        return False
 
 
 class CheckWatch:

@@ -137,11 +137,6 @@ class Observer:
         self._result: CheckResult | None = None
         self._failing_since_ms = 0
 
-    @property
-    def is_failing(self) -> bool:
-        """Whether the last request has failed."""
-        return bool(self._failing_since_ms)
-
     def see(
         self, problem: str, *, is_local: bool, began_ms: int, now_ms: int, is_cut_off: bool = False
     ) -> CheckResult | None:
