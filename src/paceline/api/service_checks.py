@@ -39,7 +39,7 @@ from paceline.model.service.service_checks import (
     results_of,
     verdict_of,
 )
-from paceline.model.service.service_failover import find_unplugged
+from paceline.model.service.service_failover import Mark, find_unplugged, marks_of
 from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
@@ -78,7 +78,7 @@ class _Runner:
         self._wake, self._is_stopped = threading.Event(), False
         self._published: CheckResult | None = None
         self._holders: Holders = ()
-        self._is_local = self._is_holder_unplugged = False
+        self._is_local = self._is_unplugged = self._is_holder_unplugged = False
         self.thread = threading.Thread(target=self._run, name="check", daemon=True)
 
     def follow(
@@ -89,6 +89,8 @@ class _Runner:
         self._is_local = any(status.local_node in nodes for nodes in holders)
         unplugged = find_unplugged(status.nodes, parse_target(self.check.url).host)
         self._is_holder_unplugged = any(unplugged & nodes for nodes in holders)
+        mark = marks_of(status.nodes, self.check.resource).get(status.local_node)
+        self._is_unplugged = mark == Mark.NO_CARRIER
         if self.thread.ident is None:
             self.thread.start()
         if holders != self._holders:
@@ -126,7 +128,10 @@ class _Runner:
 
     def _is_cut_off(self, host: str) -> bool:
         """Say whether this node may be the cause of a failure. It is not if the cause is known."""
-        if self._is_local or self._is_holder_unplugged or not all(self._holders):
+        may_be_cause = not self._is_local and not self._is_holder_unplugged
+        if may_be_cause and self._is_unplugged:
+            return True
+        if not may_be_cause or not all(self._holders):
             self._connected_until_s = 0.0
         elif time.monotonic() > self._connected_until_s:
             with suppress(ValueError):  # A host name says nothing about the network.
