@@ -5,6 +5,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.lab
+
 UNSHARE = ["unshare", "--map-root-user", "--net"]
 SET_UP = """
 import socket, subprocess, sys
