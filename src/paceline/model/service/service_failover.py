@@ -32,10 +32,10 @@ REFUSED, NO_ANSWER = "connection refused", "no answer within"
 
 CARRIER_MS = 400
 """A carrier must be lost at two looks."""
+ROUTE_MS = 5_000
+"""Time for the other nodes to report that they have lost their default route too."""
 OUTAGE_MS = 3_000
 """Long enough for a server's reload, and for a node that is cut off to notice it."""
-ROUTE_MS = 5_000
-"""If all nodes lose their default route together, the others report that within this time."""
 FIRST_ANSWER_MS, FIRST_CONNECTION_MS = 8_000, 60_000
 """The same after a start. A slow server refuses connections for long, though its unit is active."""
 CRASH_LOOP_MS = 60_000
