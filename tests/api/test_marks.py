@@ -22,6 +22,7 @@ STOPPING = Evidence(
     host="192.0.2.10",
     addresses=("192.0.2.10", "192.0.2.11", "198.51.100.10"),
     routes={},
+    is_stopping=True,
 )
 
 
@@ -30,8 +31,7 @@ STOPPING = Evidence(
     [
         (STOPPING, DEAD, ["192.0.2.10", "192.0.2.11"]),
         (STOPPING, (), []),
-        (replace(STOPPING, is_up=True), DEAD, []),
-        (replace(STOPPING, holder="node2"), DEAD, []),
+        (replace(STOPPING, is_stopping=False), DEAD, []),
     ],
 )
 def test_connections_are_aborted_once(monkeypatch, evidence, dead, expected):

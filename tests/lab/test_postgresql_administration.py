@@ -171,6 +171,7 @@ def test_replica_url_follows_the_role_and_the_lag(database: Database) -> None:
 def test_standby_beyond_the_limit_on_lag_is_promoted_only_by_command(database: Database) -> None:
     lab = database.lab
     database.shell("worker1", "paceline service update db --mode asynchronous")
+    database.shell("worker1", "paceline service check failover db off")  # It would switch over.
     for node in ("worker1", "worker3"):
         lab.cut("worker2", node, device=PUBLIC.device)
     database.administer("worker2", "create table big as select generate_series(1, 100000)")

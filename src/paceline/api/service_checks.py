@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from ipaddress import ip_address
 from pathlib import Path
 
@@ -23,6 +24,7 @@ from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.service_failover import PUBLISH_MS_MAX, Holders, Marks, evidence_of
+from paceline.cib.features.databases import read_databases
 from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
@@ -34,6 +36,7 @@ from paceline.model.service.check_result import RESULT_PREFIX, CheckResult, resu
 from paceline.model.service.service_checks import (
     Observer,
     ServiceCheck,
+    Target,
     choose_checkers,
     parse_target,
     results_of,
@@ -78,16 +81,25 @@ class _Runner:
         self._wake, self._is_stopped = threading.Event(), False
         self._published: CheckResult | None = None
         self._holders: Holders = ()
+        self._primary: Target | None = None
         self._is_local = self._is_unplugged = self._is_holder_unplugged = False
         self.thread = threading.Thread(target=self._run, name="check", daemon=True)
 
     def follow(
-        self, published: CheckResult | None, holders: Holders, status: ClusterStatus
+        self,
+        published: CheckResult | None,
+        holders: Holders,
+        status: ClusterStatus,
+        primary_host: str = "",
     ) -> None:
-        """Take what the cluster has from this node; ask at once if the resource has moved."""
-        self._published = published
+        """Take what the cluster has from this node; ask at once if the resource has moved.
+
+        `primary_host` is the address of the node that has a database's primary.
+        """
+        self._published, target = published, parse_target(self.check.url)
+        self._primary = replace(target, host=primary_host) if primary_host else None
         self._is_local = any(status.local_node in nodes for nodes in holders)
-        unplugged = find_unplugged(status.nodes, parse_target(self.check.url).host)
+        unplugged = find_unplugged(status.nodes, target.host)
         self._is_holder_unplugged = any(unplugged & nodes for nodes in holders)
         mark = marks_of(status.nodes, self.check.resource).get(status.local_node)
         self._is_unplugged = mark == Mark.NO_CARRIER
@@ -122,9 +134,15 @@ class _Runner:
                 began_ms=began_ms,
                 now_ms=_now_ms(),
             )
+            if result is not None and result.problem and self._reaches_primary():
+                result = msgspec.structs.replace(result, reaches_node=True)
             if result is not None and result != self._published and not self._is_stopped:
                 self._published = result if self._publish(check.resource, result) else None
             self._wake.wait(observer.pause_ms(check.interval_ms, _now_ms()) / 1000)
+
+    def _reaches_primary(self) -> bool:
+        primary = self._primary if self.check.moves_service and not self._is_local else None
+        return primary is not None and not probe(primary, self.check.timeout_ms)
 
     def _is_cut_off(self, host: str) -> bool:
         """Say whether this node may be the cause of a failure. It is not if the cause is known."""
@@ -252,11 +270,15 @@ class CheckWatch:
             if local in choose_checkers(nodes, set().union(*holders), seen, is_up=all(holders)):
                 mine[check.resource] = check, holders, verdict_of(seen)
         self._keep_only({resource: check for resource, (check, _, _) in mine.items()})
+        databases = read_databases(self._configuration, status) if self._configuration else ()
+        hosts = {each.top: each.hosts.get(each.primary, "") for each in databases}
         for resource, (check, holders, verdict) in mine.items():
             if resource not in self._runners:
                 observer = Observer(node=local, check=check, before=verdict)
                 self._runners[resource] = _Runner(check, observer, self._publish, self._neighbors)
-            self._runners[resource].follow(own.get(resource), holders, status)
+            self._runners[resource].follow(
+                own.get(resource), holders, status, hosts.get(resource, "")
+            )
 
     def _keep_only(self, wanted: Mapping[str, ServiceCheck]) -> None:
         for resource, runner in tuple(self._runners.items()):

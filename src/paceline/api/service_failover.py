@@ -6,21 +6,25 @@ from contextlib import suppress
 from dataclasses import replace
 
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
-from paceline.cib.features.services import Checked
+from paceline.cib.features.databases import Database, find_database
+from paceline.cib.features.services import Checked, virtual_ips
 from paceline.model.errors import UnreachableError
-from paceline.model.service.readiness import find_obstacles
+from paceline.model.identifiers import base_name
+from paceline.model.service.readiness import find_avoided
 from paceline.model.service.service_checks import parse_target, results_of, verdict_of
 from paceline.model.service.service_failover import (
     AVOID_PREFIX,
     FAILED_MARKS,
+    NETWORK_MARKS,
     Evidence,
     Memory,
     decide,
     find_dead_addresses,
     marks_of,
 )
+from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import NodeKind
+from paceline.model.status import NodeKind, OperationOutcome
 from paceline.ports.daemon import Daemon
 
 PUBLISH_MS_MAX = 5_000
@@ -35,7 +39,10 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
     local, results = status.local_node, results_of(status, check)
     members = [each for each in status.nodes if each.kind is NodeKind.MEMBER and each.has_joined]
     is_failing = any(each.problem for each in results)
-    return Evidence(
+    history = (row for each in members if each.name == local for row in each.history)
+    pending = (each for each in history if each.outcome is OperationOutcome.PENDING)
+    stopping = {base_name(each.resource) for each in pending if each.task in ("stop", "demote")}
+    evidence = Evidence(
         node=local,
         marks=marks_of(members, check.resource),
         holder=min(set[str]().union(*holders), default=""),
@@ -48,10 +55,32 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
             for each in status.readiness
             if each.resource == check.resource
         },
-        is_ready=not find_obstacles(status.readiness, check.resource).get(local),
+        is_ready=local not in find_avoided(status.readiness, check.resource),
         is_cut_off=any(each.is_cut_off for each in results if each.node == local),
         verdict=verdict_of(results),
+        is_stopping=not stopping.isdisjoint(checked.parts),
     )
+    database = checked.is_promotable and find_database(
+        snapshot.configuration, status, check.resource
+    )
+    if not database:
+        return evidence
+    return replace(
+        evidence,
+        addresses=(database.address,),
+        is_up=evidence.is_up and _has_address(snapshot, database),
+        handover=database.handover(
+            cut_off=[node for node, mark in evidence.marks.items() if mark in NETWORK_MARKS],
+            reaching=[each.node for each in results if each.reaches_node],
+        ),
+    )
+
+
+def _has_address(snapshot: Snapshot, database: Database) -> bool:
+    """A database's virtual IP is no part of its clone, and can be stopped by itself."""
+    serving, addresses = serving_in(snapshot.status), virtual_ips(snapshot.configuration.resources)
+    own = (name for name, address in addresses.items() if address == database.address)
+    return all(database.primary in serving.get(Service(name), ()) for name in own)
 
 
 def _is_managed(snapshot: Snapshot, resource: str) -> bool:
@@ -105,7 +134,7 @@ class Marks:
         for name, known in self._evidence.items():
             evidence = replace(known, dead_interfaces=self._interfaces.dead())
             self._memories[name], wanted[name] = decide(self._memories[name], evidence, _now_ms())
-            dead |= find_dead_addresses(evidence)
+            dead |= find_dead_addresses(self._memories[name], evidence)
         for name, mark in wanted.items():
             if mark != self._published.get(name, "") and self._publish(name, mark):
                 self._published = {n: m for n, m in (self._published | {name: mark}).items() if m}

@@ -15,7 +15,7 @@ from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
 from paceline.model.service.readiness import find_obstacles, find_result
-from paceline.model.service.service_failover import FAILED_MARKS, Mark, marks_of
+from paceline.model.service.service_failover import FAILED_MARKS, NETWORK_MARKS, marks_of
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 
@@ -81,7 +81,7 @@ def _find_unfit(now: Snapshot, service: Service) -> dict[str, str]:
     found = {node: own[0].text for node, own in obstacles.items() if own}
     found = find_unfit_successors(now, main) | found
     for node, mark in marks_of(now.status.nodes, main).items():
-        if mark in (Mark.NO_CARRIER, Mark.CUT_OFF):
+        if mark in NETWORK_MARKS:
             found[node] = f"{node} cannot reach its network"
     return found
 

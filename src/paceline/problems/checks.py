@@ -5,6 +5,7 @@ from shlex import quote
 
 from paceline.cib.features.services import (
     asks_former_address,
+    database_in,
     read_checked,
     read_checks,
     read_services,
@@ -21,7 +22,7 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.check_result import CheckResult
+from paceline.model.service.check_result import NO_ANSWER, CheckResult
 from paceline.model.service.readiness import find_obstacles
 from paceline.model.service.service_checks import (
     HTTP_STATUS,
@@ -31,7 +32,7 @@ from paceline.model.service.service_checks import (
     results_of,
     verdict_of,
 )
-from paceline.model.service.service_failover import FAILED_MARKS, NO_ANSWER, WORTH_TRYING, marks_of
+from paceline.model.service.service_failover import FAILED_MARKS, WORTH_TRYING, marks_of
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
@@ -39,6 +40,7 @@ from paceline.problems.readiness import remedies_after_failure
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""
+_HANDOVER = "only if the network is at fault and a standby can get all of the primary's commits"
 
 
 def check_problems(known: Known) -> Iterator[Problem]:
@@ -67,7 +69,7 @@ def check_problems(known: Known) -> Iterator[Problem]:
             if failing and (failing[0].is_cut_off or agreed_ms >= DISAGREEMENT_MS_MIN):
                 yield _partly_failed(known, check, service, failing[0])
             for node in _failed_on(marks):
-                yield _moved_away(check, service, node)
+                yield _moved_away(check, service, node, database_in(configuration, service))
 
 
 def _failed_on(marks: Mapping[str, str]) -> list[str]:
@@ -88,8 +90,12 @@ def _what_follows(
         return "It is unmanaged or in maintenance, so the cluster does nothing.", (why,)
     if why_check_cannot_move(known.snapshot.configuration, name):
         return "The cluster does not act on this check.", ()
+    database = database_in(known.snapshot.configuration, name)
     if not check.moves_service:
-        move = Remedy(text="Try it on another node", command=f"pcs resource move {name}")
+        command = (
+            f"paceline service switchover {database}" if database else f"pcs resource move {name}"
+        )
+        move = Remedy(text="Try it on another node", command=command)
         always = Remedy(
             text="Let the cluster do that by itself",
             command=f"paceline service check failover {name} on",
@@ -100,7 +106,8 @@ def _what_follows(
         why = Remedy(text="If it stays, see what keeps it there", command=f"paceline why {name}")
         return "The cluster moves it as soon as another node may run it.", (why,)
     if any(mark in WORTH_TRYING for mark in others.values()):
-        return "The cluster moves it if this lasts, unless it has just moved several times.", ()
+        condition = _HANDOVER if database else "if this lasts"
+        return f"The cluster moves it {condition}, unless it has just moved several times.", ()
     if tried := ", ".join(_failed_on(others)):
         return f"It failed on {tried} too, so moving does not help, and it stays.", ()
     return "No other node could serve the clients, so it stays.", ()
@@ -170,7 +177,7 @@ def _cures(check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:
     return listening, restart
 
 
-def _moved_away(check: ServiceCheck, service: str, node: str) -> Problem:
+def _moved_away(check: ServiceCheck, service: str, node: str, database: str) -> Problem:
     return Problem(
         code="check-moved",
         severity=Severity.WARNING,
@@ -179,7 +186,7 @@ def _moved_away(check: ServiceCheck, service: str, node: str) -> Problem:
         title=f"{check.resource} avoids {node}, where it did not answer clients",
         cause=f"Its end-to-end check failed while it ran on {node}, and may fail again after a "
         "failover.",
-        remedies=remedies_after_failure(check.resource, node),
+        remedies=remedies_after_failure(check.resource, node, database),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
     )
 

@@ -7,6 +7,7 @@ from itertools import combinations
 from shlex import join
 from typing import NamedTuple
 
+from paceline.cib.features.databases import read_databases
 from paceline.cib.features.services import find_failover_rules
 from paceline.display.problems import names_text
 from paceline.display.status.view import places, primitives
@@ -130,6 +131,18 @@ def _evacuation(known: Known, name: str, networks: Sequence[str]) -> tuple[Remed
     return (Remedy(text=text, command=join(("pcs", "node", "standby", name))),) * has_room
 
 
+def _what_follows(known: Known, addresses: Sequence[_Address]) -> str:
+    configuration = known.snapshot.configuration
+    moved = find_failover_rules(configuration)
+    others = {each.ip.lower() for each in addresses if each.service not in moved}
+    if not others:
+        return "The cluster moves it if another node has that network."
+    databases = read_databases(configuration, known.snapshot.status)
+    if others <= {each.address for each in databases if each.top in moved}:
+        return "The cluster moves it only if a standby has that network and can get all commits."
+    return "Its agent does not notice that, so nothing fails over."
+
+
 def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Address]) -> Problem:
     here = [each for each in used if each.nodes == {name}]
     ips = names_text(each.ip for each in here or used)
@@ -138,12 +151,7 @@ def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Ad
         cause = f"After a failover to {name}, clients could not reach {ips}."
         state, remedies = ServiceState.AT_RISK, [repair]
     else:
-        moved = find_failover_rules(known.snapshot.configuration)
-        cause = f"Clients cannot reach {ips}. " + (
-            "The cluster moves it if another node has that network."
-            if all(each.service in moved for each in here)
-            else "Its agent does not notice that, so nothing fails over."
-        )
+        cause = f"Clients cannot reach {ips}. {_what_follows(known, here)}"
         state, remedies = ServiceState.DOWN, [repair, *_evacuation(known, name, dead.networks)]
     return Problem(
         code="interface-down",

@@ -76,8 +76,9 @@ def failover_problems(known: Known) -> Iterator[Problem]:
         )
 
 
-def remedies_after_failure(name: str, node: str) -> tuple[Remedy, ...]:
+def remedies_after_failure(name: str, node: str, database: str = "") -> tuple[Remedy, ...]:
     """Return how to end the doubt about a node that a service has left after failures."""
+    move = f"switchover {database}" if database else f"move {name}"
     return (
         Remedy(text=f"See what happened on {node}", command="paceline history"),
         Remedy(
@@ -86,7 +87,7 @@ def remedies_after_failure(name: str, node: str) -> tuple[Remedy, ...]:
         ),
         Remedy(
             text="Or prove that it works there",
-            command=f"paceline service move {name} {node}",
+            command=f"paceline service {move} {node}",
             warning="Clients are not served during the move",
         ),
     )

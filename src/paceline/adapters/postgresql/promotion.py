@@ -23,6 +23,7 @@ from paceline.model.postgresql.election import (
     can_follow,
     elect,
     keeps_guarantee,
+    lacks_last_wal,
 )
 from paceline.model.postgresql.guarantee import alone
 from paceline.model.postgresql.report import Phase, Standby
@@ -31,6 +32,8 @@ from paceline.model.postgresql.wal import Position, Server
 
 PATIENCE_S = 20
 """How long to wait without any progress. After that the monitor watches for a better moment."""
+LAST_WAL_S = 5
+"""How long an election that could end waits for the demoted primary to restart as a standby."""
 PAUSE_S_MIN, PAUSE_S_MAX = 0.02, 1.0
 """Between two rounds of votes, doubled each time. Most voters are ready a moment later."""
 CHECKPOINT_BYTES_MAX = 160
@@ -120,6 +123,7 @@ class Promotion:
     def _hold_election(self) -> tuple[Ballot, Verdict, Server]:
         """Collect votes until they are enough. The result's server has the latest WAL."""
         seen, deadline, pause_s = None, 0.0, PAUSE_S_MIN
+        last_wal_deadline = time.monotonic() + LAST_WAL_S
         while True:
             ballot, errors = self._collect_votes(is_patient=True)
             positions = {one.position for one in ballot.servers if not one.is_primary}
@@ -128,7 +132,8 @@ class Promotion:
             # A node whose replay is stuck counts as absent in the end; the others may be enough.
             ballot = replace(ballot, is_patient=time.monotonic() < deadline)
             verdict = elect(ballot)
-            if verdict.best is not None:
+            may_wait = time.monotonic() < last_wal_deadline
+            if verdict.best is not None and not (may_wait and lacks_last_wal(ballot, verdict.best)):
                 return ballot, verdict, verdict.best
             if not ballot.is_patient:
                 for node, error in errors.items():

@@ -1,12 +1,12 @@
 """PostgreSQL services: their configuration, joined with what their agents have reported."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from paceline.cib.features.services import primitives_in
+from paceline.cib.features.services import is_database, primitives_in
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql.attributes import AGENTS, ELECTION, GUARANTEE
+from paceline.model.postgresql.attributes import ELECTION, GUARANTEE
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import (
     Guarantee,
@@ -14,9 +14,11 @@ from paceline.model.postgresql.guarantee import (
     Policy,
     find_guarantee,
     parse_guarantees,
+    parse_hosts,
     read_policy,
 )
-from paceline.model.postgresql.report import AT_WORK, STREAMING, Report, Standby
+from paceline.model.postgresql.handover import Handover
+from paceline.model.postgresql.report import AT_WORK, STREAMING, Phase, Report, Standby
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
 
@@ -47,6 +49,16 @@ class Database:
     def standbys(self) -> tuple[str, ...]:
         """The nodes other than the primary."""
         return tuple(node for node in self.policy.nodes if node != self.primary)
+
+    @property
+    def address(self) -> str:
+        """The virtual IP."""
+        return self.parameters.get("address", "").lower()
+
+    @property
+    def hosts(self) -> dict[str, str]:
+        """The address at which each node's server is asked in an election."""
+        return parse_hosts(self.parameters.get("nodes", ""))
 
     @property
     def is_observed(self) -> bool:
@@ -97,6 +109,27 @@ class Database:
         busy = {node for node, report in reports.items() if report.phase in AT_WORK}
         return self.guarantee.is_met_by(self.running - busy - {self.primary})
 
+    def handover(self, *, cut_off: Collection[str], reaching: Collection[str]) -> Handover:
+        """`cut_off` could not serve the clients, and `reaching` reach the primary's node."""
+        successors = {
+            node
+            for node, report in self.reports.items()
+            if node in self.running and node not in (self.primary, *cut_off)
+            if report.phase is Phase.STANDBY
+            and all(each.code not in ("needs-rejoin", "replay") for each in report.faults)
+        }
+        if not successors:
+            return Handover()
+        guarantee = self.guarantee
+        can_commit = self.policy.mode is Mode.ADAPTIVE or len(successors) >= guarantee.copies
+        has_commits = guarantee.needs_waiting and guarantee.is_met_by(successors)
+        return Handover(
+            primary_host=self.hosts.get(self.primary, ""),
+            can_fetch=not successors.isdisjoint(reaching),
+            is_streaming=any(map(self.is_streaming, successors)),
+            has_all_commits=has_commits and can_commit,
+        )
+
 
 def read_databases(configuration: Configuration, status: ClusterStatus) -> list[Database]:
     """Return the PostgreSQL services."""
@@ -128,11 +161,15 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
     return databases
 
 
+def find_database(configuration: Configuration, status: ClusterStatus, top: str) -> Database | None:
+    """Return the database that a resource is the clone of."""
+    return next((each for each in read_databases(configuration, status) if each.top == top), None)
+
+
 def _primitives(configuration: Configuration) -> Iterator[tuple[str, str, dict[str, str]]]:
     for top in configuration.resources:
         for each in primitives_in((top,)):
-            agent = each.agent
-            if agent.provider == "paceline" and f"ocf:paceline:{agent.agent_type}" in AGENTS:
+            if is_database(each):
                 yield (
                     each.id,
                     top.id,

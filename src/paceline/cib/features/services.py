@@ -28,6 +28,7 @@ from paceline.model.configuration import (
 )
 from paceline.model.errors import refusal
 from paceline.model.identifiers import ResourceId
+from paceline.model.postgresql.attributes import AGENTS
 from paceline.model.service.service_checks import (
     DURATION_MS_MAX,
     DURATION_MS_MIN,
@@ -149,17 +150,36 @@ def find_failover_rules(configuration: Configuration) -> dict[str, str]:
     }
 
 
-def failover_rule(resource: str) -> tuple[str, ...]:
-    """Return the pcs command that lets a resource's check move it."""
-    options = (f"constraint-id=location-{resource}-serves-clients", f"score={BONUS}")
+def failover_rule(resource: str, database: str = "") -> tuple[str, ...]:
+    """Return the pcs command that lets a check move a resource, or the primary of its database."""
+    options = [f"constraint-id=location-{resource}-serves-clients", f"score={BONUS}"]
     rule = f"not_defined {AVOID_PREFIX}{resource}"
+    if database:
+        options.append("role=Promoted")
+        # The bonus alone would make a node promotable that has no copy of the data yet.
+        rule += f" and defined master-{database}"
     return ("constraint", "location", resource, "rule", *options, rule)
+
+
+def is_database(resource: Primitive) -> bool:
+    """Say whether a resource has our agent for PostgreSQL."""
+    return f"ocf:{resource.agent.provider}:{resource.agent.agent_type}" in AGENTS
+
+
+def database_in(configuration: Configuration, clone: str) -> str:
+    """Return the id of the database that a resource is the clone of, or ""."""
+    found = (x.child for x in configuration.resources if isinstance(x, Clone) and x.id == clone)
+    return next(
+        (each.id for each in found if isinstance(each, Primitive) and is_database(each)), ""
+    )
 
 
 def why_check_cannot_move(configuration: Configuration, resource: str) -> str:
     """Return why a check may not move this resource; "" if it may."""
     if is_false(own_value(configuration.options, "symmetric-cluster")):
         return "with symmetric-cluster=false, its rule would allow the resource on every node"
+    if database_in(configuration, resource):
+        return ""
     for top in configuration.resources:
         if isinstance(top, Clone | Bundle) and any(x.id == resource for x in with_inner((top,))):
             return "clones and bundles are not supported"
@@ -178,7 +198,8 @@ def present_answers(configuration: Configuration, service: Service) -> dict[str,
     return answers
 
 
-def _virtual_ips(resources: Iterable[ConfiguredResource]) -> dict[ResourceId, str]:
+def virtual_ips(resources: Iterable[ConfiguredResource]) -> dict[ResourceId, str]:
+    """Return the address of each virtual IP among and inside these resources."""
     return {
         each.id: value.lower()
         for each in primitives_in(resources)
@@ -192,7 +213,7 @@ def _virtual_ips(resources: Iterable[ConfiguredResource]) -> dict[ResourceId, st
 def asks_former_address(configuration: Configuration, check: ServiceCheck) -> bool:
     """Say whether the virtual IP of a check's service was changed, and the check was not."""
     host = parse_target(check.url).host
-    addresses = _virtual_ips(configuration.resources)
+    addresses = virtual_ips(configuration.resources)
     for service in read_services(configuration).values():
         first = service.answers.get("address", "").partition("/")[0].lower()
         present = addresses.get(ResourceId(f"{service.name}-ip"))
@@ -272,7 +293,7 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
                 checked = Checked(
                     check=check,
                     parts=tuple(each.id for each in primitives_in((resource,))),
-                    addresses=tuple(_virtual_ips((resource,)).values()),
+                    addresses=tuple(virtual_ips((resource,)).values()),
                     is_promotable=is_promotable,
                 )
                 found.append(checked)

@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from paceline.display.status.view import StatusView, find_resources, primitives, view_of
+from paceline.model.identifiers import base_name
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness, find_result
 from paceline.model.service.service_failover import AVOID_PREFIX, FAILED_MARKS, marks_of
 from paceline.model.serving import is_serving
@@ -58,7 +59,8 @@ def clear_service_failures(
     if status is None:
         return kept
     for name, place in _failures(status):
-        is_meant = not resources or any(each.id in resources for each in _parts(view, name))
+        parts = {base_name(each.id) for each in primitives(find_resources(view.resources, name))}
+        is_meant = not resources or not parts.isdisjoint(map(base_name, resources))
         if is_meant and node in ("", place) and not _clear(daemon, status, name, place):
             kept.append(f"the failure of service '{name}' on {place} was kept; try it as root")
     return kept

@@ -4,6 +4,7 @@ from itertools import zip_longest
 
 from paceline.cib.features.services import (
     check_unambiguous,
+    database_in,
     failover_rule,
     find_failover_rules,
     make_check,
@@ -82,7 +83,8 @@ def switch_failover(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=f"Failover by the check of '{name}' is already {request.arguments[1]}.")
     if is_on and (why := why_check_cannot_move(configuration, resource)):
         raise refusal("check-cannot-move", f"the check cannot move '{name}': {why}")
-    return _apply(request, ports, *(removal or (failover_rule(resource),)))
+    rule = failover_rule(resource, database_in(configuration, resource))
+    return _apply(request, ports, *(removal or (rule,)))
 
 
 def _rule_removal(configuration: Configuration, resource: str) -> tuple[Words, ...]:

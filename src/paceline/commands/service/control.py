@@ -18,6 +18,7 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, unknown_service
+from paceline.commands.service.marks import clear_mark
 from paceline.commands.service.state import retry_failed_starts
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, primitives
@@ -25,13 +26,7 @@ from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle, find_obstacles
-from paceline.model.service.service_failover import (
-    AVOID_PREFIX,
-    BONUS,
-    FAILED_MARKS,
-    Mark,
-    marks_of,
-)
+from paceline.model.service.service_failover import BONUS
 from paceline.model.service.services import Service
 
 _FIX_OR_FORCE = "  Correct that, and repeat this command. To restart it anyway, add --force."
@@ -156,18 +151,9 @@ def move(request: Request, ports: Ports) -> Outcome:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
         _check_answers(request, ports, service, target or sorted(standbys))
     target = target or _choose_ready(request, ports, service)
-    marks = marks_of(status_of(ports.cib.read(), ports.now_ms()).nodes, main)
-    for node in (each for each in target if marks.get(each)):
-        if marks[node] == Mark.NOT_READY:
-            continue  # `resource move` names the obstacle.
-        if marks[node] not in FAILED_MARKS:
-            message = f"{node} cannot reach the network of '{service.name}' ({marks[node]})"
-            raise refusal("node-cut-off", message, advice=f"  See: {request.program} overview")
-        if request.has("dry-run"):
+    for node in target:
+        if clear_mark(request, ports, service.name, main, node) and request.has("dry-run"):
             return Outcome(text=f"The service would move to {node}, where its check has failed.")
-        answer = ports.daemon.set_attributes({AVOID_PREFIX + main: None}, node=node)
-        if not answer.is_ok:
-            raise refusal(answer.code, f"{node} is still avoided: {answer.message}")
     return _run(request, ports, service, "resource", "move", main, *target)
 
 

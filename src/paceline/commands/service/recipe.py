@@ -156,6 +156,8 @@ class Plan:
     check_host: str = ""
     is_check_strict: bool = False
     check_timeout: str = ""
+    database: str = ""
+    """The resource inside the main one whose primary the check moves."""
     find_check: Callable[[str], Check | None] | None = None
     """Ask the server, on the node where it now runs, which check it answers."""
     detected: Mapping[str, str] = field(default_factory=dict)

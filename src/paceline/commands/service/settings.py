@@ -50,11 +50,12 @@ def group_settings(job: Job, plan: Plan) -> list[Words]:
 
 
 def failover(job: Job, plan: Plan) -> list[Words]:
-    """Let the check move the service's group."""
-    if not plan.check or plan.resources[0] != job.name or not _is_group(job, plan):
+    """Let the check move the service's group, or its primary."""
+    main = plan.resources[0]
+    if not plan.check or not (plan.database or (main == job.name and _is_group(job, plan))):
         return []
-    is_refused = why_check_cannot_move(read_configuration(read_cib(job.ports)), job.name)
-    return [] if is_refused else [failover_rule(job.name)]
+    is_refused = why_check_cannot_move(read_configuration(read_cib(job.ports)), main)
+    return [] if is_refused else [failover_rule(main, plan.database)]
 
 
 def _is_group(job: Job, plan: Plan) -> bool:

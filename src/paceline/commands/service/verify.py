@@ -22,6 +22,7 @@ from paceline.model.rights import Right
 from paceline.model.service.readiness import (
     READINESS_PREFIX,
     Readiness,
+    find_avoided,
     find_differences,
     find_obstacles,
 )
@@ -91,13 +92,10 @@ def _wait_for_marks(ports: Ports, resource: str, before: ClusterStatus) -> None:
     """A move that follows must find the nodes marked that have just been found not ready."""
     if resource not in find_failover_rules(read_configuration(ports.cib.read().document)):
         return
-    old, new = (find_obstacles(each.readiness, resource) for each in (before, _status(ports)))
-    wanted = {
-        node: bool(found) for node, found in new.items() if bool(found) != bool(old.get(node))
-    }
+    old, new = (find_avoided(each.readiness, resource) for each in (before, _status(ports)))
     for _ in range(MARKS_MS_MAX // LOOK_MS):
         marks = marks_of(_status(ports).nodes, resource)
-        if all((marks[node] == Mark.NOT_READY) == is_wanted for node, is_wanted in wanted.items()):
+        if all((marks.get(node) == Mark.NOT_READY) == (node in new) for node in old ^ new):
             return
         ports.pause(LOOK_MS)
 

@@ -139,7 +139,9 @@ def _pause_replay(scene: Scene) -> list[str]:
 
 
 def _cut_replication(scene: Scene) -> list[str]:
+    """To the check this looks like a dead path, so it would end the chore with a switchover."""
     lab, found = scene.database.lab, list[str]()
+    scene.run(scene.primary, f"paceline service check failover {SERVICE} off")
     with scene.undisturbed(found):
         for node in set(lab.spec.node_names) - {scene.primary}:
             lab.cut(scene.primary, node, device=PUBLIC.device)
@@ -147,6 +149,8 @@ def _cut_replication(scene: Scene) -> list[str]:
         if scene.database.mode != "synchronous":
             scene.database.wait_for_commits()
         lab.heal()
+    scene.database.wait_until_whole()
+    scene.run(scene.primary, f"paceline service check failover {SERVICE} on")
     return found
 
 

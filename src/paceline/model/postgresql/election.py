@@ -143,6 +143,16 @@ def _find_end(ballot: Ballot) -> Position | None:
     return next(map(_position, found), None)
 
 
+def lacks_last_wal(ballot: Ballot, best: Server) -> bool:
+    """Say whether the demoted primary has WAL that no voter has, and is about to vote itself.
+
+    No guaranteed commit is in it. But without it, that node would diverge and need a rebuild.
+    """
+    end = _find_end(ballot)
+    returns = any(x.node == ballot.former and x.phase is not Phase.STOPPED for x in ballot.reports)
+    return returns and end is not None and not best.position.contains(end)
+
+
 def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position]) -> str:
     guarantee, policy = ballot.guarantee, ballot.policy
     if not guarantee.is_met_by(votes):

@@ -93,12 +93,17 @@ class Policy:
         return guarantee.standby_names
 
 
+def parse_hosts(nodes: str) -> dict[str, str]:
+    """Return the address of each node in the agent's parameter `nodes`."""
+    return dict(pair.partition("=")[::2] for pair in nodes.split())
+
+
 def read_policy(parameters: Mapping[str, str]) -> Policy:
     """Return the policy in the resource's parameters. The agent refuses invalid values."""
     modes = {value: mode for mode, value in MODE_VALUES.items()}
     limit = parameters.get("max_lag", "")
     return Policy(
-        nodes=tuple(pair.partition("=")[0] for pair in parameters.get("nodes", "").split()),
+        nodes=tuple(parse_hosts(parameters.get("nodes", ""))),
         mode=modes.get(parameters.get("synchronous", ""), Mode.ASYNCHRONOUS),
         lag_bytes_max=int(limit) if re.fullmatch(r"[0-9]{1,18}", limit) else None,
     )

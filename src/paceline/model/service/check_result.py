@@ -14,6 +14,8 @@ from paceline.model.values.stored_json import parse_stored
 
 RESULT_PREFIX = "paceline-check-"
 """Followed by the resource's id, this is the attribute's name."""
+REFUSED, NO_ANSWER, DATABASE_SAYS = "connection refused", "no answer within", "PostgreSQL"
+"""How some of the problems begin."""
 
 
 class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -21,7 +23,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
 
     `problem` is empty while the service answers. `is_local` means that this node runs the
     resource, so the request may have crossed no network. `is_cut_off` means that no host answers
-    this node on the service's network. Secrets in `url` are masked.
+    this node on the service's network. `reaches_node` means that a database that fails the check
+    answers at the address of its primary's node. Secrets in `url` are masked.
     """
 
     resource: str
@@ -31,6 +34,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     problem: str = ""
     is_local: bool = False
     is_cut_off: bool = False
+    reaches_node: bool = False
 
 
 def results_in(attributes: Iterable[tuple[str, str]]) -> list[CheckResult]:

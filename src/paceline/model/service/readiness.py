@@ -18,7 +18,7 @@ READINESS_PREFIX = "paceline-ready-"
 """Followed by the id of the service's main resource, this is the attribute's name."""
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
-FILE_MISSING, SERVER_SILENT = "file-missing", "no-answer"
+FILE_MISSING, SERVER_SILENT, NOT_STREAMING = "file-missing", "no-answer", "not-streaming"
 _Key = TypeVar("_Key")
 
 
@@ -92,6 +92,12 @@ def find_obstacles(results: Iterable[Readiness], resource: str) -> dict[str, tup
     """Return the obstacles of each node that was examined; none means that it is ready."""
     known = [each for each in results if each.resource == resource and not each.unchecked]
     return {each.node: (*each.obstacles, *_compared(each, known)) for each in known}
+
+
+def find_avoided(results: Iterable[Readiness], resource: str) -> set[str]:
+    """Return the nodes that are not ready. Replication is left to the promotion scores."""
+    found = find_obstacles(results, resource).items()
+    return {node for node, own in found if any(each.code != NOT_STREAMING for each in own)}
 
 
 def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle]:

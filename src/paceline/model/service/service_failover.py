@@ -11,6 +11,7 @@ better node if there is one, and never stops it: no score gets lower.
     no mark --it loses its default route while it has the service--> not-ready
 
 Each node is tried once in an outage. The last one has no node left to try, and keeps the service.
+For PostgreSQL the bonus counts for the promoted role, and the holder is the primary.
 """
 
 from collections.abc import Iterable, Mapping
@@ -20,7 +21,8 @@ from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
-from paceline.model.service.check_result import CheckResult
+from paceline.model.postgresql.handover import Handover
+from paceline.model.service.check_result import NO_ANSWER, REFUSED, CheckResult
 from paceline.model.status import NodeStatus
 from paceline.model.values.stored_json import parse_stored
 
@@ -28,7 +30,6 @@ AVOID_PREFIX = "paceline-avoid-"
 """Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""
 BONUS = 100_000
 """It outweighs any usual stickiness or preference, but not INFINITY."""
-REFUSED, NO_ANSWER = "connection refused", "no answer within"
 
 CARRIER_MS = 400
 """A carrier must be lost at two looks."""
@@ -61,6 +62,7 @@ class Mark(StrEnum):
 
 
 FAILED_MARKS = (Mark.FAILED, Mark.FAILED_EARLIER)
+NETWORK_MARKS = (Mark.NO_CARRIER, Mark.CUT_OFF)
 WORTH_TRYING = ("", Mark.FAILED_EARLIER, Mark.NOT_READY)
 """When clients are not served, such a node is better than none, and gives up its mark."""
 
@@ -111,6 +113,10 @@ class Evidence:
     routes: Mapping[str, bool | None]
     """Whether each examined node has a default route. The check passes without one."""
     dead_interfaces: tuple[DeadInterface, ...] = ()
+    is_stopping: bool = False
+    """A part is being stopped or demoted on this node."""
+    handover: Handover | None = None
+    """Only a database has one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -121,6 +127,8 @@ class Memory:
     """`FAILED`, `FAILED_EARLIER` or none. A mark for the network comes before it."""
     marked_ms: int = 0
     was_published: bool = False
+    can_fetch: bool = False
+    """`Handover.can_fetch`, as it was when this node got its mark."""
     unplugged_ms: int | None = None
     """Since when this node has had no carrier."""
     routed_ms: int | None = None
@@ -153,27 +161,53 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
         mark = _as_standby(memory, evidence, now_ms)
     if mark != memory.mark:
         moves_ms = (*memory.moves_ms, now_ms) if mark == Mark.FAILED else memory.moves_ms
-        memory = replace(memory, mark=mark, marked_ms=now_ms, moves_ms=moves_ms[-MOVES_MAX:])
+        memory = replace(
+            memory,
+            mark=mark,
+            marked_ms=now_ms,
+            moves_ms=moves_ms[-MOVES_MAX:],
+            can_fetch=evidence.handover is not None and evidence.handover.can_fetch,
+        )
     if evidence.is_up:
         memory = replace(memory, is_cut_off=evidence.is_cut_off)
-    if unplugged_ms is not None and now_ms - unplugged_ms >= CARRIER_MS:
-        return memory, Mark.NO_CARRIER
+    mark = _choose_mark(memory, evidence, now_ms)
+    return memory, mark if _may_have(mark, evidence) else memory.mark
+
+
+def find_dead_addresses(memory: Memory, evidence: Evidence) -> set[str]:
+    """Return the addresses on which a server that is stopping would wait in vain for clients."""
+    if not evidence.is_stopping:
+        return set()
+    if memory.mark == Mark.FAILED and memory.can_fetch:
+        return set(evidence.addresses)
+    return {each for each in evidence.addresses if is_unplugged(evidence.dead_interfaces, each)}
+
+
+def _choose_mark(memory: Memory, evidence: Evidence, now_ms: int) -> str:
+    if memory.unplugged_ms is not None and now_ms - memory.unplugged_ms >= CARRIER_MS:
+        return Mark.NO_CARRIER
     if memory.is_cut_off:
-        return memory, Mark.CUT_OFF
+        return Mark.CUT_OFF
     is_spared = (
         not evidence.is_ready
         and evidence.holder != evidence.node
         and not _is_needed(memory, now_ms)
     )
     has_lost_route = memory.routed_ms is not None and now_ms - memory.routed_ms >= ROUTE_MS
-    return memory, mark or (Mark.NOT_READY if is_spared or has_lost_route else "")
+    return memory.mark or (Mark.NOT_READY if is_spared or has_lost_route else "")
 
 
-def find_dead_addresses(evidence: Evidence) -> set[str]:
-    """Return the addresses on which a server that is stopping would wait in vain for clients."""
-    if evidence.holder != evidence.node or evidence.is_up:
-        return set()
-    return {each for each in evidence.addresses if is_unplugged(evidence.dead_interfaces, each)}
+def _may_have(mark: str, evidence: Evidence) -> bool:
+    """A primary is marked for its network only if a standby can take over with all commits."""
+    handover = evidence.handover
+    if handover is None or evidence.holder != evidence.node:
+        return True
+    if mark != Mark.NO_CARRIER:
+        return mark == Mark.NOT_READY and handover.is_streaming
+    with suppress(ValueError):  # A host name says nothing about the network.
+        if not is_unplugged(evidence.dead_interfaces, str(ip_address(handover.primary_host))):
+            return True
+    return handover.can_fetch or handover.has_all_commits
 
 
 def _is_needed(memory: Memory, now_ms: int) -> bool:
@@ -205,8 +239,11 @@ def _follow(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     # A restart by the cluster is known before the check fails, so it is not counted.
     is_new_outage = memory.phase[2] == "passing" and state == "failing"
     outages_ms = (*memory.outages_ms, now_ms)[-2:] if is_new_outage else memory.outages_ms
+    # An old mark would demote a new primary without a look at its standbys.
+    is_promoted = evidence.handover is not None and is_here and memory.phase[0] != evidence.node
     return replace(
         memory,
+        mark="" if is_promoted else memory.mark,
         phase=phase,
         phase_ms=now_ms,
         has_answered=is_here and bool(state) and (memory.has_answered or state == "passing"),
@@ -225,6 +262,8 @@ def _as_holder(memory: Memory, evidence: Evidence, now_ms: int) -> str:
     has_target = any(mark in WORTH_TRYING for mark in others)
     recent_moves = sum(now_ms - each < MOVES_WINDOW_MS for each in memory.moves_ms)
     is_due = lasts_ms >= _patience_ms(memory, verdict, now_ms)
+    if evidence.handover is not None:
+        is_due &= evidence.handover.is_possible_after(verdict.problem, lasts_ms)
     return Mark.FAILED if is_due and has_target and recent_moves < MOVES_MAX else ""
 
 

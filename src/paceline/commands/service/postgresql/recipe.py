@@ -8,6 +8,7 @@ from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
+from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.postgresql.replication import (
     describe,
     find_stored,
@@ -33,9 +34,10 @@ from paceline.display.databases import parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.postgresql.attributes import AGENT, ELECTION, REPLACE_DATA
 from paceline.model.postgresql.election import find_last_election
-from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode
+from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, parse_hosts
 from paceline.model.postgresql.own_settings import find_conflict
 from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.service.readiness import NOT_STREAMING
 from paceline.ports.host_calls import RunProgram
 from paceline.ports.node_calls import File, FileName, secret_instance
 
@@ -52,6 +54,7 @@ def plan(job: Job) -> Plan:
         resources=(f"{job.name}-clone", f"{job.name}-ip"),
         commands=tuple(_commands(job, found)),
         check=endpoint(job, "postgresql", port),
+        database=job.name,
         ports=(int(port),),
         programs=("postgres", "postmaster"),
         units=found.units,
@@ -78,7 +81,7 @@ def _examine(job: Job, node: str) -> None:
     is_standby = database.is_observed and node in database.running and node != database.primary
     if is_standby and not (database.is_following(node) or database.is_connecting(node)):
         job.error(
-            "not-streaming",
+            NOT_STREAMING,
             f"the standby on {node} does not stream from the primary",
             f"To see why: paceline service show {job.name}",
         )
@@ -164,8 +167,24 @@ def _adjust(job: Job) -> list[Words]:
 
 
 def _node_list(job: Job) -> str:
-    hosts = {one.name: one.addresses[0] for one in read_nodes(read_cluster_conf(job.ports))}
-    return " ".join(f"{node}={hosts[node]}" for node in job.nodes)
+    """Prefer a link outside the clients' network, so that an election works when that fails."""
+    own = (each for each in configured_primitives(job) if each.id == job.name)
+    known = parse_hosts(" ".join(parameter_of(each, "nodes") for each in own))
+    hosts = {
+        one.name: min(one.addresses, key=lambda each: _is_in_clients_network(job, each))
+        for one in read_nodes(read_cluster_conf(job.ports))
+    }
+    return " ".join(f"{node}={known.get(node) or hosts[node]}" for node in job.nodes)
+
+
+def _is_in_clients_network(job: Job, host: str) -> bool:
+    address = job.answers["address"]
+    if "/" not in address and address in job.interfaces:
+        address += f"/{job.interfaces[address][1]}"
+    try:
+        return ipaddress.ip_address(host) in ipaddress.ip_network(address, strict=False)
+    except ValueError:
+        return True  # A node's name usually leads there.
 
 
 def _only_own_nodes(job: Job) -> Words:

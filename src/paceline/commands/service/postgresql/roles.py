@@ -4,11 +4,12 @@ from collections.abc import Callable
 from itertools import dropwhile
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.lookup import find_job
+from paceline.commands.service.marks import clear_mark
 from paceline.commands.service.postgresql.replication import (
     START_WAIT_MS,
     STREAM_WAIT_MS,
@@ -26,6 +27,7 @@ from paceline.model.postgresql.slots import find_left_behind
 from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command
+from paceline.model.service.service_failover import marks_of
 
 PROMOTE_WAIT_MS = 900_000
 """The timeouts of a demotion and a promotion."""
@@ -43,7 +45,10 @@ def switchover(request: Request, ports: Ports) -> Outcome:
     else:
         node = _choose_standby(job, replication, node)
         _prepare_switchover(job, read_replication(job), node)
-        move = ("resource", "move", replication.database.top, node, "--promoted")
+        top = replication.database.top
+        if clear_mark(request, ports, job.name, top, node) and job.steps.is_dry_run:
+            return Outcome(text=f"The primary would move to {node}, where its check has failed.")
+        move = ("resource", "move", top, node, "--promoted")
         job.steps.run(*move, _wait(PROMOTE_WAIT_MS))
         if job.steps.is_dry_run:
             lines = job.steps.read(*move, "--dry-run").out.splitlines()
@@ -71,7 +76,11 @@ def _choose_standby(job: Job, replication: Replication, node: str) -> str:
     if not (found := candidates(read_replication(job))):
         who = f"{node} does not stream" if node else "no standby streams"
         raise refusal("not-streaming", f"{who} from the primary", advice=see_show(job))
-    return min(found, key=lambda one: (one.lag_bytes or 0, one.node)).node
+    status = status_of(job.ports.cib.read(), job.ports.now_ms())
+    marks = marks_of(status.nodes, replication.database.top)
+    return min(
+        found, key=lambda one: (bool(marks.get(one.node)), one.lag_bytes or 0, one.node)
+    ).node
 
 
 def _prepare_switchover(job: Job, replication: Replication, node: str) -> None:

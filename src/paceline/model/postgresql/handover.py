@@ -1,0 +1,39 @@
+"""Whether a primary that its clients cannot reach may give up its role.
+
+The election keeps the commits safe. But it runs after the demotion, and one that is refused leaves
+the database without a primary for a while. So the primary stays unless a standby has all commits,
+or can get them.
+"""
+
+from dataclasses import dataclass
+
+from paceline.model.service.check_result import DATABASE_SAYS, NO_ANSWER, REFUSED
+
+MONITOR_MS = 10_000
+"""By then the monitor has found a server that has crashed, which is restarted in place."""
+STREAM_MS = 30_000
+"""By then the primary has reported a stream that broke: `wal_sender_timeout`, and two monitors."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Handover:
+    """What is known about the standbys that could serve the clients. The default is for none."""
+
+    primary_host: str = ""
+    """The address of the primary's node, from which they would fetch the last WAL."""
+    can_fetch: bool = False
+    """One of them reaches the server there, while the virtual IP does not answer."""
+    is_streaming: bool = False
+    has_all_commits: bool = False
+    """Commits wait for standbys, and enough of them are left to go on without the primary."""
+
+    def is_possible_after(self, problem: str, lasts_ms: int) -> bool:
+        """Say whether the role may move when the check has failed in this way for so long."""
+        if problem.startswith((DATABASE_SAYS, NO_ANSWER)):
+            return False  # Too much load would follow the role, and the monitor finds a hang.
+        may_have_crashed = problem == REFUSED and lasts_ms < MONITOR_MS
+        return (
+            self.can_fetch
+            or (self.has_all_commits and not may_have_crashed)
+            or (self.is_streaming and lasts_ms >= STREAM_MS)
+        )

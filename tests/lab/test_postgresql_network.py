@@ -1,0 +1,101 @@
+"""The primary's network fails while Corosync has its own, judged by a client that writes."""
+
+import time
+from collections.abc import Iterator
+
+import paf_guide
+import pytest
+from real_things import need_programs, run
+from tests.harness.labs import CheckedLab
+
+from paceline.lab import layout
+from paceline.lab.postgresql.database import DISK_MIB, Database, wait_for
+
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+
+DEVICE = layout.PUBLIC.device
+ROUTE = f"ip route replace default via {layout.address(layout.CLIENT, layout.PUBLIC)}"
+BLOCK = (
+    "nft 'add table inet trouble;"
+    " add chain inet trouble in {{ type filter hook input priority 0; }};"
+    " add rule inet trouble in iifname {} tcp dport 5432 drop'"
+)
+TROUBLES = {
+    "no carrier": f"ip link set {DEVICE} down",
+    "port blocked for clients": BLOCK.format(DEVICE),
+}
+REPAIR = f"nft delete table inet trouble; ip link set {DEVICE} up; {ROUTE}"
+
+
+@pytest.fixture(scope="module", params=["asynchronous", "synchronous"])
+def database(request) -> Iterator[Database]:
+    need_programs(*paf_guide.PROGRAMS, "/usr/sbin/nft")
+    nodes = 3 if request.param == "synchronous" else 2
+    with CheckedLab("pgn", nodes=nodes, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        for node in lab.nodes:
+            run(node, ROUTE)
+        database.add(f"--mode={request.param}")
+        with database.clients():
+            yield database
+        assert not any(each.is_done for each in lab.ledger()), "a node was fenced"
+
+
+def at_rest(database: Database) -> str:
+    """Return the primary, once all standbys stream and no node is marked."""
+    one = database.lab.node(database.wait_until_whole())
+    run(one, "pcs resource cleanup db-clone")
+    wait_for("no marks", lambda: "paceline-avoid" not in run(one, "crm_mon -1 -A"))
+    wait_for("a green overview", lambda: database.is_green(one.name))
+    database.wait_for_commits()
+    return database.wait_until_whole()
+
+
+def wait_until_served(database: Database, trouble: str) -> None:
+    """The downtime is the longest pause between the client's commits."""
+    began = time.time()
+    time.sleep(1)
+    database.wait_for_commits()
+    pause = database.ask(
+        "select extract(epoch from max(pause)) from (select at, at - lag(at) over (order by at)"
+        f" as pause from commits) as pauses where at > to_timestamp({began})"
+    )
+    print(f"{database.mode}, {trouble}: served again after {float(pause):.1f} s")
+
+
+@pytest.mark.parametrize("trouble", [*TROUBLES, "dead path"])
+def test_primary_moves_and_needs_no_rebuild(database: Database, trouble: str) -> None:
+    old = database.lab.node(at_rest(database))
+    if trouble in TROUBLES:
+        run(old, TROUBLES[trouble])
+    else:
+        database.lab.cut(old.name, device=DEVICE)
+    # No standby receives this row. After a lost carrier there is no time to write it.
+    insert = "set synchronous_commit = local; insert into commits (at) values (null) returning id"
+    rows = set() if trouble == "no carrier" else {database.administer(old.name, insert)}
+    wait_until_served(database, trouble)
+    assert rows <= set(database.ask("select id from commits").split())
+    database.lab.heal()
+    run(old, REPAIR)
+    assert database.wait_until_whole() != old.name
+    assert database.judge() == []
+
+
+def test_primary_that_no_standby_reaches_moves_only_if_they_have_all(database: Database) -> None:
+    old = database.lab.node(at_rest(database))
+    before = database.postmasters()
+    run(old, BLOCK.format("!= lo"))
+    if database.mode == "synchronous":
+        wait_until_served(database, "port blocked for all")
+        run(old, REPAIR)
+        run(old, f"paceline service rejoin db {old.name}")
+        run(old, f"paceline service switchover db {old.name}")
+    else:
+        time.sleep(40)
+        assert database.postmasters() == before
+        assert "can get all" in " ".join(old.shell("paceline overview").out.split())
+        run(old, REPAIR)
+    assert database.wait_until_whole() == old.name
+    database.wait_for_commits()
+    assert database.judge() == []
