@@ -1,4 +1,4 @@
-"""The primary's network fails while Corosync has its own, judged by a client that writes."""
+"""The primary's network fails while Corosync has another link, judged by a client that writes."""
 
 import time
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from real_things import need_programs, run
 from tests.harness.labs import CheckedLab
 
 from paceline.lab import layout
-from paceline.lab.postgresql.database import DISK_MIB, Database, wait_for
+from paceline.lab.postgresql.database import DATA, DISK_MIB, Database, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
 
@@ -79,6 +79,15 @@ def test_primary_moves_and_needs_no_rebuild(database: Database, trouble: str) ->
     database.lab.heal()
     run(old, REPAIR)
     assert database.wait_until_whole() != old.name
+    assert database.judge() == []
+
+
+def test_second_failure_of_the_server_moves_the_primary(database: Database) -> None:
+    old = database.lab.node(at_rest(database))
+    for signal, stays in (("STOP", True), ("KILL", False)):
+        run(old, f"pid=$(head -n 1 {DATA}/postmaster.pid); kill -{signal} $pid $(pgrep -P $pid)")
+        wait_until_served(database, f"SIG{signal}")
+        assert (database.wait_until_whole() == old.name) is stays
     assert database.judge() == []
 
 

@@ -116,9 +116,11 @@ class _Runner:
     def _run(self) -> None:
         check, observer = self.check, self._observer
         target = parse_target(check.url, check.host)
-        is_cut_off = False
+        problem, is_cut_off = "", False
         while not self._is_stopped:
             self._wake.clear()
+            # This comes first: a repair between the two requests must not look like a way out.
+            reaches_node = bool(problem) and not is_cut_off and self._reaches_primary()
             began_ms = _now_ms()
             problem = probe(target, check.timeout_ms, is_strict=check.is_strict)
             is_local, was_cut_off = self._is_local, is_cut_off
@@ -134,7 +136,7 @@ class _Runner:
                 began_ms=began_ms,
                 now_ms=_now_ms(),
             )
-            if result is not None and result.problem and self._reaches_primary():
+            if result is not None and result.problem and reaches_node:
                 result = msgspec.structs.replace(result, reaches_node=True)
             if result is not None and result != self._published and not self._is_stopped:
                 self._published = result if self._publish(check.resource, result) else None

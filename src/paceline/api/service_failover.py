@@ -4,10 +4,14 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import cache
+from ipaddress import ip_address
 
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.cib.features.databases import Database, find_database
 from paceline.cib.features.services import Checked, virtual_ips
+from paceline.cib.parse.attributes import score_or
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
 from paceline.model.service.readiness import find_avoided
@@ -69,11 +73,22 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
         evidence,
         addresses=(database.address,),
         is_up=evidence.is_up and _has_address(snapshot, database),
+        crashes=_count_crashes(snapshot, database),
         handover=database.handover(
             cut_off=[node for node, mark in evidence.marks.items() if mark in NETWORK_MARKS],
             reaching=[each.node for each in results if each.reaches_node],
         ),
     )
+
+
+def _count_crashes(snapshot: Snapshot, database: Database) -> int:
+    local, prefix = snapshot.status.local_node, f"fail-count-{database.name}#monitor_"
+    pairs = (
+        pair for each in snapshot.status.nodes if each.name == local for pair in each.attributes
+    )
+    count = sum(score_or(value, 0) for name, value in pairs if name.startswith(prefix))
+    was_primary = database.election is not None and database.election.node == local
+    return count if count and was_primary and _is_managed(snapshot, database.top) else 0
 
 
 def _has_address(snapshot: Snapshot, database: Database) -> bool:
@@ -110,7 +125,7 @@ class Marks:
 
     def follow(self, evidence: Mapping[str, Evidence], attributes: Mapping[str, str]) -> None:
         """Take the evidence by resource, and the attributes that this node has."""
-        self._evidence = evidence
+        self._evidence = {name: _with_own_address(each) for name, each in evidence.items()}
         self._published = {
             name.removeprefix(AVOID_PREFIX): value
             for name, value in attributes.items()
@@ -134,7 +149,7 @@ class Marks:
         for name, known in self._evidence.items():
             evidence = replace(known, dead_interfaces=self._interfaces.dead())
             self._memories[name], wanted[name] = decide(self._memories[name], evidence, _now_ms())
-            dead |= find_dead_addresses(self._memories[name], evidence)
+            dead |= find_dead_addresses(self._memories[name], evidence, _now_ms())
         for name, mark in wanted.items():
             if mark != self._published.get(name, "") and self._publish(name, mark):
                 self._published = {n: m for n, m in (self._published | {name: mark}).items() if m}
@@ -148,6 +163,21 @@ class Marks:
             return self._daemon.set_attributes(values, timeout_ms=PUBLISH_MS_MAX).is_ok
         except UnreachableError:
             return False
+
+
+def _with_own_address(evidence: Evidence) -> Evidence:
+    """Resolve the name of a primary's node ahead of time: without a carrier, DNS may not work."""
+    handover = evidence.handover
+    if handover is None or not handover.primary_host or evidence.holder != evidence.node:
+        return evidence
+    return replace(
+        evidence, handover=replace(handover, primary_host=_address_of(handover.primary_host))
+    )
+
+
+@cache
+def _address_of(host: str) -> str:
+    return next((each for each in resolve_all(host) if not ip_address(each).is_loopback), host)
 
 
 def _now_ms() -> int:

@@ -11,8 +11,13 @@ from paceline.model.service.check_result import DATABASE_SAYS, NO_ANSWER, REFUSE
 
 MONITOR_MS = 10_000
 """By then the monitor has found a server that has crashed, which is restarted in place."""
-STREAM_MS = 30_000
-"""By then the primary has reported a stream that broke: `wal_sender_timeout`, and two monitors."""
+STREAM_MS_MIN, STREAM_MS_MAX = 30_000, 40_000
+"""By then the primary has reported a stream that broke: `wal_sender_timeout`, and two monitors.
+One that appears later comes from a repair."""
+LAST_WAL_MS = 2_000
+"""Time for a stream that still works to carry the last WAL, which saves the primary a rebuild."""
+CRASHES_MAX = 1
+"""How often a primary is restarted in place, until its fail count expires."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -27,6 +32,10 @@ class Handover:
     has_all_commits: bool = False
     """Commits wait for standbys, and enough of them are left to go on without the primary."""
 
+    def needs_stream(self, lasts_ms: int) -> bool:
+        """Say whether a demotion that has lasted so long should still wait for the standbys."""
+        return not self.can_fetch and (not self.has_all_commits or lasts_ms < LAST_WAL_MS)
+
     def is_possible_after(self, problem: str, lasts_ms: int) -> bool:
         """Say whether the role may move when the check has failed in this way for so long."""
         if problem.startswith((DATABASE_SAYS, NO_ANSWER)):
@@ -35,5 +44,5 @@ class Handover:
         return (
             self.can_fetch
             or (self.has_all_commits and not may_have_crashed)
-            or (self.is_streaming and lasts_ms >= STREAM_MS)
+            or (self.is_streaming and STREAM_MS_MIN <= lasts_ms < STREAM_MS_MAX)
         )

@@ -21,7 +21,7 @@ from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
-from paceline.model.postgresql.handover import Handover
+from paceline.model.postgresql.handover import CRASHES_MAX, Handover
 from paceline.model.service.check_result import NO_ANSWER, REFUSED, CheckResult
 from paceline.model.status import NodeStatus
 from paceline.model.values.stored_json import parse_stored
@@ -117,6 +117,8 @@ class Evidence:
     """A part is being stopped or demoted on this node."""
     handover: Handover | None = None
     """Only a database has one."""
+    crashes: int = 0
+    """How many monitors have failed on this node, if it is a database's last primary."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -127,8 +129,8 @@ class Memory:
     """`FAILED`, `FAILED_EARLIER` or none. A mark for the network comes before it."""
     marked_ms: int = 0
     was_published: bool = False
-    can_fetch: bool = False
-    """`Handover.can_fetch`, as it was when this node got its mark."""
+    handover: Handover | None = None
+    """As it was when this node got its mark."""
     unplugged_ms: int | None = None
     """Since when this node has had no carrier."""
     routed_ms: int | None = None
@@ -143,6 +145,7 @@ class Memory:
     outages_ms: tuple[int, ...] = ()
     """When the last two outages on this node began."""
     moves_ms: tuple[int, ...] = ()
+    crashes: int = 0
 
 
 def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str]:
@@ -157,8 +160,11 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
     memory = _follow(_follow_route(memory, evidence, now_ms), evidence, now_ms)
     if evidence.holder == evidence.node:
         mark = _as_holder(memory, evidence, now_ms)
+    elif not evidence.holder and evidence.crashes > max(memory.crashes, CRASHES_MAX):
+        mark = Mark.FAILED  # `migration-threshold` would ban a node that the election needs.
     else:
         mark = _as_standby(memory, evidence, now_ms)
+    memory = replace(memory, crashes=evidence.crashes)
     if mark != memory.mark:
         moves_ms = (*memory.moves_ms, now_ms) if mark == Mark.FAILED else memory.moves_ms
         memory = replace(
@@ -166,7 +172,7 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
             mark=mark,
             marked_ms=now_ms,
             moves_ms=moves_ms[-MOVES_MAX:],
-            can_fetch=evidence.handover is not None and evidence.handover.can_fetch,
+            handover=evidence.handover,
         )
     if evidence.is_up:
         memory = replace(memory, is_cut_off=evidence.is_cut_off)
@@ -174,11 +180,12 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
     return memory, mark if _may_have(mark, evidence) else memory.mark
 
 
-def find_dead_addresses(memory: Memory, evidence: Evidence) -> set[str]:
+def find_dead_addresses(memory: Memory, evidence: Evidence, now_ms: int) -> set[str]:
     """Return the addresses on which a server that is stopping would wait in vain for clients."""
     if not evidence.is_stopping:
         return set()
-    if memory.mark == Mark.FAILED and memory.can_fetch:
+    handover = memory.handover if memory.mark == Mark.FAILED else None
+    if handover is not None and not handover.needs_stream(now_ms - memory.marked_ms):
         return set(evidence.addresses)
     return {each for each in evidence.addresses if is_unplugged(evidence.dead_interfaces, each)}
 

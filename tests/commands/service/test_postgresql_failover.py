@@ -1,0 +1,111 @@
+"""The check of a PostgreSQL service moves its primary, but only if no commit is left behind."""
+
+from dataclasses import replace
+
+import pytest
+from msgspec import structs
+from tests.commands.service.hosts_with_postgresql import publish
+from tests.commands.service.test_postgresql import ADD, Cluster
+
+from paceline.adapters.clients.live_cib import LiveCib
+from paceline.api.service_failover import evidence_of
+from paceline.cib.features.services import read_checked
+from paceline.commands.request.snapshots import cluster_of
+from paceline.model.health.node_report import DeadInterface
+from paceline.model.postgresql.report import Fault, Phase
+from paceline.model.service.check_result import REFUSED, CheckResult
+from paceline.model.service.service_failover import Memory, decide
+from paceline.model.snapshot import Snapshot
+
+MARK, TIMEOUT = "paceline-avoid-pg-clone", "the connection timed out"
+DEAD = (DeadInterface(name="eth0", networks=("192.168.222.0/24",)),)
+
+
+def added(folder, options=""):
+    cluster = Cluster(folder)
+    cluster.run(f"{ADD} {options}")
+    return cluster
+
+
+def mark(cluster, node, value):
+    assert cluster.set_attributes({MARK: value}, node=node).is_ok
+    cluster.run("pcs status wait")
+
+
+def evidence(cluster, **result):
+    now = cluster_of(LiveCib(cluster, user="root", client="test").read(), 0)
+    (checked,) = read_checked(now.configuration)
+    seen = CheckResult(
+        resource="pg-clone", node="node2", url=checked.check.url, since_ms=0, **result
+    )
+    status = structs.replace(now.status, checks=(seen,))
+    return evidence_of(
+        Snapshot(configuration=now.configuration, status=status), checked, [{"node1"}]
+    )
+
+
+def seconds_until_marked(cluster, dead=(), **result):
+    cluster.replicas.settle()
+    memory, _ = decide(Memory(), evidence(cluster), 0)
+    failing = replace(evidence(cluster, **result), dead_interfaces=dead)
+    for second in range(100):
+        memory, found = decide(memory, failing, 1000 * second)
+        if found:
+            return second
+    return None
+
+
+def test_marked_primary_moves_and_returns_by_a_switchover(tmp_path):
+    cluster = added(tmp_path)
+    mark(cluster, "node2", "cut-off")
+    mark(cluster, "node1", "failed")
+    assert cluster.shown()["primary"] == "node3"
+    assert "cannot reach the network" in cluster.run("paceline service switchover pg node2", 1)
+    cluster.run("paceline service switchover pg node1")
+    assert cluster.shown()["primary"] == "node1"
+
+
+@pytest.mark.parametrize("score", [None, "-1000000"])
+def test_rule_promotes_no_node_that_the_agent_has_not_offered(tmp_path, score):
+    cluster = added(tmp_path, "--nodes node1,node2")
+    assert cluster.set_attributes({"master-pg": score}, node="node2").is_ok
+    mark(cluster, "node1", "failed")
+    assert cluster.shown()["primary"] == "node1"
+
+
+def test_failover_is_turned_off_and_on(tmp_path):
+    cluster = added(tmp_path)
+    cluster.run("paceline service check failover pg off")
+    mark(cluster, "node1", "failed")
+    assert cluster.shown()["primary"] == "node1"
+    cluster.run("paceline service check failover pg on")
+    cluster.run("pcs status wait")
+    assert cluster.shown()["primary"] != "node1"
+
+
+def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):
+    cluster = added(tmp_path)
+    assert seconds_until_marked(cluster, problem=TIMEOUT, reaches_node=True) == 3
+    assert seconds_until_marked(cluster, problem=TIMEOUT) == 30
+    publish(cluster, "node1", phase=Phase.PRIMARY)
+    assert seconds_until_marked(cluster, problem=TIMEOUT) is None
+    for host, expected in (("192.168.222.1", None), ("node1", None), ("10.0.0.1", 1)):
+        cluster.run(f"pcs resource update pg 'nodes=node1={host} node2=b node3=c' --wait")
+        assert seconds_until_marked(cluster, DEAD, problem=TIMEOUT) == expected
+
+
+def test_synchronous_primary_needs_a_majority_without_it(tmp_path):
+    cluster = added(tmp_path, "--mode synchronous")
+    publish(cluster, "node1", phase=Phase.PRIMARY)
+    assert seconds_until_marked(cluster, problem=TIMEOUT) == 3
+    assert seconds_until_marked(cluster, problem=REFUSED) == 10
+    assert seconds_until_marked(cluster, problem="PostgreSQL is out of connections") is None
+    publish(cluster, "node3", phase=Phase.STANDBY, faults=(Fault(code="needs-rejoin", text=""),))
+    assert seconds_until_marked(cluster, problem=TIMEOUT) is None
+
+
+@pytest.mark.parametrize("line", ["resource disable pg-ip --wait", "resource unmanage pg-clone"])
+def test_administrator_causes_no_move(tmp_path, line):
+    cluster = added(tmp_path)
+    cluster.run(f"pcs {line}")
+    assert seconds_until_marked(cluster, problem=TIMEOUT, reaches_node=True) is None
