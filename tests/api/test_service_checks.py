@@ -122,6 +122,13 @@ def test_one_failed_request_is_ignored_and_two_count_from_the_first() -> None:
     assert seen == [*[result("a", "", 11)] * 4, result("a", "x", 40), result("a", "", 61)]
 
 
+def test_outage_does_not_include_the_time_for_which_the_checker_was_cut_off() -> None:
+    observer = Observer(node="a", check=ServiceCheck(resource="website", url=URL))
+    for at in (10, 20, 30, 40):
+        seen = observer.see("x", is_local=False, is_cut_off=at < 30, began_ms=at, now_ms=at + 1)
+    assert seen == result("a", "x", 30)
+
+
 def test_new_checker_keeps_the_beginning_of_an_outage() -> None:
     check = ServiceCheck(resource="website", url=URL)
     observer = Observer(node="b", check=check, before=result("a", "x", 5))

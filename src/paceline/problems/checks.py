@@ -140,7 +140,7 @@ def _failed(
         f"according to its {'last ' * (not is_managed)}monitor, but "
         f"its end-to-end check fails from {verdict.node}. {follows}",
         evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
-        remedies=(*moves, *_cures(check, verdict.problem, place)),
+        remedies=(*moves, *_cures(known, check, verdict.problem, place)),
         affected=(Impact(service=service, since_ms=verdict.since_ms),),
         since_ms=verdict.since_ms,
         caused_by=(
@@ -151,11 +151,12 @@ def _failed(
     )
 
 
-def _cures(check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:
+def _cures(known: Known, check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:
     """A server that accepts the connection has proved its port and the firewall."""
+    name = database_in(known.snapshot.configuration, check.resource) or check.resource
     restart = Remedy(
         text="If the service itself is at fault, restart it",
-        command=f"paceline service restart {check.resource}",
+        command=f"paceline service restart {name}",
     )
     if symptom in PAGE_MISSING:
         return (
@@ -186,7 +187,8 @@ def _moved_away(check: ServiceCheck, service: str, node: str, database: str) -> 
         title=f"{check.resource} avoids {node}, where it did not answer clients",
         cause=f"Its end-to-end check failed while it ran on {node}, and may fail again after a "
         "failover.",
-        remedies=remedies_after_failure(check.resource, node, database),
+        # A primary that no standby reaches could not be moved back.
+        remedies=remedies_after_failure(check.resource, node, may_try=not database),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
     )
 

@@ -131,16 +131,32 @@ def _evacuation(known: Known, name: str, networks: Sequence[str]) -> tuple[Remed
     return (Remedy(text=text, command=join(("pcs", "node", "standby", name))),) * has_room
 
 
-def _what_follows(known: Known, addresses: Sequence[_Address]) -> str:
-    configuration = known.snapshot.configuration
+def _what_follows(
+    known: Known, name: str, dead: DeadInterface, addresses: Sequence[_Address]
+) -> tuple[str, tuple[Remedy, ...]]:
+    """Return what the cluster does about these addresses, and how the user can move them."""
+    configuration, ips = known.snapshot.configuration, {each.ip.lower() for each in addresses}
     moved = find_failover_rules(configuration)
-    others = {each.ip.lower() for each in addresses if each.service not in moved}
-    if not others:
-        return "The cluster moves it if another node has that network."
-    databases = read_databases(configuration, known.snapshot.status)
-    if others <= {each.address for each in databases if each.top in moved}:
-        return "The cluster moves it only if a standby has that network and can get all commits."
-    return "Its agent does not notice that, so nothing fails over."
+    found = read_databases(configuration, known.snapshot.status)
+    databases = {each.address: each.top for each in found if each.address in ips}
+    services = {databases.get(each.ip.lower(), each.service) for each in addresses}
+    switches = tuple(
+        Remedy(
+            text="Let the check move the primary",
+            command=f"paceline service check failover {top} on",
+        )
+        for top in databases.values()
+        if top not in moved
+    )
+    # Standby mode would stop a primary before another node has fetched its last WAL.
+    remedies = switches if databases else _evacuation(known, name, dead.networks)
+    if not services <= moved.keys():
+        return "Its agent does not notice that, so nothing fails over.", remedies
+    tops = tuple(each for each in known.view.resources if each.id in services)
+    if not all(each.is_managed for each in primitives(tops)):
+        return "It is unmanaged or in maintenance, so the cluster does not move it.", ()
+    condition = " and can get all commits" if databases else ""
+    return f"The cluster moves it if another node has that network{condition}.", remedies
 
 
 def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Address]) -> Problem:
@@ -151,8 +167,9 @@ def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Ad
         cause = f"After a failover to {name}, clients could not reach {ips}."
         state, remedies = ServiceState.AT_RISK, [repair]
     else:
-        cause = f"Clients cannot reach {ips}. {_what_follows(known, here)}"
-        state, remedies = ServiceState.DOWN, [repair, *_evacuation(known, name, dead.networks)]
+        follows, moves = _what_follows(known, name, dead, here)
+        cause = f"Clients cannot reach {ips}. {follows}"
+        state, remedies = ServiceState.DOWN, [repair, *moves]
     return Problem(
         code="interface-down",
         severity=Severity.OUTAGE if here else Severity.WARNING,

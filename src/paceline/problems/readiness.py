@@ -76,20 +76,20 @@ def failover_problems(known: Known) -> Iterator[Problem]:
         )
 
 
-def remedies_after_failure(name: str, node: str, database: str = "") -> tuple[Remedy, ...]:
+def remedies_after_failure(name: str, node: str, *, may_try: bool = True) -> tuple[Remedy, ...]:
     """Return how to end the doubt about a node that a service has left after failures."""
-    move = f"switchover {database}" if database else f"move {name}"
+    trial = Remedy(
+        text="Or prove that it works there",
+        command=f"paceline service move {name} {node}",
+        warning="Clients are not served during the move",
+    )
     return (
         Remedy(text=f"See what happened on {node}", command="paceline history"),
         Remedy(
             text="Once you have fixed the cause, clear the failure",
             command=f"pcs resource cleanup {name} node={node}",
         ),
-        Remedy(
-            text="Or prove that it works there",
-            command=f"paceline service {move} {node}",
-            warning="Clients are not served during the move",
-        ),
+        *((trial,) if may_try else ()),
     )
 
 

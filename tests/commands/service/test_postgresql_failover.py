@@ -1,6 +1,7 @@
 """The check of a PostgreSQL service moves its primary, but only if no commit is left behind."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from msgspec import structs
@@ -11,11 +12,13 @@ from paceline.adapters.clients.live_cib import LiveCib
 from paceline.api.service_failover import evidence_of
 from paceline.cib.features.services import read_checked
 from paceline.commands.request.snapshots import cluster_of
-from paceline.model.health.node_report import DeadInterface
+from paceline.display.status.view import view_of
+from paceline.model.health.node_report import DeadInterface, NodeReport
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.service.check_result import REFUSED, CheckResult
 from paceline.model.service.service_failover import Memory, decide
 from paceline.model.snapshot import Snapshot
+from paceline.problems.network import network_problems
 
 MARK, TIMEOUT = "paceline-avoid-pg-clone", "the connection timed out"
 DEAD = (DeadInterface(name="eth0", networks=("192.168.222.0/24",)),)
@@ -32,16 +35,17 @@ def mark(cluster, node, value):
     cluster.run("pcs status wait")
 
 
-def evidence(cluster, **result):
+def snapshot(cluster, **fields):
     now = cluster_of(LiveCib(cluster, user="root", client="test").read(), 0)
-    (checked,) = read_checked(now.configuration)
+    return Snapshot(configuration=now.configuration, status=structs.replace(now.status, **fields))
+
+
+def evidence(cluster, **result):
+    (checked,) = read_checked(snapshot(cluster).configuration)
     seen = CheckResult(
         resource="pg-clone", node="node2", url=checked.check.url, since_ms=0, **result
     )
-    status = structs.replace(now.status, checks=(seen,))
-    return evidence_of(
-        Snapshot(configuration=now.configuration, status=status), checked, [{"node1"}]
-    )
+    return evidence_of(snapshot(cluster, checks=(seen,)), checked, [{"node1"}])
 
 
 def seconds_until_marked(cluster, dead=(), **result):
@@ -61,7 +65,8 @@ def test_marked_primary_moves_and_returns_by_a_switchover(tmp_path):
     mark(cluster, "node1", "failed")
     assert cluster.shown()["primary"] == "node3"
     assert "cannot reach the network" in cluster.run("paceline service switchover pg node2", 1)
-    cluster.run("paceline service switchover pg node1")
+    assert "serves-clients" in cluster.run("paceline why pg-clone --scores")
+    assert "check has failed on node1" in cluster.run("paceline service switchover pg node1")
     assert cluster.shown()["primary"] == "node1"
 
 
@@ -81,6 +86,21 @@ def test_failover_is_turned_off_and_on(tmp_path):
     cluster.run("paceline service check failover pg on")
     cluster.run("pcs status wait")
     assert cluster.shown()["primary"] != "node1"
+
+
+def test_overview_never_advises_standby_mode_for_an_unplugged_primary(tmp_path):
+    cluster = added(tmp_path)
+    for line, expected in (
+        ("pcs status", "and can get all commits"),
+        ("pcs resource unmanage pg-clone", "so the cluster does not move it"),
+        ("paceline service check failover pg off", "service check failover pg-clone on"),
+    ):
+        cluster.run(line)
+        now = snapshot(cluster, reports=(NodeReport(node="node1", dead_interfaces=DEAD),))
+        known = SimpleNamespace(snapshot=now, view=view_of(now, updated_ms=0))
+        said = str(list(network_problems(known)))
+        assert expected in said
+        assert "node standby" not in said
 
 
 def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):

@@ -146,7 +146,9 @@ class Observer:
         if not is_first_failure:
             last = self._result or self._before
             since_ms = self._failing_since_ms or now_ms
-            if last is not None and bool(last.problem) == bool(problem):
+            if last is not None and last.is_cut_off and problem and not is_cut_off:
+                since_ms = began_ms  # Until now, this node knew nothing about the service.
+            elif last is not None and bool(last.problem) == bool(problem):
                 is_ahead = last.since_ms > now_ms + CLOCK_APART_MS  # The clock was corrected.
                 since_ms = now_ms if is_ahead else last.since_ms
             self._result = CheckResult(

@@ -4,12 +4,12 @@ from collections.abc import Callable
 from itertools import dropwhile
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.snapshots import status_of, view_of_snapshot
+from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.lookup import find_job
-from paceline.commands.service.marks import clear_mark
+from paceline.commands.service.marks import check_connected, clear_mark, read_marks
 from paceline.commands.service.postgresql.replication import (
     START_WAIT_MS,
     STREAM_WAIT_MS,
@@ -27,7 +27,6 @@ from paceline.model.postgresql.slots import find_left_behind
 from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command
-from paceline.model.service.service_failover import marks_of
 
 PROMOTE_WAIT_MS = 900_000
 """The timeouts of a demotion and a promotion."""
@@ -46,8 +45,13 @@ def switchover(request: Request, ports: Ports) -> Outcome:
         node = _choose_standby(job, replication, node)
         _prepare_switchover(job, read_replication(job), node)
         top = replication.database.top
-        if clear_mark(request, ports, job.name, top, node) and job.steps.is_dry_run:
-            return Outcome(text=f"The primary would move to {node}, where its check has failed.")
+        if clear_mark(request, ports, job.name, top, node):
+            warning_at_once(request)(
+                f"the check has failed on {node}. If its port is still blocked, clients are not "
+                "served, and the primary cannot move back."
+            )
+            if job.steps.is_dry_run:
+                return Outcome(text=f"The primary would move to {node}.\n{DRY_RUN_NOTICE}")
         move = ("resource", "move", top, node, "--promoted")
         job.steps.run(*move, _wait(PROMOTE_WAIT_MS))
         if job.steps.is_dry_run:
@@ -65,6 +69,8 @@ def _choose_standby(job: Job, replication: Replication, node: str) -> str:
     """Return `node` if it streams from the primary; without one, the standby with the least lag."""
     if not replication.primary:
         raise refusal("no-primary", f"{job.name} has no primary", advice=see_show(job))
+    marks = read_marks(job.ports, replication.database.top)
+    check_connected(job.request, job.name, node, marks)
 
     def candidates(now: Replication) -> list[Member]:
         following = filter(now.database.is_following, now.database.standbys)
@@ -76,8 +82,6 @@ def _choose_standby(job: Job, replication: Replication, node: str) -> str:
     if not (found := candidates(read_replication(job))):
         who = f"{node} does not stream" if node else "no standby streams"
         raise refusal("not-streaming", f"{who} from the primary", advice=see_show(job))
-    status = status_of(job.ports.cib.read(), job.ports.now_ms())
-    marks = marks_of(status.nodes, replication.database.top)
     return min(
         found, key=lambda one: (bool(marks.get(one.node)), one.lag_bytes or 0, one.node)
     ).node
