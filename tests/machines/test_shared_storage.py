@@ -127,7 +127,9 @@ def test_gfs2_goes_on_after_one_fencing_and_loses_nothing(lab: Lab, tmp_path: Pa
     done(one, script)
     # DLM asks for no fencing soon after a join, and never if the lost node is back by then.
     time.sleep(DLM_POST_JOIN_DELAY_S)
-    append = "echo {}-$i | dd of=/srv/shared/log oflag=append conv=notrunc,fsync"
+    # Without a lock, two nodes can append at one offset: see `gfs2_file_write_iter` in Linux.
+    append = "echo {}-$i | flock /srv/shared/log dd of=/srv/shared/log oflag=append"
+    append += " conv=notrunc,fsync"
     lost, left = (
         Writer(each, append.format(each.name), tmp_path / each.name) for each in lab.nodes
     )
