@@ -66,6 +66,7 @@ def lab() -> Iterator[Lab]:
 def cut_power_under_a_lock(lab: Lab) -> None:
     """Lock a file from the node that does not serve it, and cut the power of the other one."""
     one, two = lab.nodes
+    wait_for(one, SHOW, "it can fail over")  # On a busy host, DRBD may have to resynchronize.
     shown = wait_for(one, f"paceline status wait; {SHOW}", "running on worker")
     holder, other = (one, two) if "running on worker1" in shown else (two, one)
     before = boots(lab, holder.name), boots(lab, other.name)
