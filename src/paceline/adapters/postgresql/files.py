@@ -29,6 +29,9 @@ _PREMISES = (
     "recovery_min_apply_delay",
 )  # fmt: skip
 """They can change while the server runs, and `pg_settings` shows them as we write them."""
+SENDER_TIMEOUT_MS = 30_000
+"""For the primary's end of the stream. A WAL sender whose slot is invalidated first writes to its
+standby, without `wal_sender_timeout`, and every checkpoint waits for it."""
 _ROLE_SQL = """\
 set synchronous_commit = local
 set password_encryption = 'scram-sha-256'
@@ -174,6 +177,7 @@ class Files:
         upstream = self._queries.conninfo(wiring.source or settings.address)
         upstream += " target_session_attrs=primary" * (not wiring.source)
         upstream += f" dbname=postgres passfile={passfile} application_name={settings.node}"
+        upstream += f" options=-ctcp_user_timeout={SENDER_TIMEOUT_MS}"
         own = dict(settings.own_settings)
         if wiring.syncs_slots:
             own |= {"sync_replication_slots": "on", "hot_standby_feedback": "on"}
