@@ -9,7 +9,16 @@ from real_things import need_programs, run
 from tests.harness.labs import CheckedLab
 
 from paceline.lab import layout
-from paceline.lab.postgresql.database import DATA, DISK_MIB, Database, wait_for
+from paceline.lab.postgresql.database import (
+    ADDRESS,
+    DATA,
+    DISK_MIB,
+    Database,
+    connection_string,
+    wait_for,
+)
+from paceline.model.corosync.ring_timers import TOKEN_MS_DEFAULT
+from paceline.model.postgresql.report import HANGS
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
 
@@ -25,13 +34,18 @@ TROUBLES = {
     "port blocked for clients": BLOCK.format(DEVICE),
 }
 REPAIR = f"nft delete table inet trouble; ip link set {DEVICE} up; {ROUTE}"
+NEW_CLIENT = (
+    f"until timeout 0.1 bash -c '</dev/tcp/{ADDRESS}/5432' && psql '{connection_string(ADDRESS)}'"
+    " -c 'insert into commits default values'; do sleep 0.05; done"
+)
+"""The other client needs 3 s to give up its old connection, whatever the cluster does."""
 
 
 @pytest.fixture(scope="module", params=["asynchronous", "synchronous"])
 def database(request) -> Iterator[Database]:
     need_programs(*paf_guide.PROGRAMS, "/usr/sbin/nft")
     nodes = 3 if request.param == "synchronous" else 2
-    with CheckedLab("pgn", nodes=nodes, disk_mib=DISK_MIB) as lab:
+    with CheckedLab("pgn", nodes=nodes, token_ms=TOKEN_MS_DEFAULT, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
         for node in lab.nodes:
@@ -40,6 +54,10 @@ def database(request) -> Iterator[Database]:
         with database.clients():
             yield database
         assert not any(each.is_done for each in lab.ledger()), "a node was fenced"
+
+
+def signal_server(name: str) -> str:
+    return f"pid=$(head -n 1 {DATA}/postmaster.pid); kill -{name} $pid $(pgrep -P $pid); true"
 
 
 def at_rest(database: Database) -> str:
@@ -53,9 +71,10 @@ def at_rest(database: Database) -> str:
 
 
 def wait_until_served(database: Database, trouble: str) -> None:
-    """The downtime is the longest pause between the client's commits."""
+    """The downtime is the longest pause between two commits of any client."""
     began = time.time()
     time.sleep(1)
+    database.lab.client.shell(NEW_CLIENT).check()
     database.wait_for_commits()
     pause = database.ask(
         "select extract(epoch from max(pause)) from (select at, at - lag(at) over (order by at)"
@@ -82,13 +101,60 @@ def test_primary_moves_and_needs_no_rebuild(database: Database, trouble: str) ->
     assert database.judge() == []
 
 
-def test_second_failure_of_the_server_moves_the_primary(database: Database) -> None:
+def test_unplugged_standby_blocks_no_checkpoint(database: Database) -> None:
+    primary = database.lab.node(at_rest(database))
+    standby = next(each for each in database.lab.nodes if each.name != primary.name)
+    run(primary, "paceline service set db max_slot_wal_keep_size=32MB wal_keep_size=0")
+    run(standby, TROUBLES["no carrier"])
+    for _ in range(5):
+        database.administer(primary.name, "select txid_current(), pg_switch_wal(); checkpoint")
+    run(standby, REPAIR)
+    run(primary, "paceline service set db max_slot_wal_keep_size= wal_keep_size=")
+    wait_for("the advice", lambda: "service rejoin" in primary.shell("paceline overview").out)
+    run(primary, f"paceline service rejoin db {standby.name}")
+    assert database.wait_until_whole() == primary.name
+    assert database.judge() == []
+
+
+def test_second_crash_moves_the_primary(database: Database) -> None:
     old = database.lab.node(at_rest(database))
-    for signal, stays in (("STOP", True), ("KILL", False)):
-        run(old, f"pid=$(head -n 1 {DATA}/postmaster.pid); kill -{signal} $pid $(pgrep -P $pid)")
-        wait_until_served(database, f"SIG{signal}")
+    for trouble, stays in (("first crash", True), ("second crash", False)):
+        run(old, signal_server("KILL"))
+        wait_until_served(database, trouble)
         assert (database.wait_until_whole() == old.name) is stays
     assert database.judge() == []
+
+
+def test_hung_primary_moves_and_can_be_switched_back(database: Database) -> None:
+    old = database.lab.node(at_rest(database))
+    run(old, signal_server("STOP"))
+    wait_until_served(database, "hang")
+    assert database.wait_until_whole() != old.name
+    run(old, f"paceline service switchover db {old.name}")
+    assert database.wait_until_whole() == old.name
+    assert database.judge() == []
+
+
+def test_primary_that_answers_slowly_keeps_running(database: Database) -> None:
+    old = database.lab.node(at_rest(database))
+    before = database.postmasters()
+    database.administer(old.name, "alter system set pre_auth_delay = 7; select pg_reload_conf()")
+    time.sleep(30)
+    database.administer(old.name, "alter system reset pre_auth_delay; select pg_reload_conf()")
+    assert database.wait_until_whole() == old.name
+    assert database.postmasters() == before
+
+
+def test_unmanaged_primary_is_not_killed_when_it_hangs(database: Database) -> None:
+    old = database.lab.node(at_rest(database))
+    before = database.postmasters()
+    run(old, "pcs resource unmanage db-clone")
+    run(old, signal_server("STOP"))
+    wait_for("a failed monitor", lambda: HANGS in " ".join(run(old, "paceline why db").split()))
+    run(old, signal_server("CONT"))
+    run(old, "pcs resource cleanup db-clone && pcs resource manage db-clone")
+    assert at_rest(database) == old.name
+    assert database.postmasters() == before
 
 
 def test_primary_that_no_standby_reaches_moves_only_if_they_have_all(database: Database) -> None:

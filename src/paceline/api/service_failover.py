@@ -14,6 +14,8 @@ from paceline.cib.features.services import Checked, virtual_ips
 from paceline.cib.parse.attributes import score_or
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
+from paceline.model.postgresql.handover import Failures
+from paceline.model.postgresql.report import HANGS
 from paceline.model.service.readiness import find_avoided
 from paceline.model.service.service_checks import parse_target, results_of, verdict_of
 from paceline.model.service.service_failover import (
@@ -73,7 +75,7 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
         evidence,
         addresses=(database.address,),
         is_up=evidence.is_up and _has_address(snapshot, database),
-        crashes=_count_crashes(snapshot, database),
+        failures=_read_failures(snapshot, database),
         handover=database.handover(
             cut_off=[node for node, mark in evidence.marks.items() if mark in NETWORK_MARKS],
             reaching=[each.node for each in results if each.reaches_node],
@@ -81,14 +83,19 @@ def evidence_of(snapshot: Snapshot, checked: Checked, holders: Holders) -> Evide
     )
 
 
-def _count_crashes(snapshot: Snapshot, database: Database) -> int:
+def _read_failures(snapshot: Snapshot, database: Database) -> Failures:
     local, prefix = snapshot.status.local_node, f"fail-count-{database.name}#monitor_"
-    pairs = (
-        pair for each in snapshot.status.nodes if each.name == local for pair in each.attributes
-    )
+    own = [each for each in snapshot.status.nodes if each.name == local]
+    pairs = (pair for each in own for pair in each.attributes)
     count = sum(score_or(value, 0) for name, value in pairs if name.startswith(prefix))
-    was_primary = database.election is not None and database.election.node == local
-    return count if count and was_primary and _is_managed(snapshot, database.top) else 0
+    if not count or not _is_managed(snapshot, database.top):
+        return Failures()
+    rows = (row for each in own for row in each.history if base_name(row.resource) == database.name)
+    return Failures(
+        count=count,
+        is_hang=any(row.exit_reason == HANGS for row in rows),
+        is_last_primary=database.election is not None and database.election.node == local,
+    )
 
 
 def _has_address(snapshot: Snapshot, database: Database) -> bool:

@@ -5,7 +5,8 @@ that; or it is parked. A parked instance is the last primary after a clean shutd
 started by the promotion, or as a standby once another node is chosen.
 
 A monitor fails only if the server is gone, or gives no answer at all to a new connection. If our
-own checks cannot run, that is reported, and the server goes on serving its clients.
+own checks cannot run, that is reported, and the server goes on serving its clients. A monitor
+never kills a server that hangs, because it may be unmanaged. The next demotion or stop does.
 
 Notifications make the standbys reconnect and the primary look at them at once. They run in the
 background, and safety does not depend on them: without them everything only takes longer.
@@ -24,7 +25,7 @@ from paceline.adapters.postgresql.bring_up import START_FAILED, BringUp
 from paceline.adapters.postgresql.checks import Checks
 from paceline.adapters.postgresql.cluster import Cluster
 from paceline.adapters.postgresql.files import Files
-from paceline.adapters.postgresql.instance import Instance
+from paceline.adapters.postgresql.instance import HangError, Instance
 from paceline.adapters.postgresql.jobs import ARCHIVE, BRING_UP, Jobs
 from paceline.adapters.postgresql.promotion import PATIENCE_S, Promotion
 from paceline.adapters.postgresql.queries import Queries, UnansweredError
@@ -42,7 +43,14 @@ from paceline.adapters.postgresql.settings import (
 from paceline.adapters.postgresql.validation import check_rules, check_settings
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import MAY_LOSE
-from paceline.model.postgresql.report import REFUSED_PROMOTION, UNOBSERVED, Fault, Phase, Report
+from paceline.model.postgresql.report import (
+    HANGS,
+    REFUSED_PROMOTION,
+    UNOBSERVED,
+    Fault,
+    Phase,
+    Report,
+)
 from paceline.model.postgresql.standby import NO_SCORE, PRIMARY_SCORE
 
 START_WAIT_S = 8
@@ -126,6 +134,7 @@ class Agent:
         """End the jobs and the server, by force if need be."""
         jobs = self._jobs
         jobs.kill(BRING_UP)
+        self._kill_if_hung()
         with contextlib.ExitStack() as stack:
             with contextlib.suppress(AgentError, OSError):
                 stack.enter_context(jobs.lock())
@@ -135,6 +144,13 @@ class Agent:
             self._shut_down()
             self._report_stopped(Phase.STOPPED, keeps_failure=True)
         return SUCCESS
+
+    def _kill_if_hung(self) -> None:
+        """To ask and signal a server that is known to hang would only add to the downtime."""
+        with contextlib.suppress(OSError):
+            if self._jobs.take_hang():
+                log("PostgreSQL hangs, and is killed.")
+                self._instance.kill()
 
     def _shut_down(self, *, leaves_archiver: bool = False) -> None:
         try:
@@ -184,6 +200,16 @@ class Agent:
             return self._monitor_stopped(is_probe=is_probe)
         if instance.is_stopping():
             raise AgentError("PostgreSQL is shutting down, and accepts no connections")
+        try:
+            with contextlib.suppress(OSError):
+                jobs.take_hang()
+            return self._monitor_running(is_probe=is_probe)
+        except HangError:
+            jobs.note_hang()
+            raise
+
+    def _monitor_running(self, *, is_probe: bool) -> int:
+        instance, jobs = self._instance, self._jobs
         is_primary, is_unanswered = not self._files.is_standby, False
         with self._best_effort(), jobs.lock():
             try:
@@ -196,7 +222,7 @@ class Agent:
                 jobs.start(BRING_UP, self._bring_up.run)
         with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
             if is_unanswered and not instance.responds():
-                raise AgentError("PostgreSQL does not answer new connections")
+                raise AgentError(HANGS)
         return RUNNING_PROMOTED if is_primary else SUCCESS
 
     def _monitor_stopped(self, *, is_probe: bool) -> int:
@@ -212,7 +238,7 @@ class Agent:
 
     @contextlib.contextmanager
     def _best_effort(self) -> Iterator[None]:
-        """Run checks for a part of the action's time. Whatever goes wrong is only reported."""
+        """Run checks for a part of the action's time. Any error but a hang is only reported."""
 
         def give_up(_number: int, _frame: object) -> None:
             raise AgentError("the check took too long")
@@ -224,6 +250,8 @@ class Agent:
                 yield
             finally:
                 signal.setitimer(signal.ITIMER_REAL, 0)
+        except HangError:
+            raise
         except Exception as error:  # Not even a bug may stop a working server.
             log(str(error) if isinstance(error, _EXPECTED) else traceback.format_exc())
             text = f"PostgreSQL on {self._settings.node} cannot be checked: {error}"
@@ -284,6 +312,7 @@ class Agent:
         instance, jobs = self._instance, self._jobs
         if jobs.is_running(BRING_UP) or jobs.parked.exists():
             return SUCCESS
+        self._kill_if_hung()
         if not instance.is_running():
             instance.kill()  # The stop that follows reports the data's position.
             return SUCCESS

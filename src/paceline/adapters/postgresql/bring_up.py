@@ -16,7 +16,7 @@ from paceline.adapters.postgresql.archive import Archive
 from paceline.adapters.postgresql.checks import Checks, rejoin_command
 from paceline.adapters.postgresql.cluster import Cluster
 from paceline.adapters.postgresql.files import Files
-from paceline.adapters.postgresql.instance import Instance
+from paceline.adapters.postgresql.instance import HangError, Instance
 from paceline.adapters.postgresql.jobs import Jobs
 from paceline.adapters.postgresql.queries import Queries, UnansweredError
 from paceline.adapters.postgresql.rejoin import Rejoin
@@ -158,7 +158,7 @@ class BringUp:
             try:
                 with self._jobs.lock():
                     found = self._checks.run(may_act=True)
-            except UnansweredError:
+            except (UnansweredError, HangError):
                 self._cluster.publish_phase(Phase.STANDBY)
                 raise
             if found.obstacle is None and found.is_steady:

@@ -14,6 +14,7 @@ from typing import IO
 
 from paceline.adapters.postgresql.settings import ERR_INSTALLED, AgentError, Settings, log
 from paceline.adapters.process.as_user import ids_of, rights_of
+from paceline.model.postgresql.report import HANGS
 from paceline.model.postgresql.wal import Position, parse_lsn
 
 SOCKETS = Path("/var/run/postgresql")
@@ -25,10 +26,13 @@ SENDERS_WAIT_S = 60
 ARCHIVER_WAIT_S = 5
 """How long the archiver may go on after that. `archive` takes care of what it leaves."""
 ANSWER_WAIT_S = 10
+"""A server that leaves a new connection without any answer for so long hangs."""
 _LOOK_S = 0.01
 _LOG_BYTES = 16_384
 _RECONNECT_WAITS_S = (0.02, 0.05, 0.1, 0.2, 0.5, 1.0)
 """Before each check that a new WAL receiver runs. The old one may take a moment to exit."""
+_LOOPBACK = "127.0.0.1"
+"""Not `localhost`: libpq's timeout applies to each address of a name."""
 _NO_RESPONSE = 2
 """The exit status of `pg_isready`. A refused login is a response."""
 _LIMITS = {
@@ -56,6 +60,10 @@ class Control:
     is_clean: bool
     reached: Position
     limits: Mapping[str, int]
+
+
+class HangError(AgentError):
+    """New connections to the local server have waited for `ANSWER_WAIT_S` in vain."""
 
 
 class Instance:
@@ -203,13 +211,26 @@ class Instance:
 
     def local_host(self) -> str:
         """Return the directory of the running server's socket, or else a local address."""
-        return self._lock_file()[4] or "localhost"
+        return self._lock_file()[4] or _LOOPBACK
 
     def responds(self) -> bool:
-        """Say whether a new connection gets any answer, at the socket or over TCP."""
-        words = ("--port", self.settings.port, f"--timeout={ANSWER_WAIT_S // 2}", "--host")
-        hosts = (self.local_host(), "localhost")
-        return any(self.spawn("pg_isready", *words, x).wait() != _NO_RESPONSE for x in hosts)
+        """Say whether a new connection gets any answer, at the socket or over TCP.
+
+        Raises HangError if there is not even a refusal.
+        """
+        words = ("--port", self.settings.port, f"--timeout={ANSWER_WAIT_S}", "--host")
+        # Before version 17, libpq counts whole seconds, and may give up almost one early.
+        timed_out_s = time.monotonic() + ANSWER_WAIT_S - 1
+        asking = [self.spawn("pg_isready", *words, x) for x in (self.local_host(), _LOOPBACK)]
+        try:
+            if any(each.wait() != _NO_RESPONSE for each in asking):
+                return True
+        finally:
+            for each in asking:
+                each.kill()
+        if time.monotonic() > timed_out_s:
+            raise HangError(HANGS)
+        return False
 
     def titles(self, kind: str) -> dict[int, str]:
         """Return the titles of the server's processes of one kind, by pid."""

@@ -18,6 +18,8 @@ from paceline.adapters.postgresql.settings import AgentError, Settings
 
 BRING_UP, ARCHIVE = "bring-up", "archive"
 LOCK_WAIT_S = 15
+HANG_KNOWN_S = 10
+"""How long a monitor's finding holds. A server that nobody stops in that time may recover."""
 _LOOK_S = 0.02
 
 
@@ -37,6 +39,19 @@ class Jobs:
     def park(self) -> None:
         """Let the instance count as started without a server."""
         os.close(self._open(self.parked.name))
+
+    def note_hang(self) -> None:
+        """Tell the next action that the server hangs."""
+        os.close(self._open("hang", os.O_WRONLY | os.O_TRUNC))
+
+    def take_hang(self) -> bool:
+        """Say whether the last monitor has just found a hang, and forget that."""
+        path = self._folder / "hang"
+        with contextlib.suppress(FileNotFoundError):
+            age_s = abs(time.time() - path.stat().st_mtime)
+            path.unlink()
+            return age_s < HANG_KNOWN_S
+        return False
 
     @contextlib.contextmanager
     def lock(self, wait_s: float = LOCK_WAIT_S) -> Iterator[None]:

@@ -9,7 +9,7 @@ import json
 import socket
 import subprocess
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
 from paceline.adapters.postgresql import start_obstacles
@@ -21,6 +21,8 @@ from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_hist
 
 ROLE = "paceline_replication"
 QUERY_TIMEOUT_S = 20
+SLOW_S = 0.5
+"""If an observation takes longer, the test for a hang begins beside it."""
 _ADDRESS_WAITS_S = tuple(0.03 * 1.1**number for number in range(50))
 """For each try to reach the virtual IP, 35 s in all. TCP alone tries again only after a second."""
 _TCP = (
@@ -140,9 +142,21 @@ class Queries:
     def _as_standby(self, node: str) -> str:
         return self.conninfo(self._settings.nodes.get(node, "localhost"))
 
-    def _finish(self, process: "subprocess.Popen[str]", sql: str, timeout_s: float) -> str:
+    def _finish(
+        self,
+        process: "subprocess.Popen[str]",
+        sql: str,
+        timeout_s: float,
+        if_slow: Callable[[], object] | None = None,
+    ) -> str:
         try:
-            out, err = process.communicate(sql, timeout=timeout_s)
+            try:
+                out, err = process.communicate(sql, timeout=SLOW_S if if_slow else timeout_s)
+            except subprocess.TimeoutExpired:
+                if if_slow is None:
+                    raise
+                if_slow()
+                out, err = process.communicate(timeout=timeout_s)
         except subprocess.TimeoutExpired:
             raise UnansweredError(f"no answer within {timeout_s:g} s") from None
         finally:
@@ -151,17 +165,23 @@ class Queries:
             raise UnansweredError(" ".join(err.split()).removeprefix("psql: error: "))
         return out
 
-    def run(self, sql: str, node: str = "", timeout_s: float = QUERY_TIMEOUT_S) -> str:
+    def run(
+        self,
+        sql: str,
+        node: str = "",
+        timeout_s: float = QUERY_TIMEOUT_S,
+        if_slow: Callable[[], object] | None = None,
+    ) -> str:
         """Run SQL on a node's server, by default the local one. Raises UnansweredError."""
         if node in ("", self._settings.node):
             process = self._psql(self._as_postgres())
             try:
-                return self._finish(process, sql, timeout_s)
+                return self._finish(process, sql, timeout_s, if_slow)
             except UnansweredError as error:
                 if process.returncode != _LOGIN_FAILED or "timeout expired" in str(error):
                     raise
         return self._finish(
-            self._psql(self._as_standby(node or self._settings.node)), sql, timeout_s
+            self._psql(self._as_standby(node or self._settings.node)), sql, timeout_s, if_slow
         )
 
     def begin_checkpoint(self) -> None:
@@ -188,8 +208,9 @@ class Queries:
         return next(iter(self.ask([self._settings.node])[0]), None)
 
     def observe(self) -> Observation:
-        """Return all that a check needs of the local server. Raises UnansweredError."""
-        details, _, state = self.run(_DETAILS_SQL + _STATE_SQL).partition("\n")
+        """Return all that a check needs of the local server. Raises UnansweredError, HangError."""
+        text = self.run(_DETAILS_SQL + _STATE_SQL, if_slow=self._instance.responds)
+        details, _, state = text.partition("\n")
         found, nodes = json.loads(details), {name.lower(): name for name in self._settings.nodes}
         rows = [row for row in found["senders"] if row[0].lower() in nodes]
         return Observation(

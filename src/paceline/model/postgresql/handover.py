@@ -21,6 +21,21 @@ CRASHES_MAX = 1
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Failures:
+    """The failed monitors of a database on one node."""
+
+    count: int = 0
+    is_hang: bool = False
+    """The last one found a hang. Its cause, such as a slow disk, usually outlasts a restart."""
+    is_last_primary: bool = False
+
+    def need_failover(self, count_before: int) -> bool:
+        """Say whether a new failure should move the role, instead of restarting it in place."""
+        is_new = self.is_last_primary and self.count > count_before
+        return is_new and (self.is_hang or self.count > CRASHES_MAX)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Handover:
     """What is known about the standbys that could serve the clients. The default is for none."""
 

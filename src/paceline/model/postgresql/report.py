@@ -16,6 +16,8 @@ UNOBSERVED = "unobserved"
 """The code of the fault that the server could not be checked. The rest is then outdated."""
 REFUSED_PROMOTION = "not promoted: "
 """The exit reason of a promotion that the agent refused begins so."""
+HANGS = "PostgreSQL does not answer new connections"
+"""The exit reason of a monitor that has found the server running, and of no use to new clients."""
 _STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
 

@@ -16,12 +16,12 @@ For PostgreSQL the bonus counts for the promoted role, and the holder is the pri
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
-from paceline.model.postgresql.handover import CRASHES_MAX, Handover
+from paceline.model.postgresql.handover import Failures, Handover
 from paceline.model.service.check_result import NO_ANSWER, REFUSED, CheckResult
 from paceline.model.status import NodeStatus
 from paceline.model.values.stored_json import parse_stored
@@ -117,8 +117,7 @@ class Evidence:
     """A part is being stopped or demoted on this node."""
     handover: Handover | None = None
     """Only a database has one."""
-    crashes: int = 0
-    """How many monitors have failed on this node, if it is a database's last primary."""
+    failures: Failures = field(default_factory=Failures)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -145,7 +144,7 @@ class Memory:
     outages_ms: tuple[int, ...] = ()
     """When the last two outages on this node began."""
     moves_ms: tuple[int, ...] = ()
-    crashes: int = 0
+    failure_count: int = 0
 
 
 def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str]:
@@ -160,11 +159,11 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
     memory = _follow(_follow_route(memory, evidence, now_ms), evidence, now_ms)
     if evidence.holder == evidence.node:
         mark = _as_holder(memory, evidence, now_ms)
-    elif not evidence.holder and evidence.crashes > max(memory.crashes, CRASHES_MAX):
+    elif not evidence.holder and evidence.failures.need_failover(memory.failure_count):
         mark = Mark.FAILED  # `migration-threshold` would ban a node that the election needs.
     else:
         mark = _as_standby(memory, evidence, now_ms)
-    memory = replace(memory, crashes=evidence.crashes)
+    memory = replace(memory, failure_count=evidence.failures.count)
     if mark != memory.mark:
         moves_ms = (*memory.moves_ms, now_ms) if mark == Mark.FAILED else memory.moves_ms
         memory = replace(
