@@ -181,6 +181,7 @@ def cause_text(cause: Cause, resource: str = "") -> str:
     if cause.code == "promoted":
         known["chosen"] = "chosen for promotion" if "is_new" in facts else "promoted"
         known["rivals"] = f" (others: {facts['rivals']})" if "rivals" in facts else ""
+        text += " This node is favored by {favored_by}." if "favored_by" in facts else ""
     return text.format(**known)
 
 

@@ -428,7 +428,11 @@ def _promoted(work: Work, rsc: Resource) -> Iterator[Cause]:
         rivals = _scores_by_node(rank for name, rank in ranks.items() if name != instance.id)
         is_new = "" if rsc.role is Role.PROMOTED else "true"
         score = format_score(own[1])
-        yield cause("promoted", node=own[0], score=score, rivals=rivals, is_new=is_new)
+        placed = (name for name, (node, _) in ranks.items() if node != NO_NODE)
+        favored = _favoring_constraints(work, instance, placed)
+        yield cause(
+            "promoted", node=own[0], score=score, rivals=rivals, is_new=is_new, favored_by=favored
+        )
         return
     if rsc.role is not Role.PROMOTED and promoted and own[1] >= 0:
         return
@@ -452,6 +456,17 @@ def _scores_by_node(ranks: Iterable[tuple[str, int]]) -> str:
         if node != NO_NODE:
             best[node] = max(score, best.get(node, score))
     return ", ".join(f"{format_score(score)} on {node}" for node, score in best.items())
+
+
+def _favoring_constraints(work: Work, instance: Resource, placed: Iterable[str]) -> str:
+    """Return the location constraints that raise an instance's promotion score, and not all."""
+
+    def raising(name: str) -> set[str]:
+        reasons = work.reasons.promotion(name) if work.reasons is not None else ()
+        return {x.source for x in reasons if x.code in ("location", "rule") and x.score > 0}
+
+    own = raising(instance.id)
+    return ", ".join(sorted(own - own.intersection(*map(raising, placed)))) if own else ""
 
 
 def _promotion_ban(work: Work, instance: Resource) -> dict[str, str]:
