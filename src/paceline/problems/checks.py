@@ -72,6 +72,16 @@ def check_problems(known: Known) -> Iterator[Problem]:
                 yield _moved_away(check, service, node, database_in(configuration, service))
 
 
+def find_causes_of_unreachable(known: Known, name: str, node: str) -> tuple[str, ...]:
+    """Return the problems that would explain why a node's check of a resource fails."""
+    checks = (each.check for each in read_checked(known.snapshot.configuration))
+    own = (each for each in checks if each.resource == name)
+    results = (each for check in own for each in results_of(known.snapshot.status, check))
+    if not any(each.node == node and each.problem for each in results):
+        return ()
+    return problem_id("check-failed", name), problem_id("check-partly-failed", name)
+
+
 def _failed_on(marks: Mapping[str, str]) -> list[str]:
     return [node for node, mark in marks.items() if mark in FAILED_MARKS]
 

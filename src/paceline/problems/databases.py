@@ -1,6 +1,6 @@
 """PostgreSQL services: commits that wait, standbys that do not follow, and the agents' findings."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from paceline.cib.features.databases import CONNECT_S, Database, read_databases
 from paceline.display.databases import activity_text, size_text
@@ -16,11 +16,16 @@ from paceline.model.health.problem import (
 )
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import AT_WORK, STALLED
+from paceline.problems.checks import find_causes_of_unreachable
 from paceline.problems.known import Known
+from paceline.problems.network import dead_interfaces_towards
 from paceline.problems.nodes import ids_of
 
 PROMOTION_S = CONNECT_S // 2
 """For so long after a promotion, the standbys may still be connecting."""
+
+CutOff = Mapping[str, tuple[str, ...]]
+"""For each standby, the problems that explain why it does not reach the virtual IP."""
 
 
 def database_problems(known: Known) -> Iterator[Problem]:
@@ -28,12 +33,23 @@ def database_problems(known: Known) -> Iterator[Problem]:
     if not known.is_live or not known.sees_configuration:
         return
     for database in read_databases(known.snapshot.configuration, known.snapshot.status):
-        yield from _faults(database)
+        cut_off = _find_cut_off(known, database)
+        yield from _faults(database, cut_off)
         yield from _restarts(database)
         if database.is_observed:
-            yield from _standbys(database)
+            yield from _standbys(database, cut_off)
             yield from _commits(database)
             yield from _successor(database)
+
+
+def _find_cut_off(known: Known, database: Database) -> CutOff:
+    found = {}
+    for node in database.standbys:
+        found[node] = dead_interfaces_towards(known, database.address, (database.primary, node))
+        # Right after a failover, the check may not have passed yet.
+        if database.is_observed and not database.is_connecting(node):
+            found[node] += find_causes_of_unreachable(known, database.top, node)
+    return found
 
 
 def _impact(database: Database, state: ServiceState = ServiceState.AT_RISK) -> tuple[Impact, ...]:
@@ -64,7 +80,7 @@ def _causes(database: Database) -> tuple[str, ...]:
     )
 
 
-def _faults(database: Database) -> Iterator[Problem]:
+def _faults(database: Database, cut_off: CutOff) -> Iterator[Problem]:
     for node, report in database.reports.items():
         for fault in report.faults:
             remedies = [Remedy(text=fault.advice, command=fault.command)] if fault.advice else []
@@ -78,6 +94,7 @@ def _faults(database: Database) -> Iterator[Problem]:
                 title=fault.text,
                 remedies=(*remedies, _show(database)),
                 affected=_impact(database) if fault.is_error else (),
+                caused_by=cut_off.get(node, ()) if fault.code == "no-connection" else (),
             )
 
 
@@ -110,11 +127,12 @@ def _restarts(database: Database) -> Iterator[Problem]:
         )
 
 
-def _standbys(database: Database) -> Iterator[Problem]:
+def _standbys(database: Database, cut_off: CutOff) -> Iterator[Problem]:
     for node in database.standbys:
         if node not in database.running or database.is_streaming(node):
             continue
-        report, is_connecting = database.reports.get(node), database.is_connecting(node)
+        report = database.reports.get(node)
+        is_connecting = database.is_connecting(node) and not cut_off[node]
         title = f"the standby on {node} does not stream from {database.primary}"
         if report is not None and report.phase in AT_WORK:
             title = f"the standby on {node} is {activity_text(report)}"
@@ -123,6 +141,7 @@ def _standbys(database: Database) -> Iterator[Problem]:
         elif database.row(node).state == STALLED:
             title = f"the standby on {node} is connected, and confirms no WAL"
         address = database.parameters.get("address")
+        guesses = () if cut_off[node] else _address_remedies(database)
         yield Problem(
             code="standby-not-streaming",
             severity=Severity.BUSY if is_connecting else Severity.ERROR,
@@ -130,10 +149,10 @@ def _standbys(database: Database) -> Iterator[Problem]:
             key=node,
             title=title,
             cause="" if is_connecting else f"It connects to {address}.",
-            remedies=(*_address_remedies(database), _show(database)) * (not is_connecting),
+            remedies=() if is_connecting else (*guesses, _show(database)),
             affected=_impact(database),
             since_ms=1000 * database.row(node).since_s,
-            caused_by=_fault_ids(database, node),
+            caused_by=(*cut_off[node], *_fault_ids(database, node)),
         )
 
 

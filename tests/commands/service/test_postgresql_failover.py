@@ -14,10 +14,12 @@ from paceline.cib.features.services import read_checked
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.view import view_of
 from paceline.model.health.node_report import DeadInterface, NodeReport
+from paceline.model.postgresql.handover import Failures
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.service.check_result import REFUSED, CheckResult
 from paceline.model.service.service_failover import Memory, decide
 from paceline.model.snapshot import Snapshot
+from paceline.problems.finder import find_problems, known_from
 from paceline.problems.network import network_problems
 
 MARK, TIMEOUT = "paceline-avoid-pg-clone", "the connection timed out"
@@ -65,7 +67,7 @@ def test_marked_primary_moves_and_returns_by_a_switchover(tmp_path):
     mark(cluster, "node1", "failed")
     assert cluster.shown()["primary"] == "node3"
     assert "cannot reach the network" in cluster.run("paceline service switchover pg node2", 1)
-    assert "serves-clients" in cluster.run("paceline why pg-clone --scores")
+    assert "serves-clients" in cluster.run("paceline why pg-clone")
     assert "check has failed on node1" in cluster.run("paceline service switchover pg node1")
     assert cluster.shown()["primary"] == "node1"
 
@@ -101,6 +103,33 @@ def test_overview_never_advises_standby_mode_for_an_unplugged_primary(tmp_path):
         said = str(list(network_problems(known)))
         assert expected in said
         assert "node standby" not in said
+
+
+@pytest.mark.parametrize("mode", ["asynchronous", "synchronous"])
+@pytest.mark.parametrize("unplugged", ["node1", "node2"])
+def test_cable_ranks_above_the_replication_that_it_breaks(tmp_path, mode, unplugged):
+    cluster = added(tmp_path, f"--nodes node1,node2 --mode {mode}")
+    publish(cluster, "node1", phase=Phase.PRIMARY, standbys_per_commit=int(mode == "synchronous"))
+    publish(cluster, "node2", phase=Phase.STANDBY, faults=(Fault(code="no-connection", text=""),))
+    cluster.replicas.settle()
+    now = snapshot(cluster, reports=(NodeReport(node=unplugged, dead_interfaces=DEAD),))
+    first, *_ = find_problems(known_from(now))
+    assert first.code == "interface-down"
+    assert {"standby-not-streaming", "database-fault"} <= {x.code for x in first.consequences}
+    assert "changed with pcs" not in str(first)
+
+
+@pytest.mark.parametrize(
+    ("count", "is_hang", "moves"), [(1, False, False), (1, True, True), (2, False, True)]
+)
+def test_hang_or_second_crash_moves_only_the_primary_that_had_it(tmp_path, count, is_hang, moves):
+    as_standby = Failures(count=count, is_hang=is_hang)
+    standby = replace(evidence(added(tmp_path)), holder="", is_up=False, failures=as_standby)
+    primary = replace(standby, failures=replace(as_standby, is_last_primary=True))
+    assert bool(decide(Memory(), primary, 0)[1]) is moves
+    # An election is recorded while the service has no holder yet.
+    memory, found = decide(Memory(), standby, 0)
+    assert found == decide(memory, primary, 0)[1] == ""
 
 
 def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):
