@@ -219,6 +219,10 @@ def _certificates(
     ends_ms, path, _ = ending[0]
     nodes = [node for at_ms, name, node in ending if (at_ms, name) == (ends_ms, path)]
     has_expired = ends_ms <= now_ms
+    # A file with the same date would have come first.
+    cure = "Renew it on all nodes, and reload the server"
+    if not path.startswith("/"):
+        cure = f"Reload the server on {names_text(nodes)}. If that does not help, renew it first"
     yield Problem(
         code="site-certificate-expiring",
         severity=Severity.ERROR if has_expired and {*nodes} & {*holders} else Severity.WARNING,
@@ -226,6 +230,6 @@ def _certificates(
         title=f"the certificate {path} on {names_text(nodes)} "
         f"{'expired' if has_expired else 'expires'} on {date_text(ends_ms)}",
         cause="Clients refuse an expired certificate. The end-to-end check does not.",
-        remedies=(Remedy(text="Renew it on all nodes, and reload the server"), _verify(service)),
+        remedies=(Remedy(text=cure), _verify(service)),
         affected=_at_risk(service),
     )

@@ -202,6 +202,26 @@ def test_certificate_is_reported_before_it_expires(cluster, days, verb):
     assert f"/a.pem on node1 {verb} on" in found if verb else not found
 
 
+def test_renewed_certificate_that_was_not_loaded_is_reported(cluster):
+    for system in map(cluster.system, NODES):
+        system.write(SITE, f"{system.paths[SITE].text}Listen 443\n")
+        system.certificates = {"/a.pem": cluster.replicas.wall_ms + 90 * DAY_MS}
+        answer(system, "openssl", out="   v:NotBefore: ...; NotAfter: Mar  1 10:00:00 1999 GMT\n")
+    cluster.system("node1").addresses += ("192.168.222.30/24",)
+    cluster.run("paceline service verify")
+    assert "served for node1 on node1 expired" in titles(cluster)["site-certificate-expiring"]
+
+
+def test_standby_needs_the_backend_unless_the_cluster_may_start_it(cluster):
+    for system in map(cluster.system, NODES):
+        system.write(SITE, f"{system.paths[SITE].text}ProxyPass / http://localhost:8000/\n")
+    cluster.run("paceline service verify")
+    cluster.system("node1").listeners += (Listener(address="127.0.0.1", port=8000),)
+    assert "port 8000 is not running on node2" in cluster.run("paceline service verify", 1)
+    cluster.run("paceline resource create app ocf:heartbeat:Dummy --group web")
+    assert "NOT READY" not in cluster.run("paceline service verify")
+
+
 def test_content_on_a_disk_of_the_cluster_is_not_missed_on_the_standby(cluster):
     mount = "device=/dev/vdb directory=/srv fstype=ext4"
     cluster.run(f"paceline resource create files ocf:heartbeat:Filesystem {mount}")

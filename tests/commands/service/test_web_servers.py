@@ -7,7 +7,7 @@ import pytest
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
 
-from paceline.commands.service.web_servers import is_reached_at, read_listens
+from paceline.commands.service.web_servers import is_reached_at, read_backends, read_listens
 from paceline.ports.host_calls import Listener, PathKind, PathState
 
 V4, V6 = "192.0.2.1", "fd00::1"
@@ -115,3 +115,21 @@ def test_warm_site_that_has_its_page_only_at_the_virtual_ip_is_ready(cluster):
     with_nginx(cluster, "listen 80;", 80, lambda url, _: "HTTP status 404" * (".30:" not in url))
     assert "can fail over to node2" in cluster.run(f"{WEB} --server nginx --warm")
     assert ", strict" in cluster.run("paceline service show web")
+
+
+@pytest.mark.parametrize(
+    ("text", "backends"),
+    [
+        ("location / { proxy_pass http://127.0.0.1:8000/app; }", ["8000"]),
+        ("server { location / { proxy_pass http://unix:/run/a.sock:/x; } }", ["/run/a.sock"]),
+        ("uwsgi_pass unix:///run/a.sock;", ["/run/a.sock"]),
+        ("upstream a { server [::1]:81 weight=2; server 10.0.0.1:82; }", ["81"]),
+        ('SetHandler "proxy:unix:/run/php/fpm.sock|fcgi://localhost:9000"', ["/run/php/fpm.sock"]),
+        ("backend a\n  server one 127.0.0.1:3000 check", ["3000"]),
+        ("listen 8080; proxy_pass http://localhost:8080;", []),
+        ("listen unix:/run/own.sock; proxy_pass http://unix:/run/own.sock;", []),
+        ("fastcgi_pass unix:/run/$site.sock; proxy_pass http://notlocalhost:81;", []),
+    ],
+)
+def test_local_backends_are_read(text, backends):
+    assert read_backends("nginx", text) == backends

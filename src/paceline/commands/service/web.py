@@ -42,6 +42,7 @@ from paceline.commands.service.setups import (
     read_unit,
     without_comments,
 )
+from paceline.commands.service.web_running import find_listening, read_served_certificates
 from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
 from paceline.commands.service.web_status_page import (
     STATUS_FILE,
@@ -331,10 +332,21 @@ def _examine(
         folders=servers.read_folders(text),
         certificates=servers.read_certificates(text),
     )
-    sockets = (each.socket for each in servers.read_listens(layout.server, text))
-    listens = any(x.port == port and servers.is_reached_at(x, address_of(job)) for x in sockets)
-    pages = read_pages(job, node, servers.read_user(text), servers.read_folders(text))
-    return replace(setup, pages=pages, ports=((port, listens),))
+    listens = servers.read_listens(layout.server, text)
+    reached = [each for each in listens if servers.is_reached_at(each.socket, address_of(job))]
+    tls_ports = [x.socket.port for x in reached if x.is_tls or x.socket.port == HTTPS_PORT]
+    served: tuple[tuple[str, int], ...] = ()
+    if tls_ports and servers.read_certificates(text):
+        names = servers.read_site_names(text)[:NAMES_MAX] or [""]
+        served = tuple(read_served_certificates(job, node, host, tls_ports[0], names))
+    backends = servers.read_backends(layout.server, text)
+    return replace(
+        setup,
+        pages=read_pages(job, node, servers.read_user(text), servers.read_folders(text)),
+        ports=((port, any(each.socket.port == port for each in reached)),),
+        backends=find_listening(job, node, host, layout.unit, backends),
+        certificates=(*setup.certificates, *served),
+    )
 
 
 def after_remove(job: Job) -> Sequence[str]:

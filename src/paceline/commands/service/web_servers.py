@@ -16,6 +16,13 @@ _LISTEN = re.compile(r"(?:^|[{;])[ \t]*(?:listen|bind)[ \t]+([^;\n]+)", re.I | r
 _PLACE = re.compile(r"(?:(?:ipv|tcp)([46]?)@)?(?:(.*):)?(\d{1,5})(?:-(\d{1,5}))?")
 _BARE_ADDRESS = re.compile(r"[\d.]{7,}|\[[\da-f:]+\]|\*", re.I)
 _INCLUDED = re.compile(r"^(?:# configuration file (/.+):|\s+\((?:\*|\d+)\) (/.+))$", re.M)
+_PASSES = (
+    r"(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass|server(?![ \t]*\{)"
+    "|ProxyPass|ProxyPassMatch|BalancerMember|SetHandler"
+)
+_LOCAL_BACKEND = re.compile(
+    r"(?:^|[/:])(?:unix[:@]/*(/[^\s:|$%]+)(?:[:|]|$)|(?:localhost|127\.[\d.]+|\[::1\]):(\d{1,5})\b)"
+)
 _VERSION = re.compile(r"\d+(\.\d+)+")
 
 
@@ -130,6 +137,14 @@ def read_folders(text: str) -> list[str]:
         for each in _values("root|DocumentRoot", text)
         if _is_plain_path(each)
     ]
+
+
+def read_backends(server: str, text: str) -> list[str]:
+    """Return the ports and socket files of other local programs that requests are passed to."""
+    own = {str(each.socket.port) for each in read_listens(server, text)}
+    own |= {re.sub("^unix[:@]", "", each) for each in _values("listen|bind", text)}
+    found = (x[1] or x[2] for x in map(_LOCAL_BACKEND.search, _values(_PASSES, text)) if x)
+    return [each for each in dict.fromkeys(found) if each not in own]
 
 
 def read_user(text: str) -> str:

@@ -46,7 +46,8 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     By path: the checksum of each configuration file, whether each content folder has anything in
     it and a start page that the server may read, and when each certificate expires. `ports` says
-    whether the configuration names the service's port.
+    whether the configuration names the service's port, and `backends` whether something listens at
+    each local port or socket file that requests are passed to.
     """
 
     version: str = ""
@@ -55,6 +56,7 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     pages: tuple[tuple[str, bool], ...] = ()
     certificates: tuple[tuple[str, int], ...] = ()
     ports: tuple[tuple[int, bool], ...] = ()
+    backends: tuple[tuple[str, bool], ...] = ()
 
 
 class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -138,6 +140,13 @@ def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle
             code="not-listening",
             text=f"the server on {own.node} is not configured to listen on port {port}",
             advice=f"Compare its configuration with that on {other}",
+        )
+    for place, other in _find_lacking(own, results, lambda setup: setup.backends).items():
+        yield Obstacle(
+            code="backend-down",
+            text=f"the backend at {'port ' * place.isdigit()}{place} is not running on {own.node}",
+            advice=f"Start and enable it. To see which program it is, run on {other}",
+            command="ss --listening --processes --numeric --tcp --unix",
         )
 
 
