@@ -132,6 +132,13 @@ def test_hang_or_second_crash_moves_only_the_primary_that_had_it(tmp_path, count
     assert found == decide(memory, primary, 0)[1] == ""
 
 
+@pytest.mark.parametrize(("third", "expected"), [("", "failed-earlier"), ("cut-off", "")])
+def test_earlier_primary_is_the_last_resort_after_a_hang(tmp_path, third, expected):
+    marks = {"node1": "failed-earlier", "node2": "failed", "node3": third}
+    now = replace(evidence(added(tmp_path)), holder="", is_up=False, marks=marks)
+    assert decide(Memory(mark="failed-earlier"), now, 0)[1] == expected
+
+
 def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):
     cluster = added(tmp_path)
     assert seconds_until_marked(cluster, problem=TIMEOUT, reaches_node=True) == 3

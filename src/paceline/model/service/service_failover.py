@@ -160,7 +160,8 @@ def decide(memory: Memory, evidence: Evidence, now_ms: int) -> tuple[Memory, str
     if evidence.holder == evidence.node:
         mark = _as_holder(memory, evidence, now_ms)
     elif not evidence.holder and evidence.failures.need_failover(memory.failure_count):
-        mark = Mark.FAILED  # `migration-threshold` would ban a node that the election needs.
+        # `migration-threshold` would ban a node that the election needs.
+        mark = Mark.FAILED if _may_move(memory, now_ms) else memory.mark
     else:
         mark = _as_standby(memory, evidence, now_ms)
     memory = replace(memory, failure_count=evidence.failures.count)
@@ -266,11 +267,14 @@ def _as_holder(memory: Memory, evidence: Evidence, now_ms: int) -> str:
         return ""
     others = (mark for node, mark in evidence.marks.items() if node != evidence.node)
     has_target = any(mark in WORTH_TRYING for mark in others)
-    recent_moves = sum(now_ms - each < MOVES_WINDOW_MS for each in memory.moves_ms)
     is_due = lasts_ms >= _patience_ms(memory, verdict, now_ms)
     if evidence.handover is not None:
         is_due &= evidence.handover.is_possible_after(verdict.problem, lasts_ms)
-    return Mark.FAILED if is_due and has_target and recent_moves < MOVES_MAX else ""
+    return Mark.FAILED if is_due and has_target and _may_move(memory, now_ms) else ""
+
+
+def _may_move(memory: Memory, now_ms: int) -> bool:
+    return sum(now_ms - each < MOVES_WINDOW_MS for each in memory.moves_ms) < MOVES_MAX
 
 
 def _patience_ms(memory: Memory, verdict: CheckResult, now_ms: int) -> int:
@@ -289,9 +293,13 @@ def _as_standby(memory: Memory, evidence: Evidence, now_ms: int) -> str:
         is_needed = evidence.marks.get(evidence.holder) == Mark.NO_CARRIER
         return Mark.FAILED_EARLIER if has_recovered or is_needed else Mark.FAILED
     if memory.mark == Mark.FAILED_EARLIER:
-        return (
-            ""
-            if _is_needed(memory, now_ms) or now_ms - memory.marked_ms >= AVOID_MS
-            else memory.mark
-        )
+        is_needed = _is_needed(memory, now_ms) or _needs_successor(evidence)
+        return "" if is_needed or now_ms - memory.marked_ms >= AVOID_MS else memory.mark
     return ""
+
+
+def _needs_successor(evidence: Evidence) -> bool:
+    """Say whether a failed primary would be restarted in place, because all nodes have a mark."""
+    marks = evidence.marks.values()
+    has_failed = evidence.handover is not None and not evidence.holder and Mark.FAILED in marks
+    return has_failed and all(marks)
