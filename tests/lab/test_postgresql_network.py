@@ -13,6 +13,7 @@ from paceline.lab.postgresql.database import (
     ADDRESS,
     DATA,
     DISK_MIB,
+    LOCAL_PSQL,
     Database,
     connection_string,
     wait_for,
@@ -125,11 +126,15 @@ def test_second_crash_moves_the_primary(database: Database) -> None:
     assert database.judge() == []
 
 
-def test_hung_primary_moves_and_can_be_switched_back(database: Database) -> None:
-    old = database.lab.node(at_rest(database))
-    run(old, signal_server("STOP"))
-    wait_until_served(database, "hang")
-    assert database.wait_until_whole() != old.name
+def test_hung_primary_moves_each_time_and_can_be_switched_back(database: Database) -> None:
+    at_rest(database)
+    for _ in range(2):
+        old = database.lab.node(database.wait_until_whole())
+        run(old, signal_server("STOP"))
+        wait_until_served(database, "hang")
+        assert database.wait_until_whole() != old.name
+        mark = f"attrd_updater -Q -n paceline-avoid-db-clone -N {old.name}"
+        run(old, f"until {mark} | grep -q failed-earlier; do sleep 1; done")
     run(old, f"paceline service switchover db {old.name}")
     assert database.wait_until_whole() == old.name
     assert database.judge() == []
@@ -143,6 +148,27 @@ def test_primary_that_answers_slowly_keeps_running(database: Database) -> None:
     database.administer(old.name, "alter system reset pre_auth_delay; select pg_reload_conf()")
     assert database.wait_until_whole() == old.name
     assert database.postmasters() == before
+
+
+def test_primary_whose_logins_wait_for_a_lock_keeps_running(database: Database) -> None:
+    old, before = at_rest(database), database.postmasters()
+    database.administer(old, "begin; lock pg_authid; select pg_sleep(25); commit")
+    assert database.wait_until_whole() == old
+    assert database.postmasters() == before
+
+
+@pytest.mark.parametrize("catalog", ["pg_authid", "pg_class"])
+def test_crash_during_a_catalog_lock_ends_with_a_primary(database: Database, catalog: str) -> None:
+    old = database.lab.node(at_rest(database))
+    lock = f"{LOCAL_PSQL} -c 'begin; lock {catalog}; select pg_sleep(60)'"
+    run(old, f"cd /; {lock} & sleep 2; {signal_server('KILL')}")
+    if database.mode == "synchronous":  # Of three nodes, two would have to vote.
+        wait_for("a refusal", lambda: "not promoted" in run(old, "pcs status"))
+        assert "wait for a lock" in " ".join(old.shell("paceline overview").out.split())
+        database.shell(old.name, f"paceline service switchover db {old.name} --accept-data-loss")
+    wait_until_served(database, f"crash with {catalog} locked")
+    database.wait_until_whole()
+    assert database.judge() == []
 
 
 def test_unmanaged_primary_is_not_killed_when_it_hangs(database: Database) -> None:

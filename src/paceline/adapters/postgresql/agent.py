@@ -214,15 +214,17 @@ class Agent:
         with self._best_effort(), jobs.lock():
             try:
                 found = self._checks.run(may_act=not is_probe)
-            except UnansweredError:
+            except UnansweredError as error:
                 is_unanswered = True
+                if instance.blocked_sessions():
+                    raise AgentError(f"sessions wait for a lock, and {error}") from error
                 raise
             is_primary = found.is_primary
             if found.obstacle is not None:
                 jobs.start(BRING_UP, self._bring_up.run)
         with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
             if is_unanswered and not instance.responds():
-                raise AgentError(HANGS)
+                raise AgentError(HANGS if instance.is_running() else "PostgreSQL has exited")
         return RUNNING_PROMOTED if is_primary else SUCCESS
 
     def _monitor_stopped(self, *, is_probe: bool) -> int:

@@ -216,21 +216,29 @@ class Instance:
     def responds(self) -> bool:
         """Say whether a new connection gets any answer, at the socket or over TCP.
 
-        Raises HangError if there is not even a refusal.
+        One that waits for a lock counts as answered. Raises HangError if there is not even a
+        refusal.
         """
         words = ("--port", self.settings.port, f"--timeout={ANSWER_WAIT_S}", "--host")
         # Before version 17, libpq counts whole seconds, and may give up almost one early.
         timed_out_s = time.monotonic() + ANSWER_WAIT_S - 1
+        earlier = self.blocked_sessions()
         asking = [self.spawn("pg_isready", *words, x) for x in (self.local_host(), _LOOPBACK)]
         try:
-            if any(each.wait() != _NO_RESPONSE for each in asking):
-                return True
+            while (statuses := {each.poll() for each in asking}) != {_NO_RESPONSE}:
+                if statuses - {None, _NO_RESPONSE} or self.blocked_sessions() - earlier:
+                    return True
+                time.sleep(10 * _LOOK_S)
         finally:
             for each in asking:
                 each.kill()
         if time.monotonic() > timed_out_s:
             raise HangError(HANGS)
         return False
+
+    def blocked_sessions(self) -> set[int]:
+        """Return the sessions that wait for a lock. One on a system catalog blocks every login."""
+        return set(self.titles(r".*(\[local\]|\(\d+\)) [\w ]+ waiting(?! for)"))
 
     def titles(self, kind: str) -> dict[int, str]:
         """Return the titles of the server's processes of one kind, by pid."""

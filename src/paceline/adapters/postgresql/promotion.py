@@ -13,7 +13,7 @@ from dataclasses import replace
 from paceline.adapters.postgresql.cluster import Cluster
 from paceline.adapters.postgresql.files import Files, Wiring
 from paceline.adapters.postgresql.instance import Instance
-from paceline.adapters.postgresql.queries import Queries
+from paceline.adapters.postgresql.queries import Queries, UnansweredError
 from paceline.adapters.postgresql.settings import AgentError, log
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
 from paceline.model.postgresql.election import (
@@ -71,6 +71,22 @@ class Promotion:
         position = Position(timeline=timeline, lsn=lsn, ancestors=self._files.ancestors(timeline))
         return Server(node=node, system=control.system, position=position)
 
+    def _find_locked(self) -> Server | None:
+        """Return the local standby, if a lock that the lost primary held keeps it from voting.
+
+        Only a promotion releases that lock. The position is a lower bound, which will do for the
+        only voter: a standby replays all its WAL before it is promoted.
+        """
+        own, last = self._cluster.own, self._cluster.last_election()
+        if last is None or not self._files.is_standby or not self._instance.blocked_sessions():
+            return None
+        control = self._instance.control()
+        reached = max(control.reached, Position(timeline=own.timeline, lsn=own.lsn))
+        if reached.timeline != last.timeline:
+            return None
+        position = replace(reached, ancestors=self._files.ancestors(last.timeline))
+        return Server(node=self._settings.node, system=control.system, position=position)
+
     def try_out(self) -> str:
         """Return why this node would not be promoted now, or ""."""
         ballot, _ = self._collect_votes(is_patient=False)
@@ -107,6 +123,7 @@ class Promotion:
         asked = settings.nodes.keys() & cluster.view.online
         servers, errors = self._queries.ask(asked - {settings.node} if resumable else asked)
         servers += filter(None, [resumable])
+        servers = servers or list(filter(None, [self._find_locked()]))
         ballot = Ballot(
             candidate=settings.node,
             policy=settings.policy,
@@ -168,7 +185,7 @@ class Promotion:
         files, queries = self._files, self._queries
         known = (x.position.timeline for x in ballot.servers)
         timeline = max(ballot.guarantee.timeline, files.newest_timeline(), *known) + 1
-        names = queries.run("show synchronous_standby_names").removesuffix("\n")
+        names = self._running_standby_names()
         election = self._election(best, timeline, reason)
         wanted = self._record(election, ballot, keeps=keeps_guarantee(ballot, verdict, names))
         if wanted != names:
@@ -189,6 +206,14 @@ class Promotion:
         self._announce(own.position, verdict, wanted)
         # pg_rewind sees the new timeline only after a checkpoint.
         queries.begin_checkpoint()
+
+    def _running_standby_names(self) -> str:
+        try:
+            return self._queries.run("show synchronous_standby_names").removesuffix("\n")
+        except UnansweredError:
+            if not self._instance.blocked_sessions():
+                raise
+            return "unknown"  # No guarantee has this value, so the new primary earns one again.
 
     def _resume(self, ballot: Ballot, verdict: Verdict, own: Server, reason: str) -> None:
         keeps = keeps_guarantee(ballot, verdict, ballot.guarantee.standby_names)

@@ -20,7 +20,8 @@ all that any voter has.
    are collected, and no vote becomes outdated.
 2. A node votes only once it has replayed all the WAL that it has. A standby that was restarted
    accepts connections earlier than that, and would report too little. A primary that has shut down
-   cleanly votes with its last checkpoint, which is the end of its WAL.
+   cleanly votes with its last checkpoint, which is the end of its WAL. A candidate that is the
+   only voter may report too little, because the promotion replays the rest.
 3. Timelines are unique and increasing. The winner records its timeline in the configuration before
    it is promoted, and the next winner takes a higher one, even if no standby ever saw the last.
    (PostgreSQL alone would use that number again.) Only a primary that has shut down cleanly and
