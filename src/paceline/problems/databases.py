@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from paceline.cib.features.databases import CONNECT_S, Database, read_databases
+from paceline.cib.features.services import virtual_ips
 from paceline.display.databases import activity_text, size_text
 from paceline.display.problems import names_text
 from paceline.model.health.problem import (
@@ -37,7 +38,7 @@ def database_problems(known: Known) -> Iterator[Problem]:
         yield from _faults(database, cut_off)
         yield from _restarts(database)
         if database.is_observed:
-            yield from _standbys(database, cut_off)
+            yield from _standbys(known, database, cut_off)
             yield from _commits(database)
             yield from _successor(database)
 
@@ -127,7 +128,7 @@ def _restarts(database: Database) -> Iterator[Problem]:
         )
 
 
-def _standbys(database: Database, cut_off: CutOff) -> Iterator[Problem]:
+def _standbys(known: Known, database: Database, cut_off: CutOff) -> Iterator[Problem]:
     for node in database.standbys:
         if node not in database.running or database.is_streaming(node):
             continue
@@ -141,7 +142,7 @@ def _standbys(database: Database, cut_off: CutOff) -> Iterator[Problem]:
         elif database.row(node).state == STALLED:
             title = f"the standby on {node} is connected, and confirms no WAL"
         address = database.parameters.get("address")
-        guesses = () if cut_off[node] else _address_remedies(database)
+        cures = () if cut_off[node] else (_stream_remedy(known, database, node),)
         yield Problem(
             code="standby-not-streaming",
             severity=Severity.BUSY if is_connecting else Severity.ERROR,
@@ -149,20 +150,19 @@ def _standbys(database: Database, cut_off: CutOff) -> Iterator[Problem]:
             key=node,
             title=title,
             cause="" if is_connecting else f"It connects to {address}.",
-            remedies=() if is_connecting else (*guesses, _show(database)),
+            remedies=() if is_connecting else (*cures, _show(database)),
             affected=_impact(database),
             since_ms=1000 * database.row(node).since_s,
             caused_by=(*cut_off[node], *_fault_ids(database, node)),
         )
 
 
-def _address_remedies(database: Database) -> tuple[Remedy, ...]:
-    return (
-        Remedy(
-            text="If the virtual IP was changed with pcs, let the standbys follow it",
-            command=f"paceline service update {database.name}",
-        ),
-        Remedy(text="Otherwise check the network and the firewall between the nodes"),
+def _stream_remedy(known: Known, database: Database, node: str) -> Remedy:
+    if database.address in virtual_ips(known.snapshot.configuration.resources).values():
+        return Remedy(text=f"Check PostgreSQL's log on {node}, the network and the firewall")
+    return Remedy(
+        text="If the virtual IP was changed with pcs, let the standbys follow it",
+        command=f"paceline service update {database.name}",
     )
 
 
