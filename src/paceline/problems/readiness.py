@@ -16,13 +16,17 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.readiness import Obstacle, Readiness, find_differences, find_obstacles
+from paceline.model.service.readiness import (
+    Obstacle,
+    Readiness,
+    find_differences,
+    find_expiring,
+    find_obstacles,
+)
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
 
-CERTIFICATE_WARNING_MS = 14 * 86_400_000
-"""Automatic renewals begin 30 days ahead, so by now one has failed."""
 FIRST_RESULT_MS = 60_000
 """How long a node that has joined may take to examine itself."""
 
@@ -211,8 +215,7 @@ def _certificates(
     ending = sorted(
         (ends_ms, path, each.node)
         for each in results
-        for path, ends_ms in (each.setup.certificates if each.setup else ())
-        if ends_ms - now_ms < CERTIFICATE_WARNING_MS
+        for path, ends_ms in find_expiring(each, now_ms)
     )
     if not ending:
         return

@@ -197,7 +197,7 @@ def test_different_configuration_is_reported_but_not_comments_or_node_names(clus
 @pytest.mark.parametrize(("days", "verb"), [(-1, "expired"), (3, "expires"), (60, "")])
 def test_certificate_is_reported_before_it_expires(cluster, days, verb):
     cluster.system("node1").certificates = {"/a.pem": cluster.replicas.wall_ms + days * DAY_MS}
-    cluster.run("paceline service verify")
+    assert ("/a.pem is not valid after" in cluster.run("paceline service verify")) is bool(verb)
     found = titles(cluster).get("site-certificate-expiring", "")
     assert f"/a.pem on node1 {verb} on" in found if verb else not found
 
@@ -209,7 +209,7 @@ def test_renewed_certificate_that_was_not_loaded_is_reported(cluster):
         answer(system, "openssl", out="   v:NotBefore: ...; NotAfter: Mar  1 10:00:00 1999 GMT\n")
     cluster.system("node1").addresses += ("192.168.222.30/24",)
     cluster.run("paceline service verify")
-    assert "served for node1 on node1 expired" in titles(cluster)["site-certificate-expiring"]
+    assert "served at node1:443 on node1 expired" in titles(cluster)["site-certificate-expiring"]
 
 
 def test_standby_needs_the_backend_unless_the_cluster_may_start_it(cluster):

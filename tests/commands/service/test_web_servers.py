@@ -126,6 +126,8 @@ def test_warm_site_that_has_its_page_only_at_the_virtual_ip_is_ready(cluster):
         ("upstream a { server [::1]:81 weight=2; server 10.0.0.1:82; }", ["81"]),
         ('SetHandler "proxy:unix:/run/php/fpm.sock|fcgi://localhost:9000"', ["/run/php/fpm.sock"]),
         ("backend a\n  server one 127.0.0.1:3000 check", ["3000"]),
+        ("RewriteRule ^/a(.*) http://0.0.0.0:9001/$1 [P]", ["9001"]),
+        ("upstream a { server 127.0.0.1:81; server 127.0.0.1:82 down; }", ["81"]),
         ("listen 8080; proxy_pass http://localhost:8080;", []),
         ("listen unix:/run/own.sock; proxy_pass http://unix:/run/own.sock;", []),
         ("fastcgi_pass unix:/run/$site.sock; proxy_pass http://notlocalhost:81;", []),

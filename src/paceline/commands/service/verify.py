@@ -17,6 +17,7 @@ from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, make_job, unknown_service
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
+from paceline.display.dates import date_text
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.model.service.readiness import (
@@ -24,6 +25,7 @@ from paceline.model.service.readiness import (
     Readiness,
     find_avoided,
     find_differences,
+    find_expiring,
     find_obstacles,
 )
 from paceline.model.service.service_failover import Mark, marks_of
@@ -56,7 +58,9 @@ def verify(request: Request, ports: Ports) -> Outcome:
     lines = [
         line
         for service, _ in services
-        for line in _lines(service, [x for x in results if x.resource == service.resources[0]])
+        for line in _lines(
+            service, [x for x in results if x.resource == service.resources[0]], ports.now_ms()
+        )
     ]
     return Outcome(text="\n".join(lines) or "No services.", status=status)
 
@@ -108,7 +112,7 @@ def _withdraw_others(ports: Ports, results: Sequence[Readiness]) -> None:
         ports.daemon.set_attributes({READINESS_PREFIX + each: None for each in gone}, private=True)
 
 
-def _lines(service: Service, results: Sequence[Readiness]) -> Iterator[str]:
+def _lines(service: Service, results: Sequence[Readiness], now_ms: int) -> Iterator[str]:
     yield f"{service.name}:"
     first = next((each for each in results if each.setup), None)
     for each in results:
@@ -121,6 +125,8 @@ def _lines(service: Service, results: Sequence[Readiness]) -> Iterator[str]:
             yield from (f"      {line}" for line in obstacle.evidence)
             if obstacle.advice:
                 yield f"      -> {':  '.join(filter(None, (obstacle.advice, obstacle.command)))}"
+        for name, ends_ms in find_expiring(each, now_ms):
+            yield f"    the certificate {name} is not valid after {date_text(ends_ms)}"
         if first and first.setup and each.setup:
             if each.setup.version != first.setup.version:
                 yield f"    has {each.setup.version}, and {first.node} has {first.setup.version}"

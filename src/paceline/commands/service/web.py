@@ -58,6 +58,8 @@ CHECK_TIMEOUT = "4s"
 """Two of these, a stop and a start must fit into the 20 s that a hung server may cost."""
 NAMES_MAX = 3
 """How many of the sites' names are tried for the check."""
+TLS_PORTS_MAX = 2
+"""Each costs one handshake for each of those names, at every examination."""
 _PACKAGES = {
     "apache": {"debian": "apache2", "redhat": "httpd", "suse": "apache2"},
     "nginx": dict.fromkeys(("debian", "redhat", "suse"), "nginx"),
@@ -335,10 +337,10 @@ def _examine(
     listens = servers.read_listens(layout.server, text)
     reached = [each for each in listens if servers.is_reached_at(each.socket, address_of(job))]
     tls_ports = [x.socket.port for x in reached if x.is_tls or x.socket.port == HTTPS_PORT]
-    served: tuple[tuple[str, int], ...] = ()
-    if tls_ports and servers.read_certificates(text):
-        names = servers.read_site_names(text)[:NAMES_MAX] or [""]
-        served = tuple(read_served_certificates(job, node, host, tls_ports[0], names))
+    names = servers.read_site_names(text)[:NAMES_MAX] or [""]
+    served: list[tuple[str, int]] = []
+    for each in sorted({*tls_ports})[:TLS_PORTS_MAX] if servers.read_certificates(text) else ():
+        served += read_served_certificates(job, node, host, each, names)
     backends = servers.read_backends(layout.server, text)
     return replace(
         setup,

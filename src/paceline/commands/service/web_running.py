@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from ipaddress import ip_interface
 
 from paceline.commands.service.lookup import configured_primitives
-from paceline.commands.service.recipe import Job, address_of, endpoint
+from paceline.commands.service.recipe import Job, address_of
 from paceline.commands.service.setups import PATHS_MAX
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
@@ -50,15 +50,18 @@ def _may_start_backend(job: Job, node: str, unit: str) -> bool:
 def read_served_certificates(
     job: Job, node: str, host: HostInspected, port: int, names: Iterable[str]
 ) -> Iterator[tuple[str, int]]:
-    """Yield when each site's certificate expires, if this node serves the clients.
+    """Yield when each site's certificate expires, if the server runs on this node.
 
     Until it is reloaded, a server goes on with the certificate that it has read at its start.
     """
-    if all(str(ip_interface(each).ip) != address_of(job) for each in host.addresses):
+    wanted = ip_interface(address_of(job)).ip
+    own = [each.ip for each in map(ip_interface, host.addresses) if wanted in each.network]
+    if wanted not in own and not (own and job.answers["warm"]):
         return
     if not job.hosts.inspect((node,), InspectHost(programs=("openssl",)))[node].programs:
         return
-    place = endpoint(job, "tcp", port).removeprefix("tcp://")
+    address = wanted if wanted in own else own[0]
+    place = f"[{address}]:{port}" if address.version == 6 else f"{address}:{port}"
     for name in names:
         site = ("-servername", name) if name else ("-noservername",)
         words = ("openssl", "s_client", "-connect", place, *site)
@@ -67,4 +70,4 @@ def read_served_certificates(
             return
         with suppress(ValueError):
             end = datetime.strptime(found[1], "%b %d %H:%M:%S %Y").replace(tzinfo=UTC)
-            yield f"served for {name or place}", 1000 * int(end.timestamp())
+            yield f"served at {f'{name}:{port}' if name else place}", 1000 * int(end.timestamp())

@@ -17,11 +17,12 @@ _PLACE = re.compile(r"(?:(?:ipv|tcp)([46]?)@)?(?:(.*):)?(\d{1,5})(?:-(\d{1,5}))?
 _BARE_ADDRESS = re.compile(r"[\d.]{7,}|\[[\da-f:]+\]|\*", re.I)
 _INCLUDED = re.compile(r"^(?:# configuration file (/.+):|\s+\((?:\*|\d+)\) (/.+))$", re.M)
 _PASSES = (
-    r"(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass|server(?![ \t]*\{)"
-    "|ProxyPass|ProxyPassMatch|BalancerMember|SetHandler"
+    r"(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass|server(?![ \t]*\{|[^;\n]* (?:down|disabled|backup)\b)"
+    "|ProxyPass|ProxyPassMatch|BalancerMember|SetHandler|RewriteRule"
 )
 _LOCAL_BACKEND = re.compile(
-    r"(?:^|[/:])(?:unix[:@]/*(/[^\s:|$%]+)(?:[:|]|$)|(?:localhost|127\.[\d.]+|\[::1\]):(\d{1,5})\b)"
+    r"(?:^|[/:])(?:unix[:@]/*(/[^\s:|$%]+)(?:[:|]|$)"
+    r"|(?:localhost|0\.0\.0\.0|127\.[\d.]+|\[::1\]):(\d{1,5})\b)"
 )
 _VERSION = re.compile(r"\d+(\.\d+)+")
 

@@ -18,6 +18,8 @@ READINESS_PREFIX = "paceline-ready-"
 """Followed by the id of the service's main resource, this is the attribute's name."""
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
+CERTIFICATE_WARNING_MS = 14 * 86_400_000
+"""Automatic renewals begin 30 days ahead, so by now one has failed."""
 FILE_MISSING, SERVER_SILENT, NOT_STREAMING = "file-missing", "no-answer", "not-streaming"
 _Key = TypeVar("_Key")
 
@@ -162,6 +164,12 @@ def _find_lacking(
         for other in reversed(results)
         if not has_it and other.setup and (key, True) in facts_of(other.setup)
     }
+
+
+def find_expiring(result: Readiness, now_ms: int) -> list[tuple[str, int]]:
+    """Return a node's certificates that need renewal, each with the time when it expires."""
+    known = result.setup.certificates if result.setup else ()
+    return [(name, ends_ms) for name, ends_ms in known if ends_ms - now_ms < CERTIFICATE_WARNING_MS]
 
 
 def find_differences(one: Setup, other: Setup) -> list[str]:
