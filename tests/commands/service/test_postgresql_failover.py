@@ -116,7 +116,7 @@ def test_cable_ranks_above_the_replication_that_it_breaks(tmp_path, mode, unplug
     first, *_ = find_problems(known_from(now))
     assert first.code == "interface-down"
     assert {"standby-not-streaming", "database-fault"} <= {x.code for x in first.consequences}
-    assert "changed with pcs" not in str(first)
+    assert "the network and the firewall" not in str(first)
 
 
 @pytest.mark.parametrize(

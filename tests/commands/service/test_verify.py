@@ -218,6 +218,8 @@ def test_standby_needs_the_backend_unless_the_cluster_may_start_it(cluster):
     cluster.run("paceline service verify")
     cluster.system("node1").listeners += (Listener(address="127.0.0.1", port=8000),)
     assert "port 8000 is not running on node2" in cluster.run("paceline service verify", 1)
+    answer(cluster.system("node2"), "ss", status=1)
+    assert "node2: unknown" in cluster.run("paceline service verify", 1)
     cluster.run("paceline resource create app ocf:heartbeat:Dummy --group web")
     assert "NOT READY" not in cluster.run("paceline service verify")
 

@@ -7,8 +7,10 @@ from datetime import UTC, datetime
 from ipaddress import ip_interface
 
 from paceline.commands.service.lookup import configured_primitives
-from paceline.commands.service.recipe import Job, address_of
+from paceline.commands.service.recipe import Job, address_of, endpoint
 from paceline.commands.service.setups import PATHS_MAX
+from paceline.commands.service.web_warm import find_own_address
+from paceline.model.errors import refusal
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 HANDSHAKE_MS_MAX = 2_000
@@ -26,6 +28,8 @@ def find_listening(
     if not backends or _may_start_backend(job, node, unit):
         return ()
     sockets = job.hosts.query(node, RunProgram(argv=("ss", "--unix", "--listening", "--no-header")))
+    if sockets.status:
+        raise refusal("step-failed", f"the sockets of {node} cannot be listed: {sockets.err}")
     # A configuration often names a link to the socket, as Debian's php-fpm.sock is.
     paths = [each for each in backends[:PATHS_MAX] if each.startswith("/")]
     bound = [each for each in sockets.out.split() if each.startswith("/")]
@@ -54,14 +58,14 @@ def read_served_certificates(
 
     Until it is reloaded, a server goes on with the certificate that it has read at its start.
     """
-    wanted = ip_interface(address_of(job)).ip
-    own = [each.ip for each in map(ip_interface, host.addresses) if wanted in each.network]
-    if wanted not in own and not (own and job.answers["warm"]):
+    if any(str(ip_interface(each).ip) == address_of(job) for each in host.addresses):
+        place = endpoint(job, "tcp", port).removeprefix("tcp://")
+    elif job.answers["warm"] and (own := find_own_address(job, host)):
+        place = f"{own}:{port}"
+    else:
         return
     if not job.hosts.inspect((node,), InspectHost(programs=("openssl",)))[node].programs:
         return
-    address = wanted if wanted in own else own[0]
-    place = f"[{address}]:{port}" if address.version == 6 else f"{address}:{port}"
     for name in names:
         site = ("-servername", name) if name else ("-noservername",)
         words = ("openssl", "s_client", "-connect", place, *site)

@@ -104,20 +104,24 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     )
 
 
+def find_own_address(job: Job, host: HostInspected) -> str:
+    """Return a node's own address in the virtual IP's network, as a URL has it, or ""."""
+    wanted = ip_interface(job.answers["address"]).ip
+    near = (each.ip for each in map(ip_interface, host.addresses) if wanted in each.network)
+    return next((f"[{ip}]" if ip.version == 6 else str(ip) for ip in near if ip != wanted), "")
+
+
 def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> None:
     """Report a server that runs, and does not answer the service's check at its node's address."""
     read, wanted = job.ports.cib.read(), ip_interface(job.answers["address"]).ip
     running = serving_nodes(view_of_snapshot(read, job.ports.now_ms()), (clone_of(job),))
-    own = [
-        x.ip for x in map(ip_interface, host.addresses) if wanted in x.network and x.ip != wanted
-    ]
+    own = find_own_address(job, host)
     check = read_checks(read_configuration(read.document)).get(job.name)
     asked = check if check and not check.fault else planned
     parts = urlsplit(asked.url)
     if node not in running or not own or parts.hostname != str(wanted):
         return
-    place = f"[{own[0]}]" if own[0].version == 6 else str(own[0])
-    url = parts._replace(netloc=place + (f":{parts.port}" if parts.port else "")).geturl()
+    url = parts._replace(netloc=own + (f":{parts.port}" if parts.port else "")).geturl()
     # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
     name = asked.host or (str(wanted) if wanted.version == 4 and url.startswith("http") else "")
     # Never strictly: a virtual host for the virtual IP has no page at the node's own address.
