@@ -5,7 +5,14 @@ from itertools import combinations
 
 import pytest
 
-from paceline.model.postgresql.election import Ballot, Election, elect, find_last_election
+from paceline.model.postgresql.election import (
+    Ballot,
+    Election,
+    elect,
+    find_last_election,
+    keeps_guarantee,
+    verify_voters,
+)
 from paceline.model.postgresql.guarantee import (
     Guarantee,
     Mode,
@@ -96,6 +103,62 @@ def test_node_that_was_promoted_by_hand_does_not_win_with_its_later_timeline() -
     verdict = elect(ballot(*servers, guarantee=STRICT.synchronous(1)))
     assert "b was promoted outside the cluster" in verdict.reason
     assert winner(*servers, guarantee=STRICT.synchronous(1), is_forced=True) == "a"
+
+
+def test_lone_voter_is_elected_only_if_its_wal_is_part_of_the_last_primarys_history() -> None:
+    pair = Policy(nodes=("a", "b"), mode=Mode.SYNCHRONOUS)
+    last = {"policy": pair, "guarantee": pair.synchronous(2)}
+    assert winner(server("a", 1, 100), ancestors=FORK, **last) == "a"
+    assert winner(server("a", 1, 101), ancestors=FORK, **last) is None
+    assert winner(server("a", 1, 101), ancestors=FORK, is_forced=True, **last) == "a"
+    # An election of release 0.4.0 has no ancestors.
+    assert winner(server("a", 1, 100), **last) is None
+    assert winner(server("a", 2, 110), **last) == "a"
+    # The winner has recorded its election, and then failed before it was promoted.
+    assert winner(server("b", 1, 100), **last) == "b"
+
+
+def counting(*servers: Server, timeline: int = 3, **more: object) -> set[str]:
+    held = ballot(*servers, **more)
+    verdict = elect(held)
+    return verify_voters(held, verdict, verdict.best, timeline).nodes
+
+
+def test_only_voters_whose_wal_the_winner_has_count_from_the_start() -> None:
+    assert counting(server("a", 2, 150), server("b", 1, 100), server("c", 1, 101)) == {"a", "b"}
+    replaying = server("c", 1, 10, has_replayed_all=False)
+    voters = (server("a", 1, 50), server("b", 1, 40), replaying)
+    assert counting(*voters, is_patient=False, reports=stopped("c", 10)) == {"a", "b"}
+
+
+def test_demoted_primary_counts_at_once_if_it_returns_and_the_winner_has_its_wal() -> None:
+    voters = (server("a", 1, 60), server("b", 1, 60))
+    for lsn, phase, counts in (
+        (50, Phase.RECOVERING, True),
+        (70, Phase.RECOVERING, False),
+        (50, Phase.STOPPED, False),
+    ):
+        reports = stopped("c", lsn, is_final=True, phase=phase)
+        assert ("c" in counting(*voters, reports=reports)) is counts
+
+
+def test_primary_that_resumes_counts_a_standby_of_its_timeline_that_has_not_voted() -> None:
+    voters = (server("c", 1, 60), server("b", 1, 60))
+    assert counting(*voters, timeline=1, reports=stopped("a", 10)) == set(NODES)
+
+
+def test_winner_keeps_the_guarantee_although_a_node_is_unverified() -> None:
+    held = ballot(server("a", 1, 50), server("b", 1, 50))
+    assert keeps_guarantee(held, elect(held), 'ANY 1 ("a", "b", "unverified c")')
+
+
+def test_election_records_where_the_winner_leaves_the_latest_timelines() -> None:
+    end = Position(timeline=9, lsn=1 << 33, ancestors=tuple((x, 10 * x) for x in range(1, 8)))
+    assert end.ancestors_of(9) == end.ancestors
+    ancestors = end.ancestors_of(11)
+    won = Election(node="a", timeline=11, system="7", time_s=1, reason="Why.", ancestors=ancestors)
+    latest = ((5, 50), (6, 60), (7, 70), (9, 1 << 33))
+    assert find_last_election({"a": str(won)}) == replace(won, ancestors=latest)
 
 
 def test_candidate_wins_a_tie() -> None:

@@ -11,12 +11,19 @@ from random import Random
 import pytest
 
 from paceline.model.postgresql import primary as primaries
-from paceline.model.postgresql.election import Ballot, can_follow, elect, keeps_guarantee
+from paceline.model.postgresql.election import (
+    Ballot,
+    can_follow,
+    elect,
+    keeps_guarantee,
+    verify_voters,
+)
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, alone, find_guarantee
 from paceline.model.postgresql.report import Phase, Report, Standby
+from paceline.model.postgresql.verified import Verified
 from paceline.model.postgresql.wal import Position, Server
 
-LIMIT = 3
+LIMIT, SEGMENT = 3, 16
 HISTORIES, STEPS = 3000, 70
 
 
@@ -51,6 +58,9 @@ class World:
         self.winner, self.timeline, self.records = "a", 1, {"a": alone("a", 1)}
         self.names = self.policy.standby_names(self.guarantee)
         self.names_in_force, self.is_undermined = self.names, False
+        self.verified, self.ancestors = Verified(timeline=1, nodes=frozenset(names)), ()
+        self.confirmed_lsn = 0
+        """The highest position that enough standbys have claimed, on whichever timeline."""
         self.waiting: list[int] = []
         self.acknowledged: set[int] = set()
         self.excused: set[int] = set()
@@ -70,6 +80,12 @@ class World:
         end = self.primary.position
         return [x for x in self.standbys() if x.is_connected and end.contains(x.position)]
 
+    def senders(self) -> list[Node]:
+        """A node that has diverged connects too, if the primary has the start of its segment."""
+        end = self.primary.position
+        connected = (x for x in self.standbys() if x.is_connected)
+        return [x for x in connected if len(x.wal) // SEGMENT <= end.lsn // SEGMENT]
+
     # What clients and the network do.
 
     def write(self) -> None:
@@ -84,9 +100,14 @@ class World:
                 standby.copy(self.primary)
 
     def acknowledge(self) -> None:
+        if not self.primary:
+            return
         needed = 0 if self.is_undermined or not self.names_in_force else int(self.names_in_force[4])
-        for commit in list(self.waiting) if self.primary else ():
-            if sum(commit in each.wal for each in self.streaming()) >= needed:
+        claims = sorted(len(x.wal) for x in self.senders() if f'"{x.name}"' in self.names)
+        if 0 < needed <= len(claims):
+            self.confirmed_lsn = max(self.confirmed_lsn, claims[-needed])
+        for commit in list(self.waiting):
+            if not needed or self.primary.wal.index(commit) < self.confirmed_lsn:
                 self.waiting.remove(commit)
                 self.acknowledged.add(commit)
                 if self.is_sabotaged or not self.guarantee.is_exact:
@@ -116,8 +137,9 @@ class World:
     def sabotage(self) -> None:
         if self.primary and self.policy.mode is not Mode.ASYNCHRONOUS:
             self.is_sabotaged = True
-            if self.random.random() < 0.5:
-                self.names = self.names_in_force = ""
+            if self.random.random() < 0.7:
+                everyone = self.policy.synchronous(self.timeline).standby_names
+                self.names = self.names_in_force = self.random.choice(("", everyone))
             else:
                 self.is_undermined = True
 
@@ -146,12 +168,13 @@ class World:
             return
         self.now_s += self.random.choice((0, 5))
         senders = (
-            Standby(node=x.name, state="streaming", flushed_lsn=len(x.wal))
-            for x in self.streaming()
+            Standby(node=x.name, state="streaming", flushed_lsn=len(x.wal)) for x in self.senders()
         )
         seen = primaries.Primary(
             node=node.name,
+            position=node.position,
             flushed_lsn=len(node.wal),
+            segment_bytes=SEGMENT,
             senders=tuple(senders),
             standby_names=self.names,
             is_checkpointer_idle=self.names == self.names_in_force,
@@ -161,6 +184,8 @@ class World:
         around = primaries.Surroundings(
             policy=self.policy,
             recorded=self.guarantee,
+            verified=self.verified,
+            positions={each.name: each.position for each in self.standbys()},
             present=present,
             is_settled=True,
             now_s=self.now_s,
@@ -173,9 +198,11 @@ class World:
             standbys=decision.standbys,
             waiting_from_lsn=decision.waiting_from_lsn,
         )
+        if decision.needs_wal_switch and self.random.random() < 0.7:
+            node.wal += [0] * (SEGMENT - len(node.wal) % SEGMENT)
         if self.random.random() < 0.05:
             return  # The record could not be stored.
-        self.records[node.name] = decision.guarantee
+        self.records[node.name], self.verified = decision.guarantee, decision.verified
         self.is_sabotaged = self.is_sabotaged and decision.guarantee.needs_waiting
         self.excused = self._still_excused(decision.guarantee)
         self.counts["synchronous"] += decision.guarantee.needs_waiting
@@ -199,6 +226,7 @@ class World:
             policy=self.policy,
             guarantee=self.guarantee,
             former=self.winner,
+            ancestors=self.ancestors,
             servers=list(servers.values()),
             reports=[each.report for each in self.standbys() if each.report],
         )
@@ -215,7 +243,10 @@ class World:
         node.ancestors = (*node.ancestors, (node.timeline, len(node.wal)))
         node.timeline, node.report = self.timeline, None
         self.primary, self.winner = node, node.name
-        self.names = self.names_in_force = self.policy.standby_names(self.guarantee)
+        self.verified = verify_voters(ballot, verdict, verdict.best, self.timeline)
+        self.ancestors, self.confirmed_lsn = node.ancestors, 0
+        names = self.verified.restrict(self.policy.standby_names(self.guarantee))
+        self.names = self.names_in_force = names
         self.is_sabotaged = self.is_undermined
 
     def judge(self, successor: Node) -> None:
@@ -253,6 +284,12 @@ def test_judge_notices_an_election_that_ignores_the_record(monkeypatch: pytest.M
     monkeypatch.setattr(Guarantee, "is_met_by", lambda *_: True)
     with pytest.raises(AssertionError, match="lacks"):
         play(100)
+
+
+def test_judge_notices_a_diverged_node_that_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Verified, "restrict", lambda _, names: names)
+    with pytest.raises(AssertionError, match="lacks"):
+        play(HISTORIES)
 
 
 @pytest.mark.parametrize("mode", Mode)

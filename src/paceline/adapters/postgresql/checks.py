@@ -12,7 +12,12 @@ from paceline.adapters.postgresql.files import Files, Wiring
 from paceline.adapters.postgresql.instance import Instance
 from paceline.adapters.postgresql.jobs import ARCHIVE, Jobs
 from paceline.adapters.postgresql.promotion import Promotion
-from paceline.adapters.postgresql.queries import Observation, Queries, UnansweredError
+from paceline.adapters.postgresql.queries import (
+    SWITCH_WAL_SQL,
+    Observation,
+    Queries,
+    UnansweredError,
+)
 from paceline.adapters.postgresql.settings import AgentError, Settings, log
 from paceline.adapters.postgresql.validation import check_start
 from paceline.model.postgresql import primary as primaries
@@ -29,7 +34,8 @@ from paceline.model.postgresql.slots import (
     slot_of,
 )
 from paceline.model.postgresql.standby import Cure, Follower, Obstacle
-from paceline.model.postgresql.wal import Server
+from paceline.model.postgresql.verified import Verified, is_excluded, reported_positions
+from paceline.model.postgresql.wal import Position, Server
 
 ROUNDS_MAX, ROUND_S = 5, 0.1
 """A check repeats while it changes something. Restoring a guarantee takes four rounds."""
@@ -40,6 +46,19 @@ RETAINED_BYTES_MAX = 256 << 20
 def rejoin_command(settings: Settings) -> str:
     """Return the command that lets this node be rebuilt."""
     return f"paceline service rejoin {settings.resource} {settings.node}"
+
+
+def _primary(seen: Observation, *, is_undermined: bool) -> primaries.Primary:
+    return primaries.Primary(
+        node=seen.server.node,
+        position=seen.server.position,
+        flushed_lsn=seen.lsn,
+        segment_bytes=int(seen.settings["wal_segment_size"]),
+        senders=seen.senders,
+        standby_names=seen.settings["synchronous_standby_names"],
+        is_checkpointer_idle=seen.is_checkpointer_idle,
+        is_undermined=is_undermined,
+    )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -159,23 +178,26 @@ class Checks:
         )
         broken = () if policy.mode is Mode.ASYNCHRONOUS else tuple(self._broken_premises(seen))
         present = view.online - {x.node for x in view.reports.values() if x.phase is Phase.STOPPED}
+        verified = self._files.verified(seen.server.position.timeline)
         decision = primaries.decide(
-            primaries.Primary(
-                node=node, flushed_lsn=seen.lsn, senders=seen.senders, standby_names=names,
-                is_checkpointer_idle=seen.is_checkpointer_idle, is_undermined=bool(broken),
-            ),
+            _primary(seen, is_undermined=bool(broken)),
             cluster.own,
             primaries.Surroundings(
                 policy=policy, recorded=recorded, present=present, is_settled=view.is_settled,
+                verified=verified, positions=self._positions(seen, verified),
                 now_s=int(time.time()),
             ),
         )  # fmt: skip
+        faults = [*broken, *self._primary_faults(seen, decision.standby_names)]
+        faults += self._excluded_standbys(seen, verified)
+        if decision.needs_wal_switch and may_act:
+            faults += self._switch_wal()
         needed = (
             max(recorded.copies - 1, 0) if recorded.needs_waiting else policy.standbys_per_commit
         )
         cluster.publish(
             replace(
-                self._report(seen, *broken, *self._primary_faults(seen, decision.standby_names)),
+                self._report(seen, *faults),
                 is_final=False,
                 standbys=decision.standbys,
                 standbys_per_commit=needed if names else 0,
@@ -186,19 +208,58 @@ class Checks:
             log(f"Guarantee: {decision.guarantee}")
             cluster.store(GUARANTEE, str(decision.guarantee))
             self._has_changed = True
+        if decision.verified != verified:
+            log(f"Verified: {decision.verified}")
+            self._files.store_verified(decision.verified)
         if may_act:
-            wiring = Wiring(standby_names=decision.standby_names)
-            self._has_changed |= self._files.enforce(wiring, seen.settings)
-            is_bounded = seen.settings["max_slot_wal_keep_size"] != "-1"
-            self._change_slots(plan_on_primary(seen.slots, decision.standbys if is_bounded else ()))
-            self._files.store_slots(each.name for each in seen.slots if not is_own(each))
-            cluster.set_score(standbys.PRIMARY_SCORE)
+            self._tend_primary(seen, decision)
         waiting = [x for x in decision.standbys if x.node in present and x.state != STREAMING]
         is_confirming = bool(decision.waiting_from_lsn) and len(present) > 1
         return Checked(is_primary=True, is_steady=not waiting and not is_confirming)
 
+    def _tend_primary(self, seen: Observation, decision: primaries.Decision) -> None:
+        wiring = Wiring(standby_names=decision.standby_names)
+        self._has_changed |= self._files.enforce(wiring, seen.settings)
+        is_bounded = seen.settings["max_slot_wal_keep_size"] != "-1"
+        self._change_slots(plan_on_primary(seen.slots, decision.standbys if is_bounded else ()))
+        self._files.store_slots(each.name for each in seen.slots if not is_own(each))
+        self._cluster.set_score(standbys.PRIMARY_SCORE)
+
+    def _positions(self, seen: Observation, verified: Verified) -> dict[str, Position]:
+        """Return how far each node's WAL goes. A standby of release 0.3.0 must be asked."""
+        view = self._cluster.view
+        connected = {each.node for each in seen.senders} & view.online
+        servers, _ = self._queries.ask(connected - view.reports.keys() - verified.nodes)
+        asked = {each.node: each.position for each in (*servers, seen.server)}
+        return reported_positions(view.reports.values()) | asked
+
+    def _switch_wal(self) -> list[Fault]:
+        """Begin a new WAL segment. That needs a superuser, whose login the rules may refuse."""
+        node = self._settings.node
+        try:
+            self._queries.run(SWITCH_WAL_SQL)
+        except UnansweredError as error:
+            text = f"commits on {node} may not wait for standbys until its next WAL file: {error}"
+            advice, command = f"Begin that file now. On {node}, run", self._psql(SWITCH_WAL_SQL)
+            return [Fault(code="wal-switch", text=text, advice=advice, command=command)]
+        self._has_changed = True
+        return []
+
+    def _excluded_standbys(self, seen: Observation, verified: Verified) -> Iterator[Fault]:
+        """Yield the standbys that an earlier check has verified, and could not make count."""
+        node, names = self._settings.node, seen.settings["synchronous_standby_names"]
+        for standby in sorted(each for each in verified.nodes if is_excluded(each, names)):
+            yield Fault(
+                code=f"excluded-{standby}",
+                text=f"{standby} cannot confirm commits: synchronous_standby_names on {node} "
+                "could not be updated",
+                advice=f"Correct PostgreSQL's configuration in {self._instance.path} on {node}"
+                if self._cluster.view.is_managed
+                else f"Let the cluster manage {self._settings.resource} again",
+            )
+
     def _was_elected(self, own: Server) -> bool:
-        """Say whether it was, and record that again if an older configuration was restored."""
+        """Say whether it was, and record that again if the configuration has lost it."""
         won, last = self._files.find_election(), self._cluster.last_election()
         is_lost = won is not None and (last is None or last.timeline < won.timeline)
         if won is not None and is_lost and own.position.timeline == won.timeline:

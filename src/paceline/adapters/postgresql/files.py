@@ -16,11 +16,12 @@ from paceline.model.postgresql.attributes import ELECTION_FILE
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import RECOVERY_TARGETS
+from paceline.model.postgresql.verified import Verified, parse_verified
 from paceline.model.postgresql.wal import parse_history
 
 HBA = "pg_hba.conf"
 _MAIN, _AUTO, _OWN = "postgresql.conf", "postgresql.auto.conf", "paceline.conf"
-_SLOTS = "paceline.slots"
+_SLOTS, _VERIFIED = "paceline.slots", "paceline.verified"
 _INCLUDE = f"include '{_OWN}'"
 _HBA_MARK = "# Paceline"
 _REMOTE_APPLY = r"\s*synchronous_commit\s*=?\s*'?remote_apply\b.*"
@@ -248,6 +249,14 @@ class Files:
     def store_election(self, election: Election) -> None:
         """Write an election into the data directory."""
         self.write(ELECTION_FILE, f"{election}\n")
+
+    def verified(self, timeline: int) -> Verified:
+        """Return the nodes that this primary has verified."""
+        return parse_verified(self.read(_VERIFIED), self._settings.node, timeline)
+
+    def store_verified(self, verified: Verified) -> None:
+        """Keep the verified nodes. Unlike the report, a file lasts as long as the server runs."""
+        self.write(_VERIFIED, f"{verified}\n")
 
     def ancestors(self, timeline: int) -> tuple[tuple[int, int], ...]:
         """Return a timeline's history."""

@@ -24,6 +24,7 @@ from paceline.model.postgresql.election import (
     elect,
     keeps_guarantee,
     lacks_last_wal,
+    verify_voters,
 )
 from paceline.model.postgresql.guarantee import alone
 from paceline.model.postgresql.report import Phase, Standby
@@ -81,7 +82,7 @@ class Promotion:
         if last is None or not self._files.is_standby or not self._instance.blocked_sessions():
             return None
         control = self._instance.control()
-        reached = max(control.reached, Position(timeline=own.timeline, lsn=own.lsn))
+        reached = max(control.reached, own.position)
         if reached.timeline != last.timeline:
             return None
         position = replace(reached, ancestors=self._files.ancestors(last.timeline))
@@ -129,6 +130,7 @@ class Promotion:
             policy=settings.policy,
             guarantee=cluster.guarantee() if known else alone(settings.node, 0),
             former=last.node if last else "",
+            ancestors=last.ancestors if last else (),
             servers=[each for each in servers if known is None or each.system == known.system],
             reports=list(cluster.view.reports.values()),
             is_informed=cluster.own.is_informed,
@@ -188,8 +190,13 @@ class Promotion:
         names = self._running_standby_names()
         election = self._election(best, timeline, reason)
         wanted = self._record(election, ballot, keeps=keeps_guarantee(ballot, verdict, names))
+        verified = verify_voters(ballot, verdict, best, timeline)
+        wanted = verified.restrict(wanted)
         if wanted != names:
             self._rewire(Wiring(standby_names=wanted))
+            # A server ignores a reload if one of its files has a syntax error.
+            if self._cluster.guarantee().needs_waiting and self._running_standby_names() != wanted:
+                self._cluster.store(GUARANTEE, str(alone(election.node, timeline)))
         files.skip_timelines(range(best.position.timeline + 1, timeline))
         files.write("standby.signal", "")
         self._instance.run("pg_ctl", "promote", "--no-wait", "--pgdata", self._instance.path)
@@ -203,6 +210,7 @@ class Promotion:
             raise AgentError(f"PostgreSQL did not switch to timeline {timeline}")
         if own.position.timeline > timeline:  # The archive knows of further timelines.
             self._record(replace(election, timeline=own.position.timeline), ballot, keeps=True)
+        files.store_verified(replace(verified, timeline=own.position.timeline))
         self._announce(own.position, verdict, wanted)
         # pg_rewind sees the new timeline only after a checkpoint.
         queries.begin_checkpoint()
@@ -220,16 +228,22 @@ class Promotion:
         names = self._record(
             self._election(own, own.position.timeline, reason), ballot, keeps=keeps
         )
+        verified = verify_voters(ballot, verdict, own, own.position.timeline)
+        self._files.store_verified(verified)
         # From now on its last checkpoint is no longer the end of all WAL.
         self._cluster.publish(replace(self._cluster.own, is_final=False))
-        self._files.prepare_start(Wiring(standby_names=names))
+        self._files.prepare_start(Wiring(standby_names=verified.restrict(names)))
         self._instance.start()
         self._announce(own.position, verdict, names)
 
     def _election(self, best: Server, timeline: int, reason: str) -> Election:
-        node, now_s = self._settings.node, int(time.time())
         return Election(
-            node=node, timeline=timeline, system=best.system, time_s=now_s, reason=reason
+            node=self._settings.node,
+            timeline=timeline,
+            system=best.system,
+            time_s=int(time.time()),
+            reason=reason,
+            ancestors=best.position.ancestors_of(timeline),
         )
 
     def _record(self, election: Election, ballot: Ballot, *, keeps: bool) -> str:

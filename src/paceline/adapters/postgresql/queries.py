@@ -23,6 +23,8 @@ ROLE = "paceline_replication"
 QUERY_TIMEOUT_S = 20
 SLOW_S = 0.5
 """If an observation takes longer, the test for a hang begins beside it."""
+SWITCH_WAL_SQL = "SELECT pg_create_restore_point('paceline'), pg_switch_wal()"
+"""PostgreSQL does not leave an empty segment, so this writes a harmless record first."""
 _ADDRESS_WAITS_S = tuple(0.03 * 1.1**number for number in range(50))
 """For each try to reach the virtual IP, 35 s in all. TCP alone tries again only after a second."""
 _TCP = (
@@ -35,7 +37,8 @@ _LOGIN_FAILED = 2
 _OBSERVED = (
     "synchronous_standby_names", "synchronous_commit", "fsync", "primary_conninfo",
     "primary_slot_name", "recovery_min_apply_delay", "recovery_target_timeline", "restore_command",
-    "max_slot_wal_keep_size", "default_transaction_read_only", *LIMITS, *start_obstacles.NAMES,
+    "max_slot_wal_keep_size", "default_transaction_read_only", "wal_segment_size", *LIMITS,
+    *start_obstacles.NAMES,
 )  # fmt: skip
 # A standby has replayed all its WAL when the startup process waits for more. Bytes that it received
 # and did not replay are usually half a record, but may be commits. They are half a record if a new

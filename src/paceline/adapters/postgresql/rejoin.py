@@ -89,6 +89,8 @@ class Rejoin:
             self._rewinding.unlink(missing_ok=True)
             sync_folder(instance.path.parent)
         self._record("base backup", primary)
+        # This lets the copy count. It may take no connection until a waiting commit has ended.
+        self._cluster.publish(replace(self._cluster.own, timeline=primary.position.timeline))
 
     def _wal_option(self, primary: Server) -> tuple[str, ...]:
         """Keep the WAL on its own disk, if this node or the primary has `pg_wal` as a link."""

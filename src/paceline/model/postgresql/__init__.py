@@ -3,6 +3,7 @@
     election    who may be promoted
     guarantee   where the acknowledged commits are, and the mode that the user chose
     primary     how the primary keeps that record true
+    verified    the standbys whose confirmations count
     standby     what a standby needs, and its promotion score
     slots       which replication slots each node keeps
     wal         positions in the WAL, and what a server says about itself

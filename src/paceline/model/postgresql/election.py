@@ -12,8 +12,15 @@ election needs |S| - C + 1 voters from S, so at least one voter has each of thos
   them is enough.
 - While a premise is broken, or adaptive mode goes on without standbys, S is the primary alone.
 
-`primary` keeps the record true. The rest shows that the voter with the highest (timeline, LSN) has
-all that any voter has.
+The record rests on two premises:
+
+- A standby that confirms a position has the primary's WAL up to there. That is false for one that
+  has diverged, so a node counts only after its history is known to be part of the primary's
+  (`verified`). For the same reason, an election needs a voter of which that is known.
+- Only the primary changes the record, and `primary` keeps it true. Putting back an earlier
+  configuration does not bring back an earlier record (`cib.edit.live_records`).
+
+The rest shows that the voter with the highest (timeline, LSN) has all that any voter has.
 
 1. An election runs inside the promote action. The cluster begins that action only after the former
    primary was demoted or fenced, and never two at once. So nothing is acknowledged while the votes
@@ -47,9 +54,15 @@ from dataclasses import dataclass
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy
 from paceline.model.postgresql.report import Phase, Report
-from paceline.model.postgresql.wal import Position, Server
+from paceline.model.postgresql.verified import Verified, reported_positions, unrestricted
+from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_lsn
 
-_ELECTION = re.compile(r"timeline=(\d{1,10}) system=(\d+) time=(\d{1,11}) (.*)", re.DOTALL)
+ANCESTORS_MAX = 4
+"""An election records so many. A node on an even older timeline cannot be the only voter."""
+_ELECTION = re.compile(
+    r"timeline=(\d{1,10}) system=(\d+) time=(\d{1,11}) (?:ancestors=(\S+) )?(.*)", re.DOTALL
+)
+_ANCESTOR = re.compile(r"(\d{1,10}):([0-9A-F]{1,8}/[0-9A-F]{1,8})")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,15 +74,27 @@ class Election:
     system: str
     time_s: int
     reason: str
+    ancestors: tuple[tuple[int, int], ...] = ()
+    """The timelines before this one, each with the LSN at which the winner's history leaves it."""
 
     def __str__(self) -> str:
-        return f"timeline={self.timeline} system={self.system} time={self.time_s} {self.reason}"
+        text = f"timeline={self.timeline} system={self.system} time={self.time_s}"
+        if latest := self.ancestors[-ANCESTORS_MAX:]:
+            text += " ancestors=" + ",".join(f"{each}:{lsn_text(lsn)}" for each, lsn in latest)
+        return f"{text} {self.reason}"
 
 
 def find_last_election(values: Mapping[str, str]) -> Election | None:
     """Return the latest election, given each node's attribute `ELECTION`."""
     found = [
-        Election(node=node, timeline=int(m[1]), system=m[2], time_s=int(m[3]), reason=m[4])
+        Election(
+            node=node,
+            timeline=int(m[1]),
+            system=m[2],
+            time_s=int(m[3]),
+            ancestors=tuple((int(x), parse_lsn(lsn)) for x, lsn in _ANCESTOR.findall(m[4] or "")),
+            reason=m[5],
+        )
         for node, value in sorted(values.items())
         if (m := _ELECTION.fullmatch(value))
     ]
@@ -80,15 +105,16 @@ def find_last_election(values: Mapping[str, str]) -> Election | None:
 class Ballot:
     """All that an election is decided on.
 
-    `former` is the last primary, or "" if that is unknown. `servers` are those that answered, and
-    `reports` are from the nodes that are online. Without `is_patient`, a server that is still
-    replaying counts as absent.
+    `former` is the last primary, or "" if that is unknown, and `ancestors` are from its election.
+    `servers` are those that answered, and `reports` are from the nodes that are online. Without
+    `is_patient`, a server that is still replaying counts as absent.
     """
 
     candidate: str
     policy: Policy
     guarantee: Guarantee
     former: str
+    ancestors: tuple[tuple[int, int], ...] = ()
     servers: Sequence[Server]
     reports: Sequence[Report] = ()
     is_informed: bool = True
@@ -133,15 +159,11 @@ def elect(ballot: Ballot) -> Verdict:
     return Verdict(best=best, reason=reason, voters=tuple(ready.values()))
 
 
-def _position(report: Report) -> Position:
-    return Position(timeline=report.timeline, lsn=report.lsn)
-
-
 def _find_end(ballot: Ballot) -> Position | None:
     """Return the end of all WAL, if the last primary has shut down cleanly and is online."""
     wanted = (ballot.former, ballot.guarantee.timeline, True)
     found = (x for x in ballot.reports if (x.node, x.timeline, x.is_final) == wanted)
-    return next(map(_position, found), None)
+    return next((each.position for each in found), None)
 
 
 def lacks_last_wal(ballot: Ballot, best: Server) -> bool:
@@ -149,9 +171,35 @@ def lacks_last_wal(ballot: Ballot, best: Server) -> bool:
 
     No guaranteed commit is in it. But without it, that node would diverge and need a rebuild.
     """
-    end = _find_end(ballot)
+    end = _find_end_of_demoted(ballot)
+    return end is not None and not best.position.contains(end)
+
+
+def _find_end_of_demoted(ballot: Ballot) -> Position | None:
+    """Return the end of all WAL, if the last primary is about to return as a standby."""
     returns = any(x.node == ballot.former and x.phase is not Phase.STOPPED for x in ballot.reports)
-    return returns and end is not None and not best.position.contains(end)
+    return _find_end(ballot) if returns else None
+
+
+def verify_voters(ballot: Ballot, verdict: Verdict, best: Server, timeline: int) -> Verified:
+    """Return the nodes that count from the moment at which the winner writes on `timeline`."""
+    ends = {each.node: each.position for each in verdict.voters}
+    if (end := _find_end_of_demoted(ballot)) is not None:
+        ends.setdefault(ballot.former, end)
+    nodes = frozenset(node for node, each in ends.items() if best.position.contains(each))
+    verified = Verified(timeline=timeline, nodes=nodes)
+    if best.position.timeline != timeline:
+        return verified
+    # A primary that goes on with its timeline also knows the standbys that are still starting.
+    return verified.updated(best.position, reported_positions(ballot.reports))
+
+
+def _has_verified_voter(ballot: Ballot, votes: Mapping[str, Position]) -> bool:
+    """Say whether some voter's WAL is known to be part of the last primary's history."""
+    start = Position(timeline=ballot.guarantee.timeline, lsn=0, ancestors=ballot.ancestors)
+    return ballot.former in votes or any(
+        each.timeline >= start.timeline or start.contains(each) for each in votes.values()
+    )
 
 
 def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position]) -> str:
@@ -159,6 +207,11 @@ def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position])
     if not guarantee.is_met_by(votes):
         missing = _either(node for node in guarantee.nodes if node not in votes)
         return f"the latest commits may be only on {missing}, where PostgreSQL is not ready"
+    if not _has_verified_voter(ballot, votes):
+        return (
+            f"the WAL on {_either(votes)} is not known to match that of the last primary, "
+            f"{ballot.former}, where PostgreSQL is not ready"
+        )
     if ballot.former and best.position.timeline > guarantee.timeline:
         for node, position in votes.items():
             if not best.position.contains(position):
@@ -171,7 +224,7 @@ def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position])
     if guarantee.needs_waiting:
         return ""
     for report in (each for each in ballot.reports if each.node not in votes):
-        if report.node in policy.nodes and _position(report) > best.position:
+        if report.node in policy.nodes and report.position > best.position:
             return f"{report.node} has newer data, and PostgreSQL is not ready there"
         if report.node == ballot.former and report.phase is Phase.RECOVERING:
             return f"{report.node} was the primary, and is still recovering"
@@ -191,6 +244,6 @@ def can_follow(own: Server, best: Server) -> bool:
 def keeps_guarantee(ballot: Ballot, verdict: Verdict, standby_names: str) -> bool:
     """Say whether the winner, which runs with these names, takes over a guarantee that waits."""
     guarantee = ballot.guarantee
-    if ballot.is_forced or standby_names != guarantee.standby_names:
+    if ballot.is_forced or unrestricted(standby_names) != guarantee.standby_names:
         return False
     return ballot.policy.mode is Mode.SYNCHRONOUS or len(verdict.voters) >= guarantee.copies

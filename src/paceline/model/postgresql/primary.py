@@ -6,20 +6,26 @@ In the synchronous modes:
     alone --commits are seen to wait from position L on--> confirming
     confirming --enough standbys have flushed L--> synchronous
 
-The caller stores the decision's guarantee first, and only then applies its `standby_names`. They
-are weakened one check later, when that record is known to have reached every node that could act.
+If a node that is not `verified` could count, it may have confirmed a position that the primary has
+not reached. A standby streams from the start of its own WAL segment, which the primary must have.
+So that position is not beyond the primary's current segment, and L is the end of that segment.
+
+The caller stores the decision's guarantee first, then its verified nodes, and only then applies its
+`standby_names`. They are weakened one check later, when the guarantee is known to have reached
+every node that could act.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, Guarantee, Mode, Policy, alone
 from paceline.model.postgresql.report import STALLED, STREAMING, Report, Standby
+from paceline.model.postgresql.verified import Verified, unrestricted
+from paceline.model.postgresql.wal import Position
 
 STALL_S = 3
 """A connected standby that lacks WAL and flushes nothing for this long does not count."""
 _CONNECTED = (STREAMING, "catchup")
-"""A standby that has diverged is connected too, but never gets past the state `startup`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,7 +38,9 @@ class Primary:
     """
 
     node: str
+    position: Position
     flushed_lsn: int
+    segment_bytes: int
     senders: tuple[Standby, ...]
     standby_names: str
     is_checkpointer_idle: bool = True
@@ -44,11 +52,14 @@ class Surroundings:
     """What the cluster knows.
 
     `present` are the nodes that may be running a standby. `is_settled` means that the
-    configuration is durable, and that every absent node is known to be off.
+    configuration is durable, and that every absent node is known to be off. `verified` is from the
+    last check or the promotion, and `positions` say how far the nodes' WAL goes at least.
     """
 
     policy: Policy
     recorded: Guarantee
+    verified: Verified
+    positions: Mapping[str, Position]
     present: Collection[str]
     is_settled: bool
     now_s: int
@@ -56,45 +67,76 @@ class Surroundings:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Decision:
-    """What to record, what to set, and what to remember for the next check."""
+    """What to record, what to set, and what to remember for the next check.
+
+    `needs_wal_switch` means that commits are sure to wait only in the next WAL segment.
+    """
 
     guarantee: Guarantee
+    verified: Verified
     standby_names: str
     standbys: tuple[Standby, ...]
     waiting_from_lsn: int = 0
+    needs_wal_switch: bool = False
 
 
 def decide(seen: Primary, before: Report, around: Surroundings) -> Decision:
     """Return what follows from an observation. `before` is the report of the last check."""
-    policy, recorded = around.policy, around.recorded
+    verified = around.verified.updated(seen.position, around.positions)
+    # A node that is verified only now may have been connected before it was rewound.
+    if not all(each.is_enforced_by(seen.standby_names) for each in (around.verified, verified)):
+        verified, seen = replace(verified, is_suspect=True), replace(seen, is_undermined=True)
+    around = replace(around, verified=verified)
     standbys = tuple(_follow_standbys(seen, before, around))
-    if policy.mode is Mode.ASYNCHRONOUS:
-        guarantee = _within_limit(seen, standbys, around)
-        return Decision(
-            guarantee=guarantee, standby_names=_names(seen, around, ""), standbys=standbys
-        )
+    if around.policy.mode is not Mode.ASYNCHRONOUS:
+        return _decide_synchronous(seen, before, standbys, around)
+    return Decision(
+        guarantee=_within_limit(seen, standbys, around),
+        verified=verified,
+        standby_names=_names(seen, around, ""),
+        standbys=standbys,
+    )
+
+
+def _decide_synchronous(
+    seen: Primary, before: Report, standbys: tuple[Standby, ...], around: Surroundings
+) -> Decision:
+    policy, recorded, verified = around.policy, around.recorded, around.verified
     wanted, needed = policy.synchronous(recorded.timeline), policy.standbys_per_commit
     streaming = [each for each in standbys if each.state == STREAMING]
     should_wait = policy.mode is Mode.SYNCHRONOUS or len(streaming) >= needed
-    does_wait = should_wait and seen.standby_names == wanted.standby_names
+    does_wait = should_wait and unrestricted(seen.standby_names) == wanted.standby_names
     does_wait &= not seen.is_undermined
     from_lsn = 0
     if does_wait and not recorded.needs_waiting:
-        from_lsn = before.waiting_from_lsn or seen.flushed_lsn * seen.is_checkpointer_idle
+        from_lsn = before.waiting_from_lsn or _find_start_of_waiting(seen, verified)
     is_confirmed = from_lsn and sum(x.flushed_lsn >= from_lsn for x in streaming) >= needed
-    holds = does_wait and (recorded == wanted or is_confirmed)
+    holds = does_wait and (is_confirmed or (recorded == wanted and not verified.is_suspect))
     return Decision(
         guarantee=wanted if holds else alone(seen.node, recorded.timeline),
-        standby_names=_names(seen, around, wanted.standby_names * should_wait),
+        verified=replace(verified, is_suspect=False) if holds else verified,
+        standby_names=_names(seen, around, wanted.standby_names if should_wait else ""),
         standbys=standbys,
         waiting_from_lsn=0 if holds else from_lsn,
+        needs_wal_switch=from_lsn > seen.flushed_lsn,
     )
+
+
+def _find_start_of_waiting(seen: Primary, verified: Verified) -> int:
+    """Return the position after which every commit waits, or 0 if that is not known yet."""
+    if not seen.is_checkpointer_idle:
+        return 0
+    if verified.is_suspect:
+        return (seen.flushed_lsn // seen.segment_bytes + 1) * seen.segment_bytes
+    return seen.flushed_lsn
 
 
 def _names(seen: Primary, around: Surroundings, wanted: str) -> str:
     if around.recorded.needs_waiting:
-        return around.recorded.standby_names
-    return wanted if around.is_settled else seen.standby_names or wanted
+        wanted = around.recorded.standby_names
+    elif not around.is_settled:
+        wanted = unrestricted(seen.standby_names) or wanted
+    return around.verified.restrict(wanted)
 
 
 def _within_limit(seen: Primary, standbys: Collection[Standby], around: Surroundings) -> Guarantee:
@@ -118,9 +160,11 @@ def _follow_standbys(seen: Primary, before: Report, around: Surroundings) -> Ite
         old = known.get(node, Standby(node=node))
         # A node that has lost power stays in the list until `wal_sender_timeout`.
         rows = [x for x in seen.senders if x.node == node and x.state in _CONNECTED]
-        if not rows or node not in around.present:
+        is_verified = node in around.verified.nodes
+        if not (rows and is_verified and node in around.present):
             since_s = now_s if old.state else old.since_s or now_s
-            yield Standby(node=node, flushed_lsn=old.flushed_lsn, since_s=since_s)
+            flushed_lsn = old.flushed_lsn if is_verified else 0
+            yield Standby(node=node, flushed_lsn=flushed_lsn, since_s=since_s)
             continue
         row = max(rows, key=lambda each: each.flushed_lsn)
         if row.flushed_lsn >= seen.flushed_lsn:

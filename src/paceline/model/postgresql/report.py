@@ -9,6 +9,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
+from paceline.model.postgresql.wal import Position
+
 REPORT_PREFIX = "paceline-database-"
 """Followed by the resource's id, this is the attribute's name."""
 STREAMING, STALLED = "streaming", "stalled"
@@ -41,9 +43,9 @@ AT_WORK = (Phase.RECOVERING, Phase.REWINDING, Phase.COPYING, Phase.WAITING)
 class Standby:
     """A standby as its primary sees it.
 
-    `state` is that of `pg_stat_replication`, or `STALLED`, or "" if it is not connected. The lag is
-    that of replay. `flushed_lsn` is the last known, or 0. `since_s` is since when it has been
-    disconnected, or behind without progress.
+    `state` is that of `pg_stat_replication`, or `STALLED`, or "" if it is not connected or not
+    verified. The lag is that of replay. `flushed_lsn` is the last known, or 0. `since_s` is since
+    when it has been disconnected, or behind without progress.
     """
 
     node: str
@@ -109,6 +111,11 @@ class Report:
 
     stuck_since_s: int = 0
     """Since when a standby has neither replayed anything nor been up to date."""
+
+    @property
+    def position(self) -> Position:
+        """How far the node's WAL goes at least."""
+        return Position(timeline=self.timeline, lsn=self.lsn)
 
 
 def format_standbys(standbys: Iterable[Standby]) -> str:

@@ -40,6 +40,10 @@ class Position:
         own, others = self._ends(), other._ends()
         return max((min(own[one], others[one]) for one in own.keys() & others.keys()), default=0)
 
+    def ancestors_of(self, timeline: int) -> tuple[tuple[int, int], ...]:
+        """Return the history of a timeline that goes on from here: this one, or a new one."""
+        return tuple((each, lsn) for each, lsn in self._ends().items() if each < timeline)
+
     def _ends(self) -> dict[int, int]:
         return dict(self.ancestors) | {self.timeline: self.lsn}
 

@@ -111,7 +111,7 @@ def _member(database: Database, node: str, is_online: bool) -> Member:
         return member
     if report is not None and report.phase in AT_WORK:
         return replace(member, role="standby", state=report.phase, activity=activity_text(report))
-    # A standby that has diverged is connected too, but never gets past the state "startup".
+    # A primary of release 0.3.0 also reports a standby that has diverged, in the state "startup".
     if row.state not in ("", "startup"):
         return replace(
             member, role="standby", state=row.state, lag_bytes=row.lag_bytes, lag_ms=row.lag_ms
