@@ -3,6 +3,7 @@
 import json
 from collections.abc import Callable, Mapping
 
+from paceline.cib.edit.live_records import database_record_names, kept_message, without_live_records
 from paceline.cib.edit.remote_nodes import bundle_replicas, find_entry, find_node, node_names
 from paceline.cib.edit.rule_parsing import DateCompare
 from paceline.cib.edit.rules import add_rule
@@ -116,7 +117,7 @@ def _other_format(request: Request, root: Element, tag: str, now_ms: int) -> Out
         raise UsageError("filtering is not supported with --output-format=cmd|json")
     match wanted:
         case "cmd":
-            return Outcome(text=";\n".join(node_commands(root, (tag,))))
+            return Outcome(text=";\n".join(node_commands(without_live_records(root), (tag,))))
         case "json":
             return Outcome(text=json.dumps({"nodes": records(root, now_ms)}))
         case _:
@@ -144,6 +145,7 @@ def attribute(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) < 2:
         return _list(request, ports, ATTRIBUTES, "Attributes")
     name, changes = _read_changes(request)
+    changes = _without_old_records(request, ports, changes)
     absent = () if request.is_forced else _absent(get_node(read_cib(ports), name), changes)
     for each in absent:
         message = f"attribute: '{each}' doesn't exist for node: '{name}'"
@@ -152,6 +154,16 @@ def attribute(request: Request, ports: Ports) -> Outcome:
         return Outcome(status=ABSENT)
     edit_cib(request, ports, lambda root: set_node_attributes(request, root, name, changes))
     return Outcome()
+
+
+def _without_old_records(request: Request, ports: Ports, changes: dict[str, str]) -> dict[str, str]:
+    """Leave out a database's live records: earlier releases exported them as this command."""
+    records = database_record_names(changes.items()) & changes.keys()
+    if not records or request.is_forced or ports.cib.read().status is None:
+        return changes
+    advice = "--force sets them anyway, which can lose commits"
+    request.findings.warn("live-records-kept", f"{kept_message(records)}. {advice}")
+    return {name: value for name, value in changes.items() if name not in records}
 
 
 def _read_changes(request: Request) -> tuple[str, dict[str, str]]:

@@ -3,6 +3,7 @@
 import json
 from collections.abc import Collection, Sequence
 
+from paceline.cib.edit.live_records import without_live_records
 from paceline.cib.edit.operations import interval_ms_or_none
 from paceline.cib.edit.option_edits import find_property_set, get_property_set, set_options
 from paceline.cib.edit.option_messages import (
@@ -233,7 +234,8 @@ def config(request: Request, ports: Ports) -> Outcome:
     if wanted_format != "text":
         root = read_cib(ports)
         if wanted_format == "cmd":
-            return Outcome(text=";\n".join(property_commands(root, skipped=_managed_names())))
+            commands = property_commands(without_live_records(root), skipped=_managed_names())
+            return Outcome(text=";\n".join(commands))
         section = get_section(root, "crm_config")
         return Outcome(text=json.dumps({"nvsets": set_records(section, SET_TAG, ports.now_ms())}))
     if request.has("defaults"):

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from paceline.cib.access.masking import find_secrets, mask_document, secrets_of_document
 from paceline.cib.access.stashed_parameters import stashed_parameters
 from paceline.cib.diff.compare import Facts, Thing, things_of
+from paceline.cib.edit.live_records import live_record_names
 from paceline.cib.tree import Element, parse_cib
 from paceline.history.undo import undo_command
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
@@ -64,6 +65,7 @@ def change_between(
         secrets = find_secrets(after.root, more=secrets_of_document(before.root))
         stashed = {*stashed, *stashed_parameters(after.root)}
         shown_old, shown_new = (_masked_things(each, secrets) for each in (before, after))
+        records = live_record_names(before.root, after.root)
         for thing in changed:
             was, now = old.get(thing), new.get(thing)
             values = tuple(
@@ -78,7 +80,8 @@ def change_between(
             word = "added" if was is None else "removed" if now is None else "changed"
             word = word if thing.name else "changed"
             found = ChangedThing(change=word, kind=thing.kind, name=thing.name, values=values)
-            things.append(replace(found, undo=undo_command(found, was or {}, now or {})))
+            settings = replace(found, values=tuple(x for x in values if x.path not in records))
+            things.append(replace(found, undo=undo_command(settings, was or {}, now or {})))
     return ConfigChange(
         time_ms=after.time_ms,
         user=after.root.get("update-user", ""),

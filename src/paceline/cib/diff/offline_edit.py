@@ -7,6 +7,7 @@ so what an edit adds may be there already.
 from paceline.cib.diff.compare import differences, things_of
 from paceline.cib.diff.merge import has_changes, merge_changes
 from paceline.cib.diff.preserve import keep_comments
+from paceline.cib.edit.live_records import keep_live_records
 from paceline.cib.tree import Element, get_configuration, parse_cib, remove, serialize
 from paceline.model.errors import refusal
 
@@ -17,6 +18,7 @@ def with_edit(running: bytes, *, before: bytes, after: bytes) -> bytes | None:
     Raises InvalidRequestError where a file is no CIB, or the same was changed otherwise meanwhile.
     """
     current, base, new = parse_cib(running), parse_cib(before), parse_cib(after)
+    keep_live_records(new, base)  # The edit may have copied an old file into place.
     wanted, there = things_of(new), things_of(current)
     changed = [one.thing for one in differences(things_of(base), wanted)]
     if changed and all(there.get(thing) == wanted.get(thing) for thing in changed):
@@ -29,6 +31,7 @@ def with_edit(running: bytes, *, before: bytes, after: bytes) -> bytes | None:
             f"the same elements were changed in the cluster in the meantime: {shown}",
         )
     _join_doubles(get_configuration(merged))
+    keep_live_records(merged, current)
     if not has_changes(current, merged):
         return None
     if new.get("validate-with") != base.get("validate-with"):

@@ -13,12 +13,13 @@ from paceline.cib.dates import date_of_seconds, parse_date_ms
 from paceline.cib.edit.rule_parsing import DateCompare
 from paceline.cib.edit.rules import add_rule
 from paceline.cib.nvsets import add_pair, add_set, set_plain_attributes
+from paceline.cib.options.node_attributes import FENCE_TEST_PROBLEM
 from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, nodes, remove
 from paceline.model.values.durations import parse_duration_ms
 
-PROBLEM_ATTRIBUTE = "paceline-fence-test"
+PROBLEM_ATTRIBUTE = FENCE_TEST_PROBLEM
 TEST_CLIENT = "stonith test"
 """The client of a test's fencing, in the fencing history."""
 NOT_OVER = "it is in progress, or was interrupted"

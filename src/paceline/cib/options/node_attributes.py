@@ -10,11 +10,12 @@ TERMINATE_BY = "#terminate-by"
 """The user who set `terminate`."""
 PATCH_PROGRESS = "paceline-patch"
 """`RUN PHASE [FAILURE]` on each node of an unfinished `cluster patch`."""
+FENCE_TEST_PROBLEM = "paceline-fence-test"
 PROMOTION_SCORE = "master-"
 RESOURCE_PREFIXES = (*COUNTS, PROMOTION_SCORE)
 """The cluster reads what follows one of these as the name of a resource."""
 _OF_THE_NODE = frozenset(
-    {"site-name", "probe_complete", "resource-discovery-enabled", "paceline-fence-test"}
+    {"site-name", "probe_complete", "resource-discovery-enabled", FENCE_TEST_PROBLEM}
 )
 """Names that the cluster uses itself, and that only look as if named after a resource."""
 

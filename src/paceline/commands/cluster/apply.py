@@ -21,7 +21,13 @@ from paceline.commands.corosync.options import choice
 from paceline.commands.dispatch.run import Session
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib, forecast_of, read_cib, tell_upgrade
+from paceline.commands.request.edit import (
+    edit_cib,
+    forecast_of,
+    keep_records,
+    read_cib,
+    tell_upgrade,
+)
 from paceline.commands.request.output_format import JSON, as_json, asked_format, wants_json
 from paceline.commands.request.places import places_of, states_in
 from paceline.commands.request.snapshots import cluster_of, with_configuration
@@ -121,6 +127,7 @@ def _wanted(
     for problem in problems:
         request.findings.error("description-wrong", f"in the configuration file: {problem}")
     request.findings.stop_if_errors()
+    keep_records(request, wanted, current)
     return wanted
 
 

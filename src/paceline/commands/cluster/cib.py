@@ -28,6 +28,7 @@ from paceline.commands.request.edit import (
     ATTEMPTS_MAX,
     check_own_values,
     edit_cib,
+    keep_records,
     preview,
     tell_upgrade,
 )
@@ -121,7 +122,9 @@ def push(request: Request, ports: Ports) -> Outcome:
             request.findings.inform("no-difference", message)
             return Outcome()
         root = _pushed(request, root, new, base, options.get("scope", ""))
-        _check(request, parse_cib(snapshot.document), root)
+        running = parse_cib(snapshot.document)
+        keep_records(request, root, running)
+        _check(request, running, root)
         if not ports.cib.is_live:
             _count_on(root, snapshot.document)
         elif (status := root.find("status")) is not None:
@@ -162,6 +165,7 @@ def _pushed(
         tell_upgrade(request, (*upgrade_words(new), UPGRADED))
         base = None if base is None else in_todays_words(base)
     if base is not None:
+        keep_records(request, new, base)  # They must not cause a conflict either.
         root = _with_changes(request, root, base, new)
     elif scope:
         _replace_section(root, new, scope)

@@ -1,11 +1,13 @@
 """`cluster edit`: the configuration as XML in the user's own editor."""
 
+from copy import deepcopy
+
 from paceline.cib.diff.preserve import Brought, keep_comments
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.cib.xml_text import XmlTextError, parse_text
 from paceline.commands.cluster.cib import SCOPES
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.edit import edit_cib, keep_records
 from paceline.commands.request.waiting import check_wait, wait_if_asked
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -64,9 +66,10 @@ def edit(request: Request, ports: Ports) -> Outcome:
                 "moved-meanwhile",
                 "someone else changed the configuration while you were editing; edit it again",
             )
-        parent = old.getparent()
+        running, parent = deepcopy(root), old.getparent()
         if parent is not None:
             parent.replace(old, new)
+        keep_records(request, root, running)
         return "" if request.has("dry-run") else "CIB updated"
 
     text = edit_cib(request, ports, change, Brought(after.encode(), replaces=True))

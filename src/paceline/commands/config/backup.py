@@ -7,6 +7,7 @@ configuration only while it is up; each run does the step that can be done, and 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from paceline.cib.edit.live_records import without_live_records
 from paceline.cib.edit.option_messages import quoted
 from paceline.cib.tree import Element, remove, serialize
 from paceline.commands.config.backup_archive import (
@@ -49,7 +50,8 @@ def backup(request: Request, ports: Ports) -> Outcome:
     if len(request.arguments) != 1:
         raise UsageError
     name = request.arguments[0].removesuffix(ENDING) + ENDING
-    kept = Backup(cib=read_cib(ports), files=read_cluster_files(ports.open_node().files))
+    cib = without_live_records(read_cib(ports))
+    kept = Backup(cib=cib, files=read_cluster_files(ports.open_node().files))
     if not kept.files_of(FileName.COROSYNC_CONF):
         raise refusal("no-cluster", "there is no corosync.conf on this node: nothing to back up")
     try:

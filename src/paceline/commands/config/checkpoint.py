@@ -11,6 +11,7 @@ from msgspec import to_builtins
 from paceline.cib.access.acl import Access, new_unenforceable
 from paceline.cib.access.stashed_parameters import stashed_parameters
 from paceline.cib.diff.compare import difference_records, differences, things_of
+from paceline.cib.edit.live_records import without_live_records
 from paceline.cib.tree import Element, find_section, parse_cib, remove, serialize
 from paceline.commands.cluster.apply import difference_lines
 from paceline.commands.config.epochs import epoch_of
@@ -24,7 +25,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.edit import edit_cib, read_cib
+from paceline.commands.request.edit import edit_cib, keep_records, read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.recent_past import kept_versions
 from paceline.commands.request.waiting import check_wait, wait_if_asked
@@ -126,7 +127,7 @@ def diff(request: Request, ports: Ports) -> Outcome:
     first, second = request.arguments
     if first == second:
         raise UsageError("cannot diff a checkpoint against itself")
-    before, after = _get(ports, first), _get(ports, second)
+    before, after = (without_live_records(_get(ports, each)) for each in (first, second))
     if request.has("mask-secrets"):
         old, new = (ParsedVersion(serialize(each)) for each in (before, after))
         change = change_between(old, new, stashed_parameters(read_cib(ports)))
@@ -157,7 +158,14 @@ def restore(request: Request, ports: Ports) -> Outcome:
 def restore_stored(request: Request, ports: Ports, kept: Element) -> None:
     """Make a stored configuration the cluster's; its flaws are warned about, not refused."""
     _drop_unenforceable(request, read_cib(ports), kept)
-    edit_cib(request, ports, lambda root: bring_back(root, kept), stored=kept)
+
+    def change(root: Element) -> str:
+        running = deepcopy(root)
+        _bring_back(root, kept)
+        keep_records(request, root, running)
+        return ""
+
+    edit_cib(request, ports, change, stored=kept)
 
 
 def _drop_unenforceable(request: Request, running: Element, kept: Element) -> None:
@@ -179,14 +187,14 @@ def _drop_unenforceable(request: Request, running: Element, kept: Element) -> No
         request.findings.warn("not-restored", message)
 
 
-def bring_back(root: Element, kept: Element) -> str:
+def _bring_back(root: Element, kept: Element) -> None:
     """Replace the configuration by an older one; who is a member stays as it is now.
 
-    Nodes of today get the attributes that they had then. Returns no text, as an edit does.
+    Nodes of today get the attributes that they had then.
     """
     old, new = root.find("configuration"), deepcopy(kept).find("configuration")
     if old is None or new is None:
-        return ""
+        return
     nodes_now, nodes_then = find_section(root, "nodes"), new.find("nodes")
     if nodes_now is not None and nodes_then is not None:
         then = {node.get("uname"): node for node in nodes_then}
@@ -198,7 +206,6 @@ def bring_back(root: Element, kept: Element) -> str:
                 node.extend(list(older))
         new.replace(nodes_then, nodes_now)
     root.replace(old, new)
-    return ""
 
 
 COMMANDS = (
@@ -238,6 +245,7 @@ COMMANDS = (
         right=Right.WRITE,
         arguments="<checkpoint number>",
         options=("dry-run", "wait", "force"),
-        help="Roll the configuration back to a checkpoint. The list of nodes does not change.",
+        help="Roll the configuration back to a checkpoint. The list of nodes does not change, and "
+        "neither do live records, such as promotion scores.",
     ),
 )

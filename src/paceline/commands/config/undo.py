@@ -1,23 +1,22 @@
 """`config undo`: revert what one command did to the configuration, and keep later changes."""
 
 from collections.abc import Collection
+from copy import deepcopy
 from functools import partial
 
 from paceline.cib.diff.carry_over import carry_over
+from paceline.cib.diff.compare import things_of
+from paceline.cib.edit.live_records import keep_live_records, without_live_records
 from paceline.cib.tree import Element, nodes, serialize
 from paceline.cib.validate import new_errors
 from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
 from paceline.commands.config.proposal import OPTIONS, Proposal, carry_out, deleted_resources
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
-from paceline.history.changes import change_between
-from paceline.model.config_change import ConfigChange
 from paceline.model.errors import refusal
-from paceline.model.postgresql.attributes import SET_BY_AGENT
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
 
 SKIPPED_MAX = 50
-_AGENTS_OWN = tuple(f"-{each}" for each in SET_BY_AGENT)
 
 
 def undo(request: Request, ports: Ports) -> Outcome:
@@ -32,6 +31,7 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
     whole = {
         one for each in wanted or [_last_by_a_user(epochs)] for one in epochs.of_same_command(each)
     }
+    kept = ""
     for epoch in sorted(whole, reverse=True):
         after, before = epochs.find(epoch), epochs.find(epoch - 1)
         if after is None or before is None:
@@ -40,7 +40,9 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
         if _members(before.root) != _members(after.root):
             message = f"cannot undo change {epoch}: it added or removed a node"
             raise refusal("node-change", message, advice="  use 'pcs cluster node add|remove'")
-        root, blocking = carry_over(root, after.root, before.root)
+        earlier = deepcopy(before.root)
+        kept = keep_live_records(earlier, after.root) or kept
+        root, blocking = carry_over(root, after.root, earlier)
         if blocking:
             names = ", ".join(sorted({" ".join(each.thing).strip() for each in blocking}))
             moved = Conflict(message=f"A later change has moved or replaced {names}.")
@@ -56,24 +58,23 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
     return Proposal(
         document=serialize(root),
         deleted=deleted_resources(live, root),
-        if_unchanged=no_effect if len(whole) > 1 else "",
+        if_unchanged=no_effect if len(whole) > 1 else kept,
     )
 
 
 def _last_by_a_user(epochs: Epochs) -> int:
-    """Return the newest epoch that changed more than what agents keep in node attributes."""
+    """Return the newest epoch that changed more than live records."""
     newest = epoch_of(epochs.live.root)
     for epoch in range(newest, max(0, newest - SKIPPED_MAX), -1):
         after, before = epochs.find(epoch), epochs.find(epoch - 1)
-        if after is None or before is None or not _is_by_agent(change_between(before, after)):
+        if after is None or before is None or not _changes_only_records(before.root, after.root):
             return epoch
     return newest
 
 
-def _is_by_agent(change: ConfigChange) -> bool:
-    names = [value.path.rpartition(" ")[2] for thing in change.things for value in thing.values]
-    is_of_nodes = bool(names) and all(thing.kind == "node" for thing in change.things)
-    return is_of_nodes and all(x.startswith("master-") or x.endswith(_AGENTS_OWN) for x in names)
+def _changes_only_records(before: Element, after: Element) -> bool:
+    old, new = (things_of(without_live_records(each)) for each in (before, after))
+    return old == new and things_of(before) != things_of(after)
 
 
 def _members(root: Element) -> set[str | None]:

@@ -151,6 +151,15 @@ def check_may_push(ports: Ports, snapshot: CibSnapshot, document: bytes) -> None
         raise refusal("not-permitted", f"Unable to update cib\n{answer.message}")
 
 
+def keep_records(request: Request, root: Element, running: Element) -> None:
+    """Give a configuration the live records of the one that it replaces; report a difference."""
+    from paceline.cib.edit.live_records import keep_live_records  # Few commands need it.
+
+    message = keep_live_records(root, running)
+    if message and all(each.message != message for each in request.findings.reports):
+        request.findings.inform("live-records-kept", message)
+
+
 def tell_upgrade(request: Request, changes: tuple[str, ...]) -> None:
     """Say what an upgrade of the configuration has changed."""
     for text in changes:

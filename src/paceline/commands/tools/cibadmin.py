@@ -16,7 +16,7 @@ from paceline.cib.validate import RESOURCE_TAGS
 from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.tools.contract import DANGEROUS, Said, ToolPorts
 from paceline.commands.tools.documents import empty_cib, parse_xml, xml_text
-from paceline.commands.tools.editing import NOT_CONFORMING, edit, version_of_cib
+from paceline.commands.tools.editing import NOT_CONFORMING, edit, keeping_records, version_of_cib
 from paceline.commands.tools.exit_statuses import (
     EXIT_CONFIGURATION,
     EXIT_EXISTS,
@@ -263,7 +263,7 @@ def _needed_input(given: Given, ports: ToolPorts) -> Element:
 
 def _put(command: str, given: Given, ports: ToolPorts) -> Said:
     text = _input_text(given, ports)
-    parse_xml(text)
+    is_one_value = parse_xml(text).tag == "nvpair"
 
     def change(root: Element) -> str:
         new, before = _part_in_scope(parse_xml(text), given), version_of_cib(root)
@@ -282,7 +282,8 @@ def _put(command: str, given: Given, ports: ToolPorts) -> Said:
             raise _too_old()
         return ""
 
-    return Said(edit(ports, change, Brought(text, replaces=command == "replace")))
+    brought = Brought(text, replaces=command == "replace")
+    return Said(edit(ports, change if is_one_value else keeping_records(ports, change), brought))
 
 
 def _is_aimed_elsewhere(root: Element, new: Element, given: Given) -> bool:

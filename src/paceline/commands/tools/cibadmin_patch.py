@@ -10,7 +10,7 @@ from paceline.cib.diff.patches import PatchError, apply_patch, is_meant_for
 from paceline.cib.tree import Element, parse_cib
 from paceline.commands.request.snapshots import with_live_status
 from paceline.commands.tools.contract import Said, ToolPorts, check_accepted
-from paceline.commands.tools.editing import edit
+from paceline.commands.tools.editing import edit, keeping_records
 from paceline.commands.tools.exit_statuses import EXIT_OLD
 from paceline.commands.tools.options import ToolError
 
@@ -22,11 +22,11 @@ TRANSIENT = "transient_attributes"
 def put_patch(patch: Element, ports: ToolPorts) -> Said:
     """Put a patch in, all of it or nothing."""
     if not ports.cib.is_live or patch.find("change") is None:
-        return Said(edit(ports, lambda root: _apply(root, patch)))
+        return Said(edit(ports, keeping_records(ports, lambda root: _apply(root, patch))))
     rest, of_status = (_part(patch, of_status=wanted) for wanted in (False, True))
     changes = _attribute_changes(of_status, ports)
     if rest.find("change") is not None:
-        edit(ports, lambda root: _apply(root, rest))
+        edit(ports, keeping_records(ports, lambda root: _apply(root, rest)))
     for node, values in changes.items():
         check_accepted(ports.daemon.set_attributes(values, node=node))
     return Said()

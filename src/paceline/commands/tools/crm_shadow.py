@@ -232,6 +232,7 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Shown:
     if not given.has("force"):
         raise ToolError(DANGEROUS, EXIT_USAGE, is_bare=True)
     from paceline.cib.diff.preserve import count_up, with_comments
+    from paceline.cib.edit.live_records import keep_live_records
     from paceline.cib.parse.legacy_syntax import raise_schema
     from paceline.cib.tree import parse_cib
     from paceline.commands.tools.editing import check_valid, version_of_cib
@@ -242,6 +243,8 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Shown:
     old_part, new_part = root.find("configuration"), new.find("configuration")
     if old_part is None or new_part is None:
         raise ToolError(f"'{name}' holds no configuration")
+    if store.is_live and (kept := keep_live_records(new, root)):
+        ports.write_err(kept)
     if given.has("all") and not store.is_live:
         if version_of_cib(new) < version_of_cib(root):
             raise ToolError(f"'{name}' is older than the CIB; commit it without --all", EXIT_OLD)
@@ -278,12 +281,16 @@ def _delete(name: str, given: Given, ports: ToolPorts) -> Shown:
 
 def _diff(name: str, ports: ToolPorts) -> str:
     from paceline.cib.diff.patches import make_patch
+    from paceline.cib.edit.live_records import keep_live_records
     from paceline.cib.tree import parse_cib
     from paceline.commands.request.snapshots import with_live_status
     from paceline.commands.tools.documents import xml_text
 
     copy = parse_cib(_read(name, ports))
-    patch = make_patch(parse_cib(with_live_status(_cluster(ports).read())), copy)
+    running = parse_cib(with_live_status(_cluster(ports).read()))
+    if _cluster(ports).is_live:
+        keep_live_records(copy, running)
+    patch = make_patch(running, copy)
     return "" if patch is None else xml_text(patch)
 
 

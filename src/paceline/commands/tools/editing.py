@@ -69,6 +69,24 @@ def edit(
     )
 
 
+def keeping_records(
+    ports: ToolPorts, change: "Callable[[Element], str]"
+) -> "Callable[[Element], str]":
+    """Return a change that does the same, and leaves a running cluster's live records alone."""
+    from copy import deepcopy
+
+    from paceline.cib.edit.live_records import keep_live_records
+
+    def guarded(root: "Element") -> str:
+        running = deepcopy(root)
+        text = change(root)
+        if message := keep_live_records(root, running):
+            ports.write_err(message)
+        return text
+
+    return guarded if ports.cib.is_live else change
+
+
 def version_of_cib(root: "Element") -> tuple[int, ...]:
     """Return admin_epoch, epoch and num_updates; what is no number counts as 0."""
     texts = (root.get(name, "0") for name in ("admin_epoch", "epoch", "num_updates"))

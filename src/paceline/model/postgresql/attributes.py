@@ -18,12 +18,17 @@ REPLACE_DATA = "replace-data"
 """Set by the user: the next start moves this node's data aside and takes a base backup."""
 MAY_LOSE = "accept-data-loss"
 """Set by the user: this node may be promoted although commits may be lost, once."""
-SET_BY_AGENT = (ELECTION, GUARANTEE, REJOINED)
-PERMANENT = (*SET_BY_AGENT, MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
+PERMANENT = (ELECTION, GUARANTEE, REJOINED, MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
 
 STANDBYS, PROBLEM = "standbys", "problem"
 """Private attributes with parts of the `Report`. Release 0.3.0 reads and writes only these."""
 
 ELECTION_FILE = "paceline.election"
 """In the data directory: the last `Election` that this copy, or its source, won. It outlives the
-node attributes, which a restored configuration may lack."""
+node attributes, which a cluster that is rebuilt from a backup lacks."""
+
+
+def find_recorded_database(name: str, value: str) -> str | None:
+    """Return the database whose election or guarantee a node attribute is, if it is one."""
+    resource, _, kind = name.rpartition("-")
+    return resource if kind in (ELECTION, GUARANTEE) and value.startswith("timeline=") else None

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 
 from paceline.cib.diff.compare import Thing, things_of
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
+from paceline.cib.edit.live_records import live_record_names
 from paceline.cib.options.cluster_options import (
     ACKNOWLEDGED,
     CLUSTER_OPTIONS,
@@ -124,8 +125,9 @@ def play(
     """Return the configuration that the commands make, and what was wrong with them."""
     base = copy.deepcopy(current)
     sections = sections_of(commands)
+    records = live_record_names(current)
     for section in sections:
-        _empty(base, section)
+        _empty(base, section, records)
     wanted, problems = run_on(base, commands, session, ports, forcing)
     _keep_what_is_by_hand(current, wanted, sections)
     _keep_equal(current, wanted, sections)
@@ -185,19 +187,19 @@ def _keep_order(current: Element, wanted: Element) -> None:
             section[:] = sorted(section, key=lambda one: places.get(one.get("id"), len(places)))
 
 
-def _empty(root: Element, section: str) -> None:
+def _empty(root: Element, section: str, records: frozenset[str]) -> None:
     """Take everything out of a section that a description of a cluster says."""
     if section == "nodes":
         for node in nodes(root):
             for nvset in node.findall("instance_attributes"):
-                _keep_pairs(nvset, frozenset(NODE_STATES))
+                _keep_pairs(nvset, records.union(NODE_STATES))
             for nvset in node.findall("utilization"):
                 remove(nvset)
         return
     found = find_section(root, section)
     for child in list(() if found is None else found):
         if child.tag == "cluster_property_set":
-            _keep_pairs(child, MANAGED)
+            _keep_pairs(child, records | MANAGED)
         else:
             remove(child)
 

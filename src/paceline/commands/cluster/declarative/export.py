@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 
 from paceline.cib.diff.compare import things_of
 from paceline.cib.edit.constraints import BY_HAND
+from paceline.cib.edit.live_records import without_live_records
 from paceline.cib.edit.resources import RESOURCE_TAGS, is_stonith, iterate_resources
 from paceline.cib.tree import Element, attributes_of, get_section, parse_cib, remove
 from paceline.cib.xml_text import EMPTY_CIB
@@ -72,7 +73,7 @@ def _all_commands(root: Element, trial: "_Trial") -> list[str]:
 
 def _described_part(root: Element) -> Element:
     """Return the configuration without what the cluster sets, and what people switch by hand."""
-    root = copy.deepcopy(root)
+    root = without_live_records(root)
     for path, names in (("crm_config/*", MANAGED), ("nodes/*/instance_attributes", NODE_STATES)):
         for pair in root.findall(f"configuration/{path}/nvpair"):
             if pair.get("name") in names:
