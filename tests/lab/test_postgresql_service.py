@@ -52,7 +52,7 @@ def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
         wait_for("a new primary", lambda: database.find_primary(1))
         database.lab.boot_fenced(node.name)
         with database.lab.booting_at_once():
-            database.wait_until_whole()
+            assert database.judge_isolated(database.wait_until_whole()) == []
             assert run(node, "cat /var/lib/postgresql/*/db.diverged-*/PG_VERSION")
             assert play(database, others, print) == []
 

@@ -1,4 +1,4 @@
-"""A PostgreSQL service that the agent of release 0.3.0 has made goes on under today's."""
+"""A PostgreSQL service that the agent of an earlier release has made goes on under today's."""
 
 import json
 
@@ -14,10 +14,11 @@ pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.
 
 AGENTS = "/usr/lib/ocf/resource.d"
 DATA = f"/var/lib/postgresql/{paf_guide.VERSION}/db"
+VERIFIED = f"cat {DATA}/paceline.verified"
 OLD = """set -e
 cp -a {agents} /root/agents && mkdir /root/agents/paceline && mount --bind /root/agents {agents}
-printf '#!/bin/sh\\nexec {source}/paceline/adapters/own_agents/paceline/paf "$@"\\n' \
-  | install /dev/stdin {agents}/paceline/paf
+printf '#!/bin/sh\\nexec {source}/paceline/adapters/own_agents/paceline/{name} "$@"\\n' \
+  | install /dev/stdin {agents}/paceline/{name}
 """
 """An installed agent takes precedence over Paceline's own."""
 ADD = """set -e
@@ -46,7 +47,9 @@ def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_rest
     with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
-        lab.shell_everywhere(OLD.format(agents=AGENTS, source=unpack("e5f0b36f").source))
+        lab.shell_everywhere(
+            OLD.format(agents=AGENTS, name="paf", source=unpack("e5f0b36f").source)
+        )
         nodes = " ".join(f"{each.name}={each.address}" for each in lab.nodes)
         option = "synchronous=yes " * (mode == "true")
         values = {"bin": paf_guide.BIN, "data": DATA, "address": ADDRESS, "option": option}
@@ -83,3 +86,32 @@ def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_rest
             assert database.wait_until_whole() == "worker2"
             database.wait_for_commits()
             assert database.judge(0 if mode == "true" else 10_000) == []
+
+
+def test_primary_that_a_diverged_node_has_misled_waits_again_after_the_upgrade() -> None:
+    need_programs(*paf_guide.PROGRAMS)
+    with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        source = unpack("0db21573").source
+        lab.shell_everywhere(OLD.format(agents=AGENTS, name="postgresql", source=source))
+        database.add("--mode=synchronous", "--rejoin=auto")
+        database.cut_replication("worker1")
+        database.write_ahead("worker1")
+        database.strike(lambda: lab.crash("worker1"))
+        wait_for("a new primary", lambda: database.find_primary(0) == "worker2")
+        lab.boot_fenced("worker1")
+        assert database.judge_isolated(database.wait_until_whole()) != []
+
+        before = database.postmasters()
+        lab.shell_everywhere(f"rm -rf {AGENTS}/paceline")
+        wait_for("the repair", lambda: " sound " in database.shell("worker2", VERIFIED))
+        assert database.judge_isolated("worker2") == []
+        assert database.postmasters() == before
+        with database.clients():
+            database.wait_for_commits()
+            database.strike(lambda: lab.crash("worker2"))
+            wait_for("a new primary", lambda: database.find_primary(0) == "worker1")
+            lab.boot_fenced("worker2")
+            database.wait_until_whole()
+            assert database.judge() == []

@@ -11,7 +11,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 
-from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.database import DATA, LOCAL_PSQL, SERVICE, Database, wait_for
 
 NOTICE_S = 14
@@ -51,8 +50,7 @@ class Scene:
     def lose_primary(self) -> None:
         """Cut the primary's power while no standby receives its WAL."""
         lab = self.database.lab
-        for node in set(lab.spec.node_names) - {self.primary}:
-            lab.cut(self.primary, node, device=PUBLIC.device)
+        self.database.cut_replication(self.primary)
         time.sleep(2)
         self.database.strike(lambda: lab.crash(self.primary))
 
@@ -143,8 +141,7 @@ def _cut_replication(scene: Scene) -> list[str]:
     lab, found = scene.database.lab, list[str]()
     scene.run(scene.primary, f"paceline service check failover {SERVICE} off")
     with scene.undisturbed(found):
-        for node in set(lab.spec.node_names) - {scene.primary}:
-            lab.cut(scene.primary, node, device=PUBLIC.device)
+        scene.database.cut_replication(scene.primary)
         found += scene.look()
         if scene.database.mode != "synchronous":
             scene.database.wait_for_commits()

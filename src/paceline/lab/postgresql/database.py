@@ -9,6 +9,7 @@ from typing import TypeVar
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab, LabError
+from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.judge import Term, find_silent, find_terms, find_violations
 
 SERVICE = "db"
@@ -35,6 +36,12 @@ _WATCH = (
 )
 COMMIT_BYTES_MIN = 100
 """The WAL of one of the client's commits."""
+ISOLATION_S = 2
+"""Enough for a commit that does not wait, and too short for the check to move the primary."""
+_EXTRA_WAL = """
+set synchronous_commit = local;
+select pg_logical_emit_message(true, 'campaign', repeat('x', 2000000));
+"""
 _STREAMING = (
     "select string_agg(application_name, ' ')"
     " from pg_stat_replication where state = 'streaming' and not pg_is_in_recovery()"
@@ -128,6 +135,32 @@ class Database:
                     return []
                 time.sleep(0.5)
         return ["the overview is green, and a commit fails or reaches no standby"]
+
+    def cut_replication(self, primary: str) -> None:
+        """Cut the primary off from its standbys. The client and Corosync still reach it."""
+        for node in set(self.lab.spec.node_names) - {primary}:
+            self.lab.cut(primary, node, device=PUBLIC.device)
+
+    def write_ahead(self, primary: str) -> None:
+        """Write more WAL than the client does in minutes, without waiting for a standby."""
+        self.administer(primary, _EXTRA_WAL)
+
+    def acknowledges_commit(self) -> bool:
+        """Say whether a new commit is acknowledged within `ISOLATION_S`."""
+        words = ["timeout", str(ISOLATION_S), *_psql(ADDRESS), "-c", _INSERT]
+        return self.lab.client.run(words).is_ok
+
+    def judge_isolated(self, primary: str) -> list[str]:
+        """Return a violation if the primary commits without standbys, and its mode forbids that."""
+        if self.mode == "asynchronous":
+            return []
+        self.cut_replication(primary)
+        is_violated = self.acknowledges_commit()
+        if is_violated and self.mode == "adaptive":  # It must have recorded that it is alone.
+            shown = self.shell(primary, f"paceline service show {SERVICE} --output-format=json")
+            is_violated = json.loads(shown)["guarantee"]["nodes"] != [primary]
+        self.lab.heal()
+        return [f"{primary} acknowledged a commit that no standby has"] if is_violated else []
 
     def ask(self, sql: str, host: str = ADDRESS) -> str:
         """Run SQL from the client."""

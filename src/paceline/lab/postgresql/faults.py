@@ -96,6 +96,8 @@ def inject(database: Database, fault: Fault, primary: str) -> str:
         if lagging := standbys[: fault.lagging if fault.hits_primary else 0]:
             for standby in lagging:
                 lab.cut(primary, standby, device=PUBLIC.device)
+            if database.mode != "asynchronous":  # There it would exceed the limit on lag.
+                database.write_ahead(primary)
             time.sleep(LAG_S)
             text += f", with {' and '.join(lagging)} behind"
         database.strike(lambda: lab.crash(victim))

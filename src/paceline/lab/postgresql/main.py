@@ -95,6 +95,7 @@ def play(
     Raises LabError if the nodes do not return to their roles by themselves.
     """
     primary = _wait_until_green(database)
+    rejoins = _read_rejoins(database, primary)
     database.wait_for_commits()
     for number, step in enumerate(steps, 1):
         began_s, violations = time.monotonic(), []
@@ -112,6 +113,10 @@ def play(
             f" primary after {time.monotonic() - began_s:.0f} s"
         )
         violations += database.judge_overview(primary) + database.judge(lag_bytes_max)
+        if (latest := _read_rejoins(database, primary)) != rejoins:
+            rejoins = latest
+            violations += database.judge_isolated(primary)
+            primary = _wait_until_green(database)
         if violations:
             return violations
     say(
@@ -119,6 +124,12 @@ def play(
         f" {len(database.terms())} primaries followed each other, never two at once."
     )
     return []
+
+
+def _read_rejoins(database: Database, node: str) -> list[str]:
+    """Return when and how each node was last rebuilt."""
+    shown = database.shell(node, f"paceline service show {SERVICE}")
+    return [line for line in shown.splitlines() if line.startswith("Last rejoin")]
 
 
 def _wait_until_green(database: Database) -> str:

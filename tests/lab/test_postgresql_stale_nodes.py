@@ -1,0 +1,119 @@
+"""A node with diverged or old data confirms no commit, and does not become the primary."""
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import paf_guide
+import pytest
+from real_things import need_programs
+from tests.harness.labs import CheckedLab
+
+from paceline.lab.postgresql.chores import NOTICE_S
+from paceline.lab.postgresql.database import DATA, DISK_MIB, Database, wait_for
+
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
+
+REFUSE_VOTES = """table inet votes {
+  chain input { type filter hook input priority 0; iif != lo tcp dport 5432 drop; }
+}
+"""
+
+
+@contextmanager
+def service(nodes: int, *options: str) -> Iterator[Database]:
+    need_programs(*paf_guide.PROGRAMS)
+    with CheckedLab("pgn", nodes=nodes, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        database.add(*options)
+        assert database.wait_until_whole() == "worker1"
+        yield database
+
+
+def wait_until_shown(database: Database, node: str, text: str) -> None:
+    wait_for(f"'{text}'", lambda: text in database.shell(node, "paceline service show db"))
+
+
+def test_diverged_primary_confirms_nothing_and_is_not_elected_until_it_is_rewound() -> None:
+    with service(2, "--mode=synchronous") as database, database.clients():
+        lab = database.lab
+        database.wait_for_commits()
+        database.cut_replication("worker1")
+        database.write_ahead("worker1")
+        database.strike(lambda: lab.crash("worker1"))
+        wait_for("a new primary", lambda: database.find_primary(0) == "worker2")
+        lab.boot_fenced("worker1")
+        wait_until_shown(database, "worker2", "has diverged")
+        assert not database.acknowledges_commit()
+
+        database.strike(lambda: lab.crash("worker2"))
+        wait_until_shown(database, "worker1", "not promoted: the WAL on worker1 is not known")
+        lab.boot_fenced("worker2")
+        wait_for("the old primary", lambda: database.find_primary(0) == "worker2")
+        wait_until_shown(database, "worker2", "has diverged")
+        assert not database.acknowledges_commit()
+
+        database.shell("worker2", "paceline service rejoin db worker1")
+        database.wait_for_commits()
+        assert database.judge_isolated("worker2") + database.judge() == []
+
+
+def test_running_standby_that_missed_the_election_with_more_wal_confirms_nothing() -> None:
+    with service(3, "--mode=synchronous") as database:
+        lab = database.lab
+        database.shell("worker1", "paceline service check failover db off")
+        database.shell("worker1", "pcs resource ban db-clone worker3 --promoted")
+        before = database.postmasters()["worker3"]
+        lab.cut("worker1", "worker2", device="ens33")
+        lab.node("worker3").run(["nft", "-f", "-"], text=REFUSE_VOTES).check()
+        database.write_ahead("worker1")
+        database.ask("insert into commits default values")
+        database.shell("worker2", "pcs node standby worker1")
+        wait_until_shown(database, "worker2", "--accept-data-loss")
+        forcing = ["paceline", "service", "switchover", "db", "worker2", "--accept-data-loss"]
+        with lab.node("worker2").start(forcing):
+            wait_for("a new primary", lambda: database.find_primary(0) == "worker2")
+        lab.heal()
+        wait_until_shown(database, "worker2", "has diverged")
+        has_connected = f"cat {DATA}/log/*"
+        wait_for("a connection", lambda: "forked off" in database.shell("worker3", has_connected))
+        assert database.postmasters()["worker3"] == before
+        assert not database.acknowledges_commit()
+        database.shell("worker2", "paceline service rejoin db worker3 --base-backup")
+        wait_for("a commit", database.acknowledges_commit)
+
+
+def test_no_stored_configuration_promotes_a_stale_standby() -> None:
+    with service(2, "--mode=adaptive", "--rejoin=auto") as database, database.clients():
+        lab = database.lab
+
+        def run(line: str) -> str:
+            return database.shell("worker2", f"cd /root && {line}")
+
+        wait_for("a guarantee", lambda: "copies=2" in run("pcs node attribute"))
+        run("pcs cluster export c.yaml && pcs cluster cib c.xml && crm_shadow --create c")
+        run("pcs property set batch-limit=20 --wait")
+        checkpoint = json.loads(run("pcs config checkpoint list --json"))["checkpoints"][-1]
+        run("pcs node standby worker2 --wait=120")
+        database.wait_for_commits()
+        database.strike(lambda: lab.crash("worker1"))
+        run("pcs node unstandby worker2")
+        wait_until_shown(database, "worker2", "not promoted: the latest commits may be only on")
+        records = run("pcs node attribute worker1")
+        for line in (
+            "pcs cluster apply c.yaml",
+            f"pcs config checkpoint restore {checkpoint['number']}",
+            "pcs cluster cib-push c.xml --config",
+            "cibadmin --replace --scope nodes --xml-file c.xml",
+            "crm_shadow --commit c --force",
+        ):
+            run(line)
+            assert run("pcs node attribute worker1") == records, line
+        time.sleep(NOTICE_S)
+        assert "Last election: worker1" in run("paceline service show db")
+        lab.boot_fenced("worker1")
+        database.wait_until_whole()
+        assert database.judge() == []
+        assert "nothing to do" in run("pcs cluster plan c.yaml")
