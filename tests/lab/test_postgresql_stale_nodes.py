@@ -11,7 +11,7 @@ from real_things import need_programs
 from tests.harness.labs import CheckedLab
 
 from paceline.lab.postgresql.chores import NOTICE_S
-from paceline.lab.postgresql.database import DATA, DISK_MIB, Database, wait_for
+from paceline.lab.postgresql.database import DATA, DISK_MIB, LOCAL_PSQL, Database, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
 
@@ -117,3 +117,46 @@ def test_no_stored_configuration_promotes_a_stale_standby() -> None:
         database.wait_until_whole()
         assert database.judge() == []
         assert "nothing to do" in run("pcs cluster plan c.yaml")
+
+
+def test_returning_standby_counts_although_a_waiting_commit_blocks_the_primarys_monitor() -> None:
+    with service(2, "--mode=synchronous") as database:
+        database.shell("worker2", "pcs node standby worker1 --wait=120")
+        wait_for("a new primary", lambda: database.find_primary(0) == "worker2")
+        locking = ["sh", "-c", f"cd /; {LOCAL_PSQL} -c 'vacuum full pg_attribute'"]
+        with database.lab.node("worker2").start(locking):
+            wait_until_shown(database, "worker2", "cannot be checked")
+            database.shell("worker2", "pcs node unstandby worker1")
+            wait_for("a commit", database.acknowledges_commit)
+
+
+def test_backup_in_a_cluster_without_records_promotes_no_stale_or_empty_node() -> None:
+    with service(2, "--mode=adaptive", "--rejoin=auto") as database:
+
+        def run(line: str) -> str:
+            return database.shell("worker1", line)
+
+        run("pcs node standby worker1 --wait=120")
+        wait_for("a commit", database.acknowledges_commit)
+        rows = database.ask("select count(*) from commits")
+        run("pcs resource update db synchronous=true && pcs config backup /root/b")
+        restore = "paceline service remove db && pcs config restore /root/b.tar.bz2"
+        run(f"{restore} && pcs node standby worker2 && pcs node unstandby worker1")
+        wait_until_shown(database, "worker1", "not promoted: the latest commits may be only on")
+
+        run(f"pcs node standby worker1 --wait=120 && rm -r {DATA} && pcs node unstandby worker1")
+        wait_for("a refusal", lambda: "worker2 has the database" in run("pcs status"))
+        run("pcs node unstandby worker2")
+        wait_until_shown(database, "worker1", "worker2 is not promoted")
+        run("paceline service switchover db worker2 --accept-data-loss")
+        assert database.wait_until_whole() == "worker2"
+        assert database.ask("select count(*) from commits") == rows
+
+
+def test_export_sets_up_a_new_database_on_empty_nodes() -> None:
+    with service(2, "--mode=adaptive") as database:
+        database.shell("worker1", "cibsecret unstash db replication_password; pcs status wait")
+        database.shell("worker1", "pcs cluster export /root/c.yaml && paceline service remove db")
+        database.lab.shell_everywhere(f"rm -r {DATA}")
+        database.shell("worker1", "pcs cluster apply /root/c.yaml")
+        wait_until_shown(database, "worker1", "streaming;")

@@ -10,6 +10,7 @@ from paceline.model.postgresql.election import (
     Election,
     elect,
     find_last_election,
+    find_objection_to_first_start,
     keeps_guarantee,
     verify_voters,
 )
@@ -188,6 +189,19 @@ def test_candidate_that_may_have_missed_a_record_is_refused() -> None:
     assert winner(server("a", 1, 40), policy=LIMITED, is_informed=False) is None
     own = alone("a", 1)
     assert winner(server("a", 1, 40), policy=LIMITED, is_informed=False, guarantee=own) == "a"
+
+
+@pytest.mark.parametrize("mode", Mode)
+def test_all_nodes_must_vote_if_no_election_is_recorded(mode: Mode) -> None:
+    assert find_guarantee({}, replace(LIMITED, mode=mode), "", 0).voters_needed == len(NODES)
+
+
+def test_service_is_new_only_if_all_other_nodes_report_that_they_have_no_database() -> None:
+    empty = Report(resource="db", node="b")
+    assert find_objection_to_first_start("b", {"b": empty}) == ""
+    assert "c does not answer" in find_objection_to_first_start("bc", {"b": empty})
+    for report in (replace(empty, has_database=True), replace(empty, phase=Phase.RECOVERING)):
+        assert "b has the database" in find_objection_to_first_start("b", {"b": report})
 
 
 def test_service_of_the_previous_release_keeps_failing_over_without_records() -> None:

@@ -42,7 +42,8 @@ from paceline.adapters.postgresql.settings import (
 )
 from paceline.adapters.postgresql.validation import check_rules, check_settings
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import MAY_LOSE
+from paceline.model.postgresql.attributes import ELECTION_FILE, MAY_LOSE
+from paceline.model.postgresql.election import find_objection_to_first_start
 from paceline.model.postgresql.report import (
     HANGS,
     REFUSED_PROMOTION,
@@ -123,6 +124,10 @@ class Agent:
             raise AgentError("this node needs a base backup, and no election is recorded")
         if others := self._queries.ask(settings.nodes.keys() & self._cluster.view.online)[0]:
             raise AgentError(f"{others[0].node} runs the database, but no election is recorded")
+        view, peers = self._cluster.view, settings.nodes.keys() - {settings.node}
+        # `service add` has examined the data of all nodes.
+        if not view.is_being_added and (why := find_objection_to_first_start(peers, view.reports)):
+            raise AgentError(f"no new database is set up, because {why}")
         self._files.initialize()
         self._cluster.set_score(PRIMARY_SCORE)
 
@@ -168,7 +173,7 @@ class Agent:
             faults = [each for each in own.faults if keeps_failure and each.code == START_FAILED]
             report = Report(
                 resource=own.resource, node=own.node, is_informed=own.is_informed, phase=phase,
-                since_s=own.since_s,
+                since_s=own.since_s, has_database=self._files.has(ELECTION_FILE),
             )  # fmt: skip
             is_whole = not self._instance.beside("rewinding").exists()
             has_data = is_whole and self._files.has("global/pg_control")

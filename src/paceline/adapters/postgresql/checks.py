@@ -20,6 +20,7 @@ from paceline.adapters.postgresql.queries import (
 )
 from paceline.adapters.postgresql.settings import AgentError, Settings, log
 from paceline.adapters.postgresql.validation import check_start
+from paceline.model.errors import UnreachableError
 from paceline.model.postgresql import primary as primaries
 from paceline.model.postgresql import standby as standbys
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE, MAY_REJOIN
@@ -34,7 +35,12 @@ from paceline.model.postgresql.slots import (
     slot_of,
 )
 from paceline.model.postgresql.standby import Cure, Follower, Obstacle
-from paceline.model.postgresql.verified import Verified, is_excluded, reported_positions
+from paceline.model.postgresql.verified import (
+    Verified,
+    is_excluded,
+    reported_positions,
+    unrestricted,
+)
 from paceline.model.postgresql.wal import Position, Server
 
 ROUNDS_MAX, ROUND_S = 5, 0.1
@@ -92,7 +98,13 @@ class Checks:
         """
         rounds = 1
         while True:
-            seen, self._has_changed = self._queries.observe(), False
+            try:
+                seen, self._has_changed = self._queries.observe(), False
+            except UnansweredError:
+                if may_act:
+                    with contextlib.suppress(AgentError, OSError, UnreachableError):
+                        self._verify_without_sql()
+                raise
             check = self._as_primary if seen.server.is_primary else self._as_standby
             found = check(seen, may_act and self._cluster.view.is_managed)
             if not self._has_changed or rounds == ROUNDS_MAX:
@@ -232,6 +244,22 @@ class Checks:
         servers, _ = self._queries.ask(connected - view.reports.keys() - verified.nodes)
         asked = {each.node: each.position for each in (*servers, seen.server)}
         return reported_positions(view.reports.values()) | asked
+
+    def _verify_without_sql(self) -> None:
+        """Let more standbys count. A commit that waits for them may hold a lock that blocks us."""
+        view, last = self._cluster.view, self._cluster.last_election()
+        is_primary = last and last.node == self._settings.node and not self._files.is_standby
+        if last is None or not is_primary or not view.is_managed:
+            return
+        before = self._files.verified(last.timeline)
+        verified = before.extended(reported_positions(view.reports.values()))
+        if verified == before:
+            return
+        names = self._instance.read_setting("synchronous_standby_names")
+        if before.is_enforced_by(names):
+            self._files.configure(Wiring(standby_names=verified.restrict(unrestricted(names))))
+            self._instance.reload()
+            self._files.store_verified(verified)
 
     def _switch_wal(self) -> list[Fault]:
         """Begin a new WAL segment. That needs a superuser, whose login the rules may refuse."""

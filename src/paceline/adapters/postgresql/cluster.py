@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings, log
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, PROBLEM, STANDBYS
+from paceline.model.postgresql.attributes import ELECTION, FIRST_START, GUARANTEE, PROBLEM, STANDBYS
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
 from paceline.model.postgresql.report import (
@@ -42,6 +42,7 @@ class View:
     has_majority: bool
     is_settled: bool
     is_managed: bool
+    is_being_added: bool
 
 
 class Cluster:
@@ -198,6 +199,8 @@ class Cluster:
             is_settled=bool(answer.status.get("is_quorate"))
             and not (answer.is_pending or is_unclean),
             is_managed=_is_managed(root, self._settings.resource),
+            is_being_added=root.find(f".//rsc_location[@id='{self._name(FIRST_START)}']")
+            is not None,
         )
 
 

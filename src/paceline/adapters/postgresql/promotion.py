@@ -249,7 +249,7 @@ class Promotion:
     def _record(self, election: Election, ballot: Ballot, *, keeps: bool) -> str:
         """Store the election, and return the `synchronous_standby_names` that must go with it."""
         cluster = self._cluster
-        if self.is_first or (ballot.guarantee.needs_waiting and not keeps):
+        if not ballot.former or (ballot.guarantee.needs_waiting and not keeps):
             cluster.store(GUARANTEE, str(alone(election.node, election.timeline)))
         log(f"Election: {election}")
         cluster.store(ELECTION, str(election))

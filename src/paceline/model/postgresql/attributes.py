@@ -18,7 +18,11 @@ REPLACE_DATA = "replace-data"
 """Set by the user: the next start moves this node's data aside and takes a base backup."""
 MAY_LOSE = "accept-data-loss"
 """Set by the user: this node may be promoted although commits may be lost, once."""
-PERMANENT = (ELECTION, GUARANTEE, REJOINED, MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
+PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
+PERMANENT = (ELECTION, GUARANTEE, REJOINED, *PERMISSIONS)
+
+FIRST_START = "first-start"
+"""Not an attribute, but the constraint that exists while `service add` starts the first primary."""
 
 STANDBYS, PROBLEM = "standbys", "problem"
 """Private attributes with parts of the `Report`. Release 0.3.0 reads and writes only these."""

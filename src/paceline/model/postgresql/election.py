@@ -191,7 +191,7 @@ def verify_voters(ballot: Ballot, verdict: Verdict, best: Server, timeline: int)
     if best.position.timeline != timeline:
         return verified
     # A primary that goes on with its timeline also knows the standbys that are still starting.
-    return verified.updated(best.position, reported_positions(ballot.reports))
+    return verified.extended(reported_positions(ballot.reports))
 
 
 def _has_verified_voter(ballot: Ballot, votes: Mapping[str, Position]) -> bool:
@@ -233,6 +233,19 @@ def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position])
 
 def _either(nodes: Iterable[str]) -> str:
     return " or ".join(nodes) or "another node"
+
+
+def find_objection_to_first_start(others: Iterable[str], reports: Mapping[str, Report]) -> str:
+    """Return why a service without any election may not be new, or "".
+
+    A restored configuration has no election either, and its first primary may have been replaced.
+    """
+    for node in sorted(others):
+        if node not in reports:
+            return f"{node} does not answer, and may have the database"
+        if reports[node].has_database or reports[node].phase is not Phase.STOPPED:
+            return f"{node} has the database, but no election is recorded"
+    return ""
 
 
 def can_follow(own: Server, best: Server) -> bool:

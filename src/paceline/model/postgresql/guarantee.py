@@ -134,14 +134,15 @@ def find_guarantee(
     """Return what holds for the last primary, which is "" if its record was lost.
 
     A guarantee that needs waiting outlives an election: a winner that cannot keep it records that
-    before it is promoted. A service of release 0.3.0 has no records, and holds what its mode says.
+    before it is promoted. A service of release 0.3.0 records only its elections, and holds what its
+    mode says. Without those too, as after a restore, any node may be the only one with a commit.
     """
     if primary in records and records[primary].timeline == timeline:
         return records[primary]
     latest = max(records.values(), key=lambda x: (x.timeline, not x.needs_waiting), default=None)
     if latest is not None and latest.needs_waiting:
         return replace(latest, timeline=timeline)
-    if latest is None and policy.mode is Mode.SYNCHRONOUS:
+    if primary and latest is None and policy.mode is Mode.SYNCHRONOUS:
         return policy.synchronous(timeline)
     if policy.is_unlimited:
         nodes = policy.nodes

@@ -97,6 +97,8 @@ class Report:
     """It was the primary and shut down cleanly, so that position is the end of all WAL."""
     is_informed: bool = False
     """It has been with a majority of the nodes since it joined, so its configuration is current."""
+    has_database: bool = False
+    """When it was last found stopped, its data was from a primary that a cluster had elected."""
     faults: tuple[Fault, ...] = ()
     pending_restart: tuple[str, ...] = ()
     slots: tuple[Slot, ...] = ()

@@ -50,14 +50,18 @@ class Verified:
         is_own = _OWN_NAMES.fullmatch(standby_names) is not None
         return is_own and self.restrict(standby_names) == standby_names
 
-    def updated(self, primary: Position, known: Mapping[str, Position]) -> "Verified":
-        """Add the nodes that have reached this timeline, and drop those that have diverged.
+    def extended(self, known: Mapping[str, Position]) -> "Verified":
+        """Add the nodes that have reached this timeline.
 
         The `known` positions are lower bounds, so one on an earlier timeline verifies nothing.
         """
         reached = {node for node, each in known.items() if each.timeline == self.timeline}
+        return replace(self, nodes=self.nodes | reached)
+
+    def updated(self, primary: Position, known: Mapping[str, Position]) -> "Verified":
+        """Drop the nodes that have diverged on another timeline, and add those on this one."""
         diverged = {node for node, each in known.items() if not primary.contains(each)}
-        return replace(self, nodes=(self.nodes - diverged) | reached)
+        return replace(self, nodes=self.nodes - diverged).extended(known)
 
 
 def parse_verified(text: str, primary: str, timeline: int) -> Verified:

@@ -32,7 +32,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.display.databases import parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
-from paceline.model.postgresql.attributes import AGENT, ELECTION, REPLACE_DATA
+from paceline.model.postgresql.attributes import AGENT, ELECTION, FIRST_START, REPLACE_DATA
 from paceline.model.postgresql.election import find_last_election
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, parse_hosts
 from paceline.model.postgresql.own_settings import find_conflict
@@ -268,7 +268,7 @@ def _unset_attributes(job: Job) -> list[Words]:
 
 
 def _first_start(job: Job) -> str:
-    return f"{job.name}-first-start"
+    return f"{job.name}-{FIRST_START}"
 
 
 def _store_password(job: Job) -> None:
