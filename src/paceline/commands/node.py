@@ -3,7 +3,12 @@
 import json
 from collections.abc import Callable, Mapping
 
-from paceline.cib.edit.live_records import database_record_names, kept_message, without_live_records
+from paceline.cib.edit.live_records import (
+    database_record_names,
+    kept_message,
+    live_record_names,
+    without_live_records,
+)
 from paceline.cib.edit.remote_nodes import bundle_replicas, find_entry, find_node, node_names
 from paceline.cib.edit.rule_parsing import DateCompare
 from paceline.cib.edit.rules import add_rule
@@ -14,7 +19,7 @@ from paceline.cib.nvsets import (
     set_plain_attributes,
     update_first_set,
 )
-from paceline.cib.tree import Element, nodes, remove, unique_id
+from paceline.cib.tree import Element, nodes, parse_cib, remove, unique_id
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
@@ -157,9 +162,17 @@ def attribute(request: Request, ports: Ports) -> Outcome:
 
 
 def _without_old_records(request: Request, ports: Ports, changes: dict[str, str]) -> dict[str, str]:
-    """Leave out a database's live records: earlier releases exported them as this command."""
-    records = database_record_names(changes.items()) & changes.keys()
-    if not records or request.is_forced or ports.cib.read().status is None:
+    """Leave out live records if this is a line that an earlier release has exported.
+
+    Such a line has a record that only a database's agent writes, or several records at once.
+    """
+    values = {name: value for name, value in changes.items() if value}
+    of_database = database_record_names(values.items())
+    if request.is_forced or not (of_database or len(values) > 1):
+        return changes
+    read = ports.cib.read()
+    records = (of_database | live_record_names(parse_cib(read.document))) & values.keys()
+    if read.status is None or not (of_database or len(records) > 1):
         return changes
     advice = "--force sets them anyway, which can lose commits"
     request.findings.warn("live-records-kept", f"{kept_message(records)}. {advice}")

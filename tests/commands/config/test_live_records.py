@@ -7,6 +7,7 @@ import pytest
 from tests.commands.service.test_postgresql import ADD, Cluster
 
 from paceline.cib.diff.offline_edit import with_edit
+from paceline.cib.edit.live_records import live_record_names
 from paceline.cib.tree import parse_cib, remove, serialize
 from paceline.commands.config.backup_archive import read_archive
 
@@ -65,7 +66,7 @@ def cluster(tmp_path):
     cluster.without_database = next_checkpoint(cluster)
     cluster.run(ADD)
     cluster.run("paceline service check failover pg off")  # Its rule mentions the promotion score.
-    cluster.run("pcs resource create other ocf:heartbeat:pgsql --disabled")
+    cluster.run("pcs resource create other ocf:heartbeat:pgsql promotable --disabled")
     record(cluster, THEN | {SETTING: "then"})
     cluster.checkpoint = next_checkpoint(cluster)
     cluster.files.write("old.pcs", "\n".join(OLD_EXPORT))
@@ -139,7 +140,40 @@ def test_records_of_a_database_outlast_restores_without_it(cluster):
     for number in (cluster.without_database, cluster.without_database, cluster.checkpoint):
         cluster.run(f"pcs config checkpoint restore {number}")
         found = attributes(cib(cluster))
-        assert all(found.get(x) == NOW.get(x) for x in THEN | NOW if "pg" in x[1])
+        assert all(found.get(x) == NOW.get(x) for x in THEN | NOW if x[1] != "master-other")
+
+
+def test_resource_that_returns_finds_the_promotion_score_that_it_has_left(cluster):
+    score = {("node1", "master-other"): "7"}
+    record(cluster, score)
+    for number in (cluster.without_database, cluster.checkpoint):
+        cluster.run(f"pcs config checkpoint restore {number}")
+    assert attributes(cib(cluster)) == NOW | score | {SETTING: "then"}
+
+
+def test_record_that_differs_in_both_files_and_the_cluster_is_no_conflict(cluster):
+    later = {("node1", "master-pg"): "10"}
+    record(cluster, later)
+    cluster.run("pcs cluster cib-push then.xml diff-against=now.xml")
+    assert attributes(cib(cluster)) == NOW | later | {SETTING: "then"}
+
+
+def test_undo_withdraws_a_permission_and_nothing_brings_one_back(cluster):
+    cluster.run("pcs node attribute node2 pg-replace-data=yes")
+    cluster.run("pcs config undo")
+    cluster.run(f"pcs config undo {parse_cib(cib(cluster)).get('epoch')}")
+    assert "pg-accept-data-loss" in cluster.run(OLD_EXPORT[1])
+    assert attributes(cib(cluster)) == NOW | {SETTING: "now"}
+
+
+def test_resources_decide_which_names_are_records():
+    root = parse_cib(
+        b"""<cib><configuration><resources>
+        <primitive id="site" class="ocf" provider="heartbeat" type="Dummy"/>
+        <clone id="c"><primitive id="old" class="ocf" provider="paceline" type="paf"/></clone>
+        </resources></configuration></cib>"""
+    )
+    assert live_record_names(root) & {"master-site", "old-may-rejoin"} == {"old-may-rejoin"}
 
 
 def test_new_cluster_takes_only_the_records_of_other_projects_agents(cluster, tmp_path):
@@ -171,7 +205,7 @@ def test_exports_and_comparisons_have_the_setting_and_no_record(cluster):
 
 def test_change_of_a_record_cannot_be_undone_and_has_no_command_for_that(cluster):
     epoch = parse_cib(cib(cluster)).get("epoch")
-    assert "are not changed" in cluster.run(f"pcs config undo {epoch}")
+    assert "only records" in cluster.run(f"pcs config undo {epoch}")
     assert attributes(cib(cluster)) == NOW | {SETTING: "now"}
     change = json.loads(cluster.run("pcs config checkpoint list --json"))["live"]["change"]
     assert [each.get("undo", "") for each in change["things"]] == [""]

@@ -5,6 +5,7 @@ and can get a node with old data promoted. So whatever exports or compares a con
 `without_live_records`, and whatever puts one back calls `keep_live_records`.
 """
 
+import re
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 
@@ -22,14 +23,14 @@ from paceline.cib.tree import (
 from paceline.model.postgresql import attributes as postgresql
 
 _OF_THE_CLUSTER = (PATCH_PROGRESS, FENCE_TEST_PROBLEM)
-_OF_ANY_RESOURCE = (PROMOTION_SCORE + "{}",)
-_OF_A_DATABASE = (*_OF_ANY_RESOURCE, *("{}-" + each for each in postgresql.PERMANENT))
-_OF_OTHER_AGENTS = {
-    "pgsql": ("{}-data-status",),
-    "rabbitmq-cluster": ("rmq-node-attr-last-known-{}",),
-    **dict.fromkeys(("mysql", "mariadb", "redis"), ("{}_REPL_INFO",)),
-}
-"""By the agent's type, from the source of resource-agents 4.12. `_REPL_INFO` is a property."""
+_OF_A_DATABASE = (PROMOTION_SCORE + "{}", *("{}-" + each for each in postgresql.PERMANENT))
+_PERMISSIONS = tuple(f"-{each}" for each in postgresql.PERMISSIONS)
+_OF_OTHER_AGENTS = re.compile(
+    r"[^=]+-data-status=(LATEST|DISCONNECT|\w+\|\w+)"  # pgsql
+    r"|[^=]+_REPL_INFO=.*"  # mysql, mariadb and redis, in a cluster property
+    r"|rmq-node-attr-last-known-.+"  # rabbitmq-cluster
+)
+"""As NAME=VALUE, from the source of resource-agents 4.12."""
 
 _Place = tuple[str, str]
 """A node's name, or "" for the cluster's properties, and the attribute's name."""
@@ -85,32 +86,40 @@ def keep_live_records(root: Element, running: Element) -> str:
     return kept_message(name for _, name in differing)
 
 
+def undo_target(before: Element, after: Element) -> Element:
+    """Return what an undo goes back to. It may withdraw a permission, and keeps other records."""
+    before, after = deepcopy(before), deepcopy(after)
+    names = {name for name in live_record_names(after) if name.endswith(_PERMISSIONS)}
+    earlier = _find_pairs(before, names)
+    for place, pairs in _find_pairs(after, names).items():
+        if _values(pairs) != _values(earlier.get(place, ())):
+            _remove_pairs(pairs)
+    keep_live_records(before, after)
+    return before
+
+
 def kept_message(names: Iterable[str]) -> str:
     """Return the message that these live records were not changed."""
     listed = ", ".join(sorted(set(names)))
     return f"These attributes record the cluster's present state, and are not changed: {listed}"
 
 
-def _primitives(root: Element) -> Iterator[tuple[str, Element]]:
-    """Yield each primitive's id, and the element that names its agent."""
-    templates = {each.get("id"): each for each in root.iterfind("configuration/resources/template")}
-    for each in root.iterfind("configuration/resources//primitive"):
-        yield each.get("id", ""), templates.get(each.get("template"), each)
-
-
 def _own_names(root: Element) -> Iterator[str]:
     yield from _OF_THE_CLUSTER
-    for resource, agent in _primitives(root):
-        if ":".join(agent.get(x, "") for x in ("class", "provider", "type")) in postgresql.AGENTS:
-            yield from (form.format(resource) for form in _OF_A_DATABASE)
+    for each in root.iterfind("configuration/resources//primitive"):
+        if ":".join(each.get(x, "") for x in ("class", "provider", "type")) in postgresql.AGENTS:
+            yield from (form.format(each.get("id")) for form in _OF_A_DATABASE)
     # A database's records outlive its resource, which a later restore may bring back.
     yield from database_record_names((name, x.get("value", "")) for (_, name), x in _pairs(root))
 
 
 def _other_names(root: Element) -> Iterator[str]:
-    for resource, agent in _primitives(root):
-        forms = (*_OF_ANY_RESOURCE, *_OF_OTHER_AGENTS.get(agent.get("type", ""), ()))
-        yield from (form.format(resource) for form in forms)
+    for parent in ("clone", "master", "bundle"):
+        cloned = root.iterfind(f"configuration/resources/{parent}//primitive")
+        yield from (PROMOTION_SCORE + each.get("id", "") for each in cloned)
+    for (_, name), pair in _pairs(root):
+        if _OF_OTHER_AGENTS.fullmatch(f"{name}={pair.get('value')}"):
+            yield name
 
 
 def _pairs(root: Element) -> Iterator[tuple[_Place, Element]]:

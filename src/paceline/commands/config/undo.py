@@ -1,12 +1,11 @@
 """`config undo`: revert what one command did to the configuration, and keep later changes."""
 
 from collections.abc import Collection
-from copy import deepcopy
 from functools import partial
 
 from paceline.cib.diff.carry_over import carry_over
 from paceline.cib.diff.compare import things_of
-from paceline.cib.edit.live_records import keep_live_records, without_live_records
+from paceline.cib.edit.live_records import undo_target
 from paceline.cib.tree import Element, nodes, serialize
 from paceline.cib.validate import new_errors
 from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
@@ -40,9 +39,9 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
         if _members(before.root) != _members(after.root):
             message = f"cannot undo change {epoch}: it added or removed a node"
             raise refusal("node-change", message, advice="  use 'pcs cluster node add|remove'")
-        earlier = deepcopy(before.root)
-        kept = keep_live_records(earlier, after.root) or kept
-        root, blocking = carry_over(root, after.root, earlier)
+        if _changes_only_records(before.root, after.root):
+            kept = f"Nothing to undo: change {epoch} only records the cluster's present state."
+        root, blocking = carry_over(root, after.root, undo_target(before.root, after.root))
         if blocking:
             names = ", ".join(sorted({" ".join(each.thing).strip() for each in blocking}))
             moved = Conflict(message=f"A later change has moved or replaced {names}.")
@@ -73,8 +72,8 @@ def _last_by_a_user(epochs: Epochs) -> int:
 
 
 def _changes_only_records(before: Element, after: Element) -> bool:
-    old, new = (things_of(without_live_records(each)) for each in (before, after))
-    return old == new and things_of(before) != things_of(after)
+    new = things_of(after)
+    return things_of(before) != new and things_of(undo_target(before, after)) == new
 
 
 def _members(root: Element) -> set[str | None]:
