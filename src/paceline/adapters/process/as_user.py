@@ -6,6 +6,7 @@ import pwd
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from paceline.adapters.process.import_rights import keep_rights_for_imports
 from paceline.adapters.process.run_command import Completed, run_bounded
 from paceline.ports.report_files import ReportFiles
 from paceline.ports.text_files import TextFiles
@@ -129,14 +130,18 @@ class UserReportFiles:
 
 @contextlib.contextmanager
 def rights_of(ids: UserIds) -> Iterator[None]:
-    """Change the effective user of the whole process, until the block ends."""
+    """Change the effective user of the whole process, until the block ends.
+
+    Imports in the block keep our rights, because the user may be unable to read the installation.
+    """
     groups, gid, uid = os.getgroups(), os.getegid(), os.geteuid()
-    os.setgroups(ids.groups)
-    os.setegid(ids.gid)
-    os.seteuid(ids.uid)
-    try:
-        yield
-    finally:
-        os.seteuid(uid)
-        os.setegid(gid)
-        os.setgroups(groups)
+    with keep_rights_for_imports():
+        os.setgroups(ids.groups)
+        os.setegid(ids.gid)
+        os.seteuid(ids.uid)
+        try:
+            yield
+        finally:
+            os.seteuid(uid)
+            os.setegid(gid)
+            os.setgroups(groups)
