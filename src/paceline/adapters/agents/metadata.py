@@ -20,7 +20,7 @@ from paceline.adapters.executor.service import (
     has_unit_file,
     unit_name,
 )
-from paceline.adapters.own_agents import OWN_AGENTS, locate_agent
+from paceline.adapters.own_agents import OWN_AGENTS, command_for_any_user, locate_agent
 from paceline.adapters.process.as_user import UserIds, words_as_user
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
@@ -295,7 +295,7 @@ class InstalledAgents:
         }
         words = (path, *arguments)
         if self._asker is not None:
-            words = words_as_user(words, self._asker)
+            words = words_as_user((*command_for_any_user(path), *arguments), self._asker)
         done = run_bounded(words, env, METADATA_TIMEOUT_MS)
         if done.has_timed_out:
             raise AgentMetadataError(
