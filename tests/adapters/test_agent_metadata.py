@@ -21,6 +21,8 @@ def install(root: Path, name: str, script: str) -> Path:
     """Put an agent of the provider `demo` under an OCF root."""
     folder = root / "ocf" / "resource.d" / "demo"
     folder.mkdir(parents=True, exist_ok=True)
+    for each in (folder, *folder.parents[:2]):
+        each.chmod(0o755)
     path = folder / name
     path.write_text(f"#!/bin/sh\n{script}\n")
     path.chmod(0o755)

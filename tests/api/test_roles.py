@@ -11,12 +11,13 @@ import socket
 import subprocess
 import sys
 import threading
+import traceback
 from asyncio import StreamReader, StreamWriter, to_thread
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, TemporaryFile
 
 import pytest
 from tests.api.node_on_loopback import PASSWORD, LoopbackNode, post_to_socket
@@ -26,6 +27,7 @@ from paceline.adapters.auth.acl_lookup import ClusterRights
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.peer_https import client_context
 from paceline.adapters.node_paths import node_paths
+from paceline.adapters.process.as_user import UserIds, rights_of
 from paceline.cli.tools import run_once
 from paceline.daemon.notes import NoteLog
 from paceline.ports.node import LoginAnswer, LoginVerdict, Node
@@ -220,22 +222,29 @@ def test_everybody_gets_what_his_role_allows_and_no_more(cluster: Cluster, row: 
 
 
 def _as_user(number: int, is_in_group: bool, ask: Callable[[], bool]) -> bool:
-    """Ask in a process of the user's own."""
-    pid = os.fork()
-    if pid == 0:
-        status = 2
-        try:
-            group = grp.getgrnam(GROUP).gr_gid if is_in_group else number
-            os.setgroups([])
-            os.setgid(group)
-            os.setuid(number)
-            status = 0 if ask() else 1
-        finally:
-            os._exit(status)
-    _, ended = os.waitpid(pid, 0)
-    status = os.waitstatus_to_exitcode(ended)
-    assert status in (0, 1), "asking failed"
+    """Ask in a child process whose effective user, which sockets report, is this one."""
+    group = grp.getgrnam(GROUP).gr_gid if is_in_group else number
+    with TemporaryFile("w+", buffering=1) as failure:
+        pid = os.fork()
+        if pid == 0:
+            status = 2
+            try:
+                with rights_of(UserIds(uid=number, gid=group, groups=())):
+                    status = 0 if ask() else 1
+            except BaseException:
+                traceback.print_exc(file=failure)
+                raise
+            finally:
+                os._exit(status)
+        status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+        failure.seek(0)
+        assert status in (0, 1), f"user {number} ended with status {status}:\n{failure.read()}"
     return status == 0
+
+
+def test_exception_of_the_asking_child_is_shown() -> None:
+    with pytest.raises(AssertionError, match=r"ValueError: .*no number"):
+        _as_user(USERS["member"], True, lambda: int("no number") > 0)
 
 
 def _ask_pcs(folder: Path, what: str) -> bool:
