@@ -12,13 +12,14 @@ from paceline.lab.layout import LabPaths
 TOP = (("bin", "usr/bin"), ("etc", ""), ("home", ""), ("run", ""), ("usr", ""))
 
 
-def arguments(*needed: str) -> list[str]:
+def arguments(*needed: str, closed: tuple[Path, ...] = ()) -> list[str]:
     """Return bwrap's arguments for a member of a lab in /lab."""
     return Enclosure(
         member="worker1",
         paths=LabPaths(Path("/lab")),
         top=TOP,
         needed=tuple(Path(path) for path in needed),
+        closed=closed,
         info_file=3,
         block_file=4,
         launchers=programs.compiled_launchers(),
@@ -59,6 +60,17 @@ def test_checkout_below_a_private_folder_is_laid_into_it() -> None:
         words, "--bind", "/lab/disks/worker1/root", "/root"
     )
     assert place(words, "--ro-bind", "/usr/lib/python3", "/usr/lib/python3") == -1
+
+
+def test_closed_folder_of_the_host_can_be_entered_and_keeps_its_entries() -> None:
+    words = arguments(closed=(Path("/root"), Path("/usr")))
+    assert (
+        place(words, "--ro-bind", "/usr", "/usr")
+        < place(words, "--perms", "0711", "--tmpfs", "/usr")
+        < place(words, "--ro-bind-try", "/usr/lib", "/usr/lib")
+        < place(words, "--remount-ro", "/usr")
+    )
+    assert place(words, "--tmpfs", "/root") == -1
 
 
 def test_launchers_replace_the_programs_for_users_and_for_agents(

@@ -9,29 +9,42 @@ import pytest
 from tests.harness.labs import need_lab
 from tests.harness.waiting import wait_until
 
+from paceline.adapters.host.path_access import closed_folders
+from paceline.lab.enclosure import needed_paths
 from paceline.lab.lab import Lab, LabError, all_labs
 from paceline.lab.places import end_process, labs_folder, read_record
 
 pytestmark = pytest.mark.lab
 
 # Makes an ordinary user with a range of ids, seen in this mount namespace only, and becomes him.
-# Python may live where only root goes: the folder is laid open to him here, and nowhere else.
+# The trees in $2 (Paceline and Python) may be private, or below the closed folders in $3. The user
+# can read them here, and nowhere else.
 AS_USER = """
 set -eu
+umask 022
 printf 'labtester:500000:65536\\n' > "$1/subid"
 { cat /etc/passwd; echo 'labtester:x:20001:20001::/tmp/labtester:/bin/sh'; } > "$1/passwd"
 mount --bind "$1/subid" /etc/subuid
 mount --bind "$1/subid" /etc/subgid
 mount --bind "$1/passwd" /etc/passwd
-python=$2 home=$1/home
-mkdir -p "$1/python" "$home"
-mount --bind "$python" "$1/python"
-case $python in /root/*) mount -t tmpfs -o mode=755 tmpfs /root ;; esac
-mkdir -p "$python"
-mount --bind "$1/python" "$python"
-mount --bind "$3" /mnt
-mount -t tmpfs -o mode=755 tmpfs /tmp
-case $3 in /tmp/*) mkdir -p "$3"; mount --bind /mnt "$3" ;; esac
+mount --bind "$1" /mnt
+echo "$2" | while read -r tree; do
+    mkdir -p "/mnt/trees$tree"
+    if [ -n "$(find "$tree/" -name __pycache__ -prune -o ! -perm -o=r -print -quit)" ]; then
+        mount -t tmpfs tmpfs "/mnt/trees$tree"
+        cp -a "$tree/." "/mnt/trees$tree"
+        chown -R 20001:20001 "/mnt/trees$tree"
+    else
+        mount --bind "$tree" "/mnt/trees$tree"
+    fi
+done
+echo "$3" | while read -r closed; do
+    [ ! -d "$closed" ] || mount -t tmpfs -o mode=755 tmpfs "$closed"
+done
+echo "$2" | while read -r tree; do
+    mkdir -p "$tree"
+    mount --bind "/mnt/trees$tree" "$tree"
+done
 mkdir -p /tmp/labtester
 chown 20001:20001 /tmp/labtester
 shift 3
@@ -184,7 +197,9 @@ def test_ordinary_user_has_a_whole_lab(tmp_path: Path) -> None:
         pytest.skip("the other tests run as an ordinary user already")
     tmp_path.chmod(0o755)
     checkout = Path(__file__).resolve().parents[2]
-    words = [str(tmp_path), sys.base_prefix, str(checkout)]
+    trees = [tree for tree in needed_paths() if tree != Path("/usr")]
+    closed = ["/tmp", *closed_folders(trees)]
+    words = [str(tmp_path), "\n".join(map(str, trees)), "\n".join(map(str, closed))]
     words += [str(checkout / "src"), sys.executable, USER_STORY]
     done = subprocess.run(
         ["unshare", "--mount", "sh", "-c", AS_USER, "sh", *words],

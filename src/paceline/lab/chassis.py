@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
 
+from paceline.adapters.host.path_access import closed_folders
 from paceline.lab import enclosure, network, wire
 from paceline.lab.enclosure import Enclosure
 from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, LabPaths
@@ -104,6 +105,7 @@ class Chassis:
             paths=self._paths,
             top=enclosure.host_top(),
             needed=enclosure.needed_paths(),
+            closed=tuple(closed_folders(enclosure.needed_paths())),
             info_file=info_out,
             block_file=block_in,
             is_machine=self.is_machine,

@@ -6,6 +6,7 @@ member's own disk; /run, /tmp and /dev/shm are empty at each boot. Our programs 
 never found. A machine has none of them: Paceline is installed in it, as anywhere.
 """
 
+import os
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,7 +27,11 @@ _SYSRQ = Path("/proc/sysrq-trigger")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Enclosure:
-    """One member's view. `top` lists the host's root folder: name and link target ("" if none)."""
+    """One member's view.
+
+    `top` lists the host's root folder: name and link target ("" if none). `closed` lists the
+    folders above `needed` that other users cannot enter on the host, outermost first.
+    """
 
     member: str
     paths: LabPaths
@@ -34,6 +39,7 @@ class Enclosure:
     needed: tuple[Path, ...]
     info_file: int
     block_file: int
+    closed: tuple[Path, ...] = ()
     is_machine: bool = False
     launchers: tuple[Path, ...] = ()
 
@@ -47,6 +53,7 @@ class Enclosure:
             "--as-pid-1", "--die-with-parent",
             "--info-fd", str(self.info_file), "--block-fd", str(self.block_file),
             *self._top(),
+            *self._opened(),
             *self._volatile(),
             *(self._parts() if self.is_machine else self._programs()),
             *self._agents(),
@@ -65,6 +72,21 @@ class Enclosure:
             words += ["--bind", str(disk / name), f"/{name}"]
         for path in _HOST_VAR:
             words += ["--ro-bind-try", str(path), str(path)]
+        return words
+
+    def _opened(self) -> list[str]:
+        """Replace each closed folder with one that all users can enter, with the same entries."""
+        words = []
+        for folder in self.closed:
+            if folder.parts[1] in (*_FROM_DISK, *_EMPTY) or not os.access(folder, os.R_OK):
+                continue
+            words += ["--perms", "0711", "--tmpfs", str(folder)]
+            for entry in sorted(map(str, folder.iterdir())):
+                if os.path.islink(entry):
+                    words += ["--symlink", os.readlink(entry), entry]
+                elif os.path.exists(entry):
+                    words += ["--ro-bind-try", entry, entry]
+            words += ["--remount-ro", str(folder)]
         return words
 
     def _volatile(self) -> list[str]:

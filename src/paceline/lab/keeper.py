@@ -20,11 +20,13 @@ from pathlib import Path
 from paceline.lab import fresh_install, layout, network, own_system, places, programs, wire
 from paceline.lab.chassis import Chassis, ChassisError, Machine, PowerState, processors_of
 from paceline.lab.disks import Disk, mount_memory
+from paceline.lab.enclosure import needed_paths
 from paceline.lab.layout import LabPaths, LabSpec
 from paceline.lab.machines import system
 from paceline.lab.netadmin import NetAdminError, ip_batch, nft, run_checked
 from paceline.lab.network import Cut, Faults, Spoil
 from paceline.lab.power_switch import PowerSwitch
+from paceline.lab.private_files import mount_readable_copies
 from paceline.lab.spawning import spawn
 from paceline.lab.wire import Answer, Request, WireError
 from paceline.model.errors import InvariantError
@@ -91,6 +93,7 @@ class Keeper:
     def _make_disks(self) -> None:
         paths = self._paths
         mount_memory(paths.disks, "64m")
+        mount_readable_copies(needed_paths(), paths.copies)
         fresh_install.copy_template(Path("/etc"), paths.template)
         programs.write_programs(paths.programs)
         paths.sbin.mkdir()
@@ -426,6 +429,7 @@ def main() -> int:
         raise InvariantError("whoever starts a keeper wrote what is wanted")
     ready_file = int(sys.argv[2])
     os.set_inheritable(ready_file, False)
+    os.umask(0o022)  # The nodes' files are for all their users, whatever the caller's umask is.
     asyncio.run(_keep(record.spec, paths, ready_file))
     return 0
 

@@ -245,6 +245,11 @@ class LabPaths:
         return self.disks / "etc-template"
 
     @property
+    def copies(self) -> Path:
+        """Readable copies of those parts of the installation that are private on the host."""
+        return self.disks / "readable-copies"
+
+    @property
     def disks(self) -> Path:
         """Where the keeper mounts the members' disks; the host sees it empty."""
         return self.root / "disks"

@@ -16,6 +16,8 @@ from pathlib import Path
 from paceline.lab.members import LabError
 
 BOOT_SECONDS = 30
+_UMASK = 0o022
+"""A new system's. With the caller's, /etc and /usr could be closed to the node's other users."""
 BOOT = r"""
 set -e
 mount --make-rprivate /
@@ -155,6 +157,7 @@ class SystemdNode:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=(self._folder / "boot.log").open("wb"),
+            umask=_UMASK,
         )
         self._first = self._find_first(self._outer.pid, time.monotonic() + BOOT_SECONDS)
         deadline = time.monotonic() + BOOT_SECONDS
@@ -199,6 +202,7 @@ class SystemdNode:
             text=True,
             timeout=timeout_s,
             env=environment,
+            umask=_UMASK,
             check=False,
         )
 
