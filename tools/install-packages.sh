@@ -202,6 +202,7 @@ as_root() {
 
 # Runs as root: install with a guard that keeps package scripts from starting services.
 install_with_apt() {
+    umask 022 # sudo keeps the caller's, and what is unpacked here is for all users.
     [ -e $saved ] || [ ! -e $policy ] || mv $policy $saved
     trap 'rm -f $policy; [ ! -e $saved ] || mv $saved $policy' EXIT
     # End there and then: what follows would install without the guard.
