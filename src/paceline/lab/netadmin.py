@@ -24,15 +24,17 @@ def nft(rules: str) -> None:
         raise NetAdminError(f"nft: {done.stderr.strip()}")
 
 
-def run_checked(words: list[str]) -> str:
+def run_checked(words: list[str], *, timeout_s: float = _TIMEOUT_S) -> str:
     """Run a program of the system; return its output. Raises NetAdminError with its words."""
-    done = _run(words, "")
+    done = _run(words, "", timeout_s)
     if done.returncode:
         raise NetAdminError(f"{words[0]}: {done.stderr.strip()}")
     return done.stdout.strip()
 
 
-def _run(words: list[str], text: str) -> subprocess.CompletedProcess[str]:
+def _run(
+    words: list[str], text: str, timeout_s: float = _TIMEOUT_S
+) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        words, input=text, capture_output=True, text=True, timeout=_TIMEOUT_S, check=False
+        words, input=text, capture_output=True, text=True, timeout=timeout_s, check=False
     )

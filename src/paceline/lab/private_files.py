@@ -14,6 +14,8 @@ from paceline.lab.netadmin import run_checked
 
 _COPY_SIZE_MAX = "50%"
 """Of the host's memory, as is the default for a tmpfs. Only what is used counts."""
+_COPY_TIMEOUT_S = 100
+"""A virtual environment can have 25,000 files, and the host can be busy."""
 
 
 def mount_readable_copies(trees: Iterable[Path], folder: Path) -> None:
@@ -26,7 +28,8 @@ def mount_readable_copies(trees: Iterable[Path], folder: Path) -> None:
             copy = folder / str(number)
             mount_memory(copy, _COPY_SIZE_MAX)
             # Bytecode is valid only while its source keeps its timestamp.
-            run_checked(["cp", "-R", "--preserve=timestamps", f"{tree}/.", str(copy)])
+            command = ["cp", "-R", "--preserve=timestamps", f"{tree}/.", str(copy)]
+            run_checked(command, timeout_s=_COPY_TIMEOUT_S)
             run_checked(["chmod", "-R", "a+rX", str(copy)])
             run_checked(["mount", "--bind", str(copy), str(tree)])
 
