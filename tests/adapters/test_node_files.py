@@ -1,5 +1,6 @@
 """The fixed list of files: owner and mode, and what goes with a cluster."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -87,6 +88,15 @@ def test_what_was_removed_does_not_come_back_with_the_power(
     disk.lose_power(tmp_path)
     assert [files.read(name) for name in names] == [None] * 3
     assert not files.has_cluster_state()
+
+
+def test_public_folder_is_readable_by_all_under_a_strict_umask(paths: NodePaths) -> None:
+    before = os.umask(0o077)
+    try:
+        LocalNodeFiles(paths).write(FileName.BOOTH_CONFIG, b"port = 1\n", "shop")
+    finally:
+        os.umask(before)
+    assert paths.booth.stat().st_mode & 0o777 == 0o755
 
 
 def test_files_of_a_kind_with_instances_are_written_listed_and_removed(paths: NodePaths) -> None:

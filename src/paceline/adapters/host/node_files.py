@@ -135,6 +135,7 @@ class LocalNodeFiles:
         self._make_public(folder.parent)
         make_folder(folder.parent)
         folder.mkdir(mode=0o755, exist_ok=True)
+        folder.chmod(0o755)  # The umask may have closed it.
         sync_folder(folder.parent)
 
     def close_secrets(self) -> tuple[Path, ...]:
