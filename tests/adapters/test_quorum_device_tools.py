@@ -1,5 +1,7 @@
 """The quorum device's tools, with programs that note how they were called."""
 
+import grp
+import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -107,7 +109,11 @@ def test_arbiter_tells_of_itself_and_of_its_clusters(tools: NssTools, tmp_path: 
     assert [tools.device_text(is_full=full) for full in (False, True)] == ["-s\n", "-s -v\n"]
 
 
-def test_arbiter_is_set_up_where_its_database_is(tools: NssTools, tmp_path: Path) -> None:
+def test_arbiter_is_set_up_where_its_database_is(
+    tools: NssTools, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # The host may have the arbiter's group, and only root could give files to it.
+    monkeypatch.setattr("grp.getgrnam", lambda name: grp.getgrgid(os.getegid()))
     database = tmp_path / "corosync/qnetd/nssdb"
     assert not tools.is_arbiter_set_up()
     tools.remove_arbiter()

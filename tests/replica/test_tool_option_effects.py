@@ -122,7 +122,8 @@ class Site:
         if words[0] in FAULTS:
             self.daemon.changes += 1
             return FAULTS[words[0]](self.cluster, *words[1:])
-        with mock.patch.dict(os.environ):
+        # The rows describe what root gets, whoever runs the tests.
+        with mock.patch.dict(os.environ), mock.patch("os.geteuid", return_value=0):
             while "=" in words[0]:
                 os.environ.update([words.pop(0).split("=")])
             user = named_user(words[0], words[1:])
