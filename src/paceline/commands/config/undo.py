@@ -3,9 +3,9 @@
 from collections.abc import Collection
 from functools import partial
 
-from paceline.cib.diff.carry_over import carry_over
-from paceline.cib.diff.compare import things_of
+from paceline.cib.diff.carry_over import carry_over, differing, settings_of
 from paceline.cib.edit.live_records import undo_target
+from paceline.cib.options.node_attributes import PROMOTION_SCORE
 from paceline.cib.tree import Element, nodes, serialize
 from paceline.cib.validate import new_errors
 from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
@@ -72,8 +72,12 @@ def _last_by_a_user(epochs: Epochs) -> int:
 
 
 def _changes_only_records(before: Element, after: Element) -> bool:
-    new = things_of(after)
-    return things_of(before) != new and things_of(undo_target(before, after)) == new
+    """A promotion score counts even if its resource has been deleted."""
+    new = settings_of(after)
+    return settings_of(before) != new and all(
+        each.thing.kind == "node" and each.path.startswith(PROMOTION_SCORE)
+        for each in differing(settings_of(undo_target(before, after)), new)
+    )
 
 
 def _members(root: Element) -> set[str | None]:
