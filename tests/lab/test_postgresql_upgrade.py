@@ -1,6 +1,8 @@
 """A PostgreSQL service that the agent of an earlier release has made goes on under today's."""
 
+import base64
 import json
+import subprocess
 
 import paf_guide
 import pytest
@@ -16,8 +18,9 @@ AGENTS = "/usr/lib/ocf/resource.d"
 DATA = f"/var/lib/postgresql/{paf_guide.VERSION}/db"
 VERIFIED = f"cat {DATA}/paceline.verified"
 OLD = """set -e
+mkdir /root/paceline-old && base64 -d | tar -xz --no-same-owner -C /root/paceline-old
 cp -a {agents} /root/agents && mkdir /root/agents/paceline && mount --bind /root/agents {agents}
-printf '#!/bin/sh\\nexec {source}/paceline/adapters/own_agents/paceline/{name} "$@"\\n' \
+printf '#!/bin/sh\\nexec /root/paceline-old/paceline/adapters/own_agents/paceline/{name} "$@"\\n' \
   | install /dev/stdin {agents}/paceline/{name}
 """
 """An installed agent takes precedence over Paceline's own."""
@@ -39,6 +42,14 @@ pcs constraint delete first
 """
 
 
+def install_old_agent(lab: CheckedLab, commit: str, name: str) -> None:
+    """Copy the release to the nodes, which do not see the host's files below /root."""
+    archive = subprocess.check_output(["tar", "-cz", "-C", unpack(commit).source, "paceline"])
+    script = OLD.format(agents=AGENTS, name=name)
+    for node in lab.nodes:
+        node.run(["sh", "-c", script], text=base64.b64encode(archive).decode()).check()
+
+
 @pytest.mark.parametrize("mode", ["true", "false"])
 def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_restart(
     mode: str,
@@ -47,9 +58,7 @@ def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_rest
     with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
-        lab.shell_everywhere(
-            OLD.format(agents=AGENTS, name="paf", source=unpack("e5f0b36f").source)
-        )
+        install_old_agent(lab, "e5f0b36f", "paf")
         nodes = " ".join(f"{each.name}={each.address}" for each in lab.nodes)
         option = "synchronous=yes " * (mode == "true")
         values = {"bin": paf_guide.BIN, "data": DATA, "address": ADDRESS, "option": option}
@@ -93,8 +102,7 @@ def test_primary_that_a_diverged_node_has_misled_waits_again_after_the_upgrade()
     with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
         database.set_up_cluster()
-        source = unpack("0db21573").source
-        lab.shell_everywhere(OLD.format(agents=AGENTS, name="postgresql", source=source))
+        install_old_agent(lab, "0db21573", "postgresql")
         database.add("--mode=synchronous", "--rejoin=auto")
         database.cut_replication("worker1")
         database.write_ahead("worker1")
