@@ -62,12 +62,15 @@ def test_checkout_below_a_private_folder_is_laid_into_it() -> None:
     assert place(words, "--ro-bind", "/usr/lib/python3", "/usr/lib/python3") == -1
 
 
-def test_closed_folder_of_the_host_can_be_entered_and_keeps_its_entries() -> None:
-    words = arguments(closed=(Path("/root"), Path("/usr")))
+def test_closed_folder_of_the_host_is_open_only_towards_what_is_needed(tmp_path: Path) -> None:
+    link = tmp_path / "home"
+    link.symlink_to("/usr")
+    words = arguments(f"{link}/lib", closed=(Path("/root"), link))
     assert (
         place(words, "--ro-bind", "/usr", "/usr")
         < place(words, "--perms", "0711", "--tmpfs", "/usr")
-        < place(words, "--ro-bind-try", "/usr/lib", "/usr/lib")
+        < place(words, "--ro-bind", "/usr/lib", "/usr/lib")
+        < place(words, "--symlink", ".on-host/share", "/usr/share")
         < place(words, "--remount-ro", "/usr")
     )
     assert place(words, "--tmpfs", "/root") == -1

@@ -11,6 +11,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline.adapters.host.path_access import folders_to
 from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, OCF_AGENTS, SYSTEM_FOLDERS, LabPaths
 
 _FROM_DISK = ("etc", "var", "root", "mnt", "media", "srv")
@@ -23,6 +24,9 @@ _REPLACED = (Path("/usr/bin/systemctl"),)
 # Where the kernel of a machine looks for its watchdog.
 _WATCHDOG = Path("/usr/bin/uml_watchdog")
 _SYSRQ = Path("/proc/sysrq-trigger")
+_ORIGINAL = ".on-host"
+_ENTRIES_MAX = 500
+"""For each closed folder, because bubblewrap takes at most 9,000 arguments."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -30,7 +34,7 @@ class Enclosure:
     """One member's view.
 
     `top` lists the host's root folder: name and link target ("" if none). `closed` lists the
-    folders above `needed` that other users cannot enter on the host, outermost first.
+    folders above `needed` that other users cannot enter on the host.
     """
 
     member: str
@@ -75,17 +79,26 @@ class Enclosure:
         return words
 
     def _opened(self) -> list[str]:
-        """Replace each closed folder with one that all users can enter, with the same entries."""
+        """Replace each closed folder with one in which all users can reach what is needed.
+
+        Its other entries become links into the original, which stays closed.
+        """
+        ends = (*self.needed, *(each.resolve() for each in self.needed))
+        ways = {each.parent.resolve() / each.name for each in (*folders_to(self.needed), *ends)}
         words = []
-        for folder in self.closed:
+        for folder in sorted({each.resolve() for each in self.closed}):
             if folder.parts[1] in (*_FROM_DISK, *_EMPTY) or not os.access(folder, os.R_OK):
                 continue
             words += ["--perms", "0711", "--tmpfs", str(folder)]
-            for entry in sorted(map(str, folder.iterdir())):
-                if os.path.islink(entry):
-                    words += ["--symlink", os.readlink(entry), entry]
-                elif os.path.exists(entry):
-                    words += ["--ro-bind-try", entry, entry]
+            words += _read_only_at(folder, folder / _ORIGINAL)
+            entries = sorted(folder.iterdir(), key=lambda each: (each not in ways, each))
+            for entry in entries[:_ENTRIES_MAX]:
+                if entry not in ways:
+                    words += ["--symlink", f"{_ORIGINAL}/{entry.name}", str(entry)]
+                elif entry.is_symlink():
+                    words += ["--symlink", os.readlink(entry), str(entry)]
+                else:
+                    words += _read_only(entry)
             words += ["--remount-ro", str(folder)]
         return words
 

@@ -35,6 +35,7 @@ def mount_readable_copies(trees: Iterable[Path], folder: Path) -> None:
 
 
 def _is_private(tree: Path) -> bool:
-    """Judge a tree by its top folder, and by our own modules, which are edited one by one."""
-    paths = (tree, *tree.glob("paceline/**/*.py"))
-    return any(path.exists() and not path.stat().st_mode & stat.S_IROTH for path in paths)
+    """Judge a tree by what changes separately: its top folder, each library, and our own files."""
+    paths = (tree, *tree.glob("lib/python*/site-packages/*"), *tree.glob("paceline/**/*"))
+    needed = (path for path in paths if "__pycache__" not in path.parts and path.exists())
+    return any(not path.stat().st_mode & stat.S_IROTH for path in needed)
