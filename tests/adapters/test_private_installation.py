@@ -2,10 +2,12 @@
 
 import gzip
 import os
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import lxml
 import pytest
 from tests.private_installation import install_privately, run_from
 
@@ -25,7 +27,7 @@ from importlib import import_module
 finders = list(sys.meta_path)
 with rights_of(ann):
     try:
-        print(type(import_module(sys.argv[1]).__loader__).__name__)
+        print(type(import_module(sys.argv[1]).__spec__.loader).__name__)
     except Exception as error:
         print(type(error).__name__)
     print(os.geteuid(), os.getegid())
@@ -70,13 +72,23 @@ def test_users_file_is_decompressed_and_decoded(source: Path, public: Path) -> N
     [
         ("paceline.cib.tree", "SourceFileLoader"),
         ("lxml.etree", "ExtensionFileLoader"),
+        ("namespace", "NamespaceLoader"),
         ("broken", "ZeroDivisionError"),
         ("missing", "ModuleNotFoundError"),
     ],
 )
 def test_users_rights_apply_again_after_an_import(source: Path, module: str, outcome: str) -> None:
     (source / "broken.py").write_text("1 / 0")
+    (source / "namespace").mkdir(exist_ok=True)
+    shutil.copytree(Path(lxml.__file__).parent, source / "lxml", dirs_exist_ok=True)
     assert run_from(source, IMPORT, module) == f"{outcome}\n64998 64997\n"
+
+
+def test_cached_bytecode_does_not_belong_to_the_user(source: Path) -> None:
+    (source / "fresh.py").write_text("")
+    run_from(source, IMPORT, "fresh")
+    (cached,) = source.glob("__pycache__/fresh.*")
+    assert (cached.stat().st_uid, cached.stat().st_gid) == (0, os.getegid())
 
 
 def test_import_in_another_thread_does_not_restore_root(source: Path) -> None:
@@ -89,6 +101,13 @@ def test_user_gets_the_metadata_of_our_agents(source: Path, public: Path) -> Non
     for agent in agents:
         printed = run_from(source, METADATA, str(public), agent.parent.name, agent.name)
         assert f'<resource-agent name="{agent.name}"' in printed
+
+
+def test_user_gets_the_metadata_through_a_link_to_our_agent(source: Path, public: Path) -> None:
+    link = public / "resource.d" / "site" / "postgresql"
+    link.parent.mkdir(parents=True)
+    link.symlink_to(source / "paceline/adapters/own_agents/paceline/postgresql")
+    assert "<resource-agent" in run_from(source, METADATA, str(public), "site", "postgresql")
 
 
 def test_user_cannot_run_another_private_agent(source: Path, tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ import json
 import os
 import socket
 import stat
+import traceback
 from pathlib import Path
 
 import pytest
@@ -73,6 +74,9 @@ def _as_stranger(
                 os.write(write, b"answered\0" + link.recv(4096))
         except OSError as error:
             os.write(write, type(error).__name__.encode() + b"\0")
+        except BaseException:
+            os.write(write, traceback.format_exc().encode())
+            raise
         finally:
             os._exit(0)
     os.close(write)

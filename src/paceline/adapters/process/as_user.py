@@ -133,13 +133,14 @@ def rights_of(ids: UserIds) -> Iterator[None]:
     """Change the effective user of the whole process, until the block ends.
 
     Imports in the block keep our rights, because the user may be unable to read the installation.
+    Blocks cannot be nested, and no other thread may open files or import meanwhile.
     """
     groups, gid, uid = os.getgroups(), os.getegid(), os.geteuid()
     with keep_rights_for_imports():
         os.setgroups(ids.groups)
-        os.setegid(ids.gid)
-        os.seteuid(ids.uid)
         try:
+            os.setegid(ids.gid)
+            os.seteuid(ids.uid)
             yield
         finally:
             os.seteuid(uid)
