@@ -160,3 +160,24 @@ def test_export_sets_up_a_new_database_on_empty_nodes() -> None:
         database.lab.shell_everywhere(f"rm -r {DATA}")
         database.shell("worker1", "pcs cluster apply /root/c.yaml")
         wait_until_shown(database, "worker1", "streaming;")
+
+
+def test_agent_reports_what_it_may_not_do_to_make_commits_safe() -> None:
+    with service(2, "--mode=synchronous") as database:
+
+        def run(line: str) -> str:
+            return database.shell("worker1", line)
+
+        reload = f"kill -HUP $(head -n 1 {DATA}/postmaster.pid)"
+        run("pcs resource unmanage db-clone && pcs status wait")
+        run(f"""sed -i 's/"worker2"/"unverified worker2"/' {DATA}/paceline.conf && {reload}""")
+        wait_until_shown(database, "worker1", "worker2 cannot confirm commits")
+        run("pcs resource manage db-clone")
+        wait_for("a commit", database.acknowledges_commit)
+
+        run(f"sed -i '/^local/s/peer/md5/' {DATA}/pg_hba.conf && {reload}")
+        run(f"rm {DATA}/paceline.verified")
+        wait_until_shown(database, "worker1", "may not wait for standbys until its next WAL file")
+        assert "copies=1" in run("pcs node attribute")
+        run(f"sed -i '/^local/s/md5/peer/' {DATA}/pg_hba.conf && {reload}")
+        wait_for("the guarantee", lambda: "copies=2" in run("pcs node attribute"))

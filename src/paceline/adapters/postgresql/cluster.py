@@ -187,6 +187,7 @@ class Cluster:
         joined = [each for each in members if _has_joined(each)]
         is_unclean = any(x.get("is_expected") and not _has_joined(x) for x in members)
         name = REPORT_PREFIX + self._settings.resource
+        locations = {each.get("id") for each in root.iter("rsc_location")}
         return View(
             attributes={
                 (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
@@ -199,8 +200,7 @@ class Cluster:
             is_settled=bool(answer.status.get("is_quorate"))
             and not (answer.is_pending or is_unclean),
             is_managed=_is_managed(root, self._settings.resource),
-            is_being_added=root.find(f".//rsc_location[@id='{self._name(FIRST_START)}']")
-            is not None,
+            is_being_added=self._name(FIRST_START) in locations,
         )
 
 
