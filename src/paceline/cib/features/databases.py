@@ -149,11 +149,13 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
         records = parse_guarantees(node_values(configuration, f"{name}-{GUARANTEE}"))
         winner, timeline = (election.node, election.timeline) if election else ("", 0)
         promoted = sorted(x for x in places(name, is_promotion=True) if winner in ("", x))
+        primary = next(iter(promoted), "")
+        # A running primary whose election is missing records it again at its next monitor.
+        guarantee = find_guarantee(records, policy, winner or primary, timeline)
         databases.append(
             Database(
                 name=name, top=top, parameters=parameters, policy=policy, election=election,
-                guarantee=find_guarantee(records, policy, winner, timeline),
-                primary=next(iter(promoted), ""), running=places(name, is_promotion=False),
+                guarantee=guarantee, primary=primary, running=places(name, is_promotion=False),
                 reports={each.node: each for each in status.databases if each.resource == name},
                 now_s=status.now_ms // 1000,
             )
