@@ -9,13 +9,12 @@ from ipaddress import ip_address
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
-from paceline.cib.features.databases import Database, find_database
+from paceline.cib.features.databases import Database, find_database, outlasts_restart
 from paceline.cib.features.services import Checked, virtual_ips
 from paceline.cib.parse.attributes import score_or
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql.handover import Failures
-from paceline.model.postgresql.report import HANGS
+from paceline.model.service.handover import Failures
 from paceline.model.service.readiness import find_avoided
 from paceline.model.service.service_checks import parse_target, results_of, verdict_of
 from paceline.model.service.service_failover import (
@@ -93,7 +92,7 @@ def _read_failures(snapshot: Snapshot, database: Database) -> Failures:
     rows = (row for each in own for row in each.history if base_name(row.resource) == database.name)
     return Failures(
         count=count,
-        is_hang=any(row.exit_reason == HANGS for row in rows),
+        is_hang=any(outlasts_restart(row.exit_reason) for row in rows),
         is_last_primary=database.election is not None and database.election.node == local,
     )
 

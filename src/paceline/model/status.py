@@ -16,8 +16,8 @@ from paceline.model.activation import Activation, Refusal
 from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.plan import NotifiedOperation
-from paceline.model.postgresql.report import Report
 from paceline.model.service.check_result import CheckResult
+from paceline.model.service.databases import DatabaseReport
 from paceline.model.service.readiness import Readiness
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
@@ -291,7 +291,7 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """The members' results of end-to-end checks. No plan depends on them."""
     readiness: tuple[Readiness, ...] = ()
     """Whether the members could run the services. No plan depends on it."""
-    databases: tuple[Report, ...] = ()
-    """What the agents of PostgreSQL services have observed. No plan depends on it."""
+    databases: tuple[DatabaseReport, ...] = ()
+    """What the agents of databases have observed. No plan depends on it."""
     reports: tuple[NodeReport, ...] = ()
     """What the members found on their own hosts. Only for commands: no plan depends on it."""

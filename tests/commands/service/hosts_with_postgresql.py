@@ -3,14 +3,25 @@
 import json
 from dataclasses import asdict
 
-from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
 
 from paceline.model.operation import Operation
-from paceline.model.postgresql.report import REPORT_PREFIX, Phase, Report, Standby
-from paceline.ports.host_calls import HostChanged
+from paceline.model.postgresql.report import Phase, Report, Standby
+from paceline.model.service.databases import REPORT_PREFIX
+from paceline.model.values.agent_name import AgentName
+from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.replica.requests import SetAttributes
 
 INITDB = "/usr/lib/postgresql/15/bin/initdb"
+
+
+def run_program(program: RunProgram) -> HostChanged:
+    if "--show-metadata" in program.argv:
+        agent = AgentName(standard="ocf", provider="paceline", type="postgresql")
+        return HostChanged(out=AGENTS.metadata(agent).decode())
+    if program.argv == ("locale", "-a"):
+        return HostChanged(out="C\nC.utf8\nen_US.utf8\n")
+    return HostChanged(out="initdb (PostgreSQL) 15.8 (Debian)")
 
 
 def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
@@ -19,7 +30,7 @@ def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
         host.system.addresses = (f"{host.addresses[0]}/24",)
         host.system.programs.add("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")
         host.system.write(INITDB, "")
-        host.system.run = lambda _program: HostChanged(out="initdb (PostgreSQL) 15.8 (Debian)")
+        host.system.run = run_program
     replicas = cluster.replicas
     plain = replicas.agent
 

@@ -14,9 +14,9 @@ from paceline.cib.features.services import read_checked
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.view import view_of
 from paceline.model.health.node_report import DeadInterface, NodeReport
-from paceline.model.postgresql.handover import Failures
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.service.check_result import REFUSED, CheckResult
+from paceline.model.service.handover import Failures
 from paceline.model.service.service_failover import Memory, decide
 from paceline.model.snapshot import Snapshot
 from paceline.problems.finder import find_problems, known_from

@@ -154,7 +154,7 @@ class StatusView:
             databases=tuple(
                 each
                 for each in status.databases
-                if self._shows_resource(NodeName(each.node), each.resource)
+                if self._shows_resource(NodeName(str(each.get("node"))), str(each.get("resource")))
             ),
             repetitions=tuple(
                 # The cause may name any attribute or resource.

@@ -1,7 +1,10 @@
 """PostgreSQL services: their configuration, joined with what their agents have reported."""
 
 from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
+
+from msgspec import ValidationError, convert
 
 from paceline.cib.features.services import is_database, primitives_in
 from paceline.model.configuration import Configuration
@@ -17,8 +20,15 @@ from paceline.model.postgresql.guarantee import (
     parse_hosts,
     read_policy,
 )
-from paceline.model.postgresql.handover import Handover
-from paceline.model.postgresql.report import AT_WORK, STREAMING, Phase, Report, Standby
+from paceline.model.postgresql.report import (
+    AT_WORK,
+    FAILOVER_REASONS,
+    STREAMING,
+    Phase,
+    Report,
+    Standby,
+)
+from paceline.model.service.handover import Handover
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
 
@@ -156,7 +166,7 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
             Database(
                 name=name, top=top, parameters=parameters, policy=policy, election=election,
                 guarantee=guarantee, primary=primary, running=places(name, is_promotion=False),
-                reports={each.node: each for each in status.databases if each.resource == name},
+                reports={each.node: each for each in _reports(status, name)},
                 now_s=status.now_ms // 1000,
             )
         )  # fmt: skip
@@ -166,6 +176,18 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
 def find_database(configuration: Configuration, status: ClusterStatus, top: str) -> Database | None:
     """Return the database that a resource is the clone of."""
     return next((each for each in read_databases(configuration, status) if each.top == top), None)
+
+
+def outlasts_restart(exit_reason: str) -> bool:
+    """Say whether a monitor has found a fault that a restart on the same node would not fix."""
+    return exit_reason in FAILOVER_REASONS
+
+
+def _reports(status: ClusterStatus, resource: str) -> Iterator[Report]:
+    for each in status.databases:
+        if each.get("resource") == resource:
+            with suppress(ValidationError):  # A later release may have other phases.
+                yield convert(each, Report)
 
 
 def _primitives(configuration: Configuration) -> Iterator[tuple[str, str, dict[str, str]]]:

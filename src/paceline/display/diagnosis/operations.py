@@ -8,6 +8,7 @@ from shlex import join
 from paceline.display.diagnosis.advice import ADVICE
 from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
+from paceline.display.diagnosis.databases import is_refused_promotion
 from paceline.display.diagnosis.fencing import device_advice
 from paceline.model.agents.diagnosis import Diagnosis, FailureKind
 from paceline.model.agents.exit_status import rc_text
@@ -16,7 +17,6 @@ from paceline.model.config_change import ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive
 from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql.report import REFUSED_PROMOTION
 from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
 
@@ -112,7 +112,7 @@ def _symptom(failure: FailedOperation) -> Symptom:
         and not failure.exit_reason.startswith("cannot run")
     ):
         return Symptom(FailureKind.MISSING_AGENT, best)
-    if failure.task == "promote" and failure.exit_reason.startswith(REFUSED_PROMOTION):
+    if is_refused_promotion(failure):
         # Its output also has the errors of asking the lost nodes, which are not the cause.
         return Symptom(FailureKind.UNKNOWN, cleaned(failure.exit_reason))
     clear = (each for each in symptoms if each.kind not in _WHILE_WAITING)

@@ -11,7 +11,7 @@ better node if there is one, and never stops it: no score gets lower.
     no mark --it loses its default route while it has the service--> not-ready
 
 Each node is tried once in an outage. The last one has no node left to try, and keeps the service.
-For PostgreSQL the bonus counts for the promoted role, and the holder is the primary.
+For a database the bonus counts for the promoted role, and the holder is the primary.
 """
 
 from collections.abc import Iterable, Mapping
@@ -21,8 +21,8 @@ from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
-from paceline.model.postgresql.handover import Failures, Handover
 from paceline.model.service.check_result import NO_ANSWER, REFUSED, CheckResult
+from paceline.model.service.handover import Failures, Handover
 from paceline.model.status import NodeStatus
 from paceline.model.values.stored_json import parse_stored
 

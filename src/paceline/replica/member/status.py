@@ -11,8 +11,8 @@ from paceline.model.activation import Activation
 from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import ActionKind
-from paceline.model.postgresql.report import REPORT_PREFIX, Report
 from paceline.model.service.check_result import results_in, runs_checks
+from paceline.model.service.databases import REPORT_PREFIX, DatabaseReport
 from paceline.model.service.readiness import readiness_in
 from paceline.model.status import (
     ClusterStatus,
@@ -125,11 +125,11 @@ def read_status(
     )
 
 
-def _databases(state: State, node: NodeStatus) -> Iterator[Report]:
+def _databases(state: State, node: NodeStatus) -> Iterator[DatabaseReport]:
     for name, value in (*(state.private_attributes.get(node.name) or ()), *node.attributes):
         if name.startswith(REPORT_PREFIX):
             with suppress(ValueError):
-                yield parse_stored(value, Report)
+                yield parse_stored(value, dict[str, object])
 
 
 def _published(
