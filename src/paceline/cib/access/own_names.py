@@ -24,8 +24,9 @@ from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql
-from paceline.model.postgresql.report import REPORT_PREFIX, Report
+from paceline.model.postgresql.report import Report
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.service.service_checks import parse_host_name, parse_target
 from paceline.model.service.service_failover import AVOID_PREFIX
@@ -105,8 +106,8 @@ FEATURES = (
     ),
     # For any name: consent that is given before a database is added would apply to it.
     Feature(
-        write="set a database's node attribute `NAME-replace-data`, `-accept-data-loss` or "
-        "`-may-rejoin`",
+        write="set a database's node attribute `NAME-replace-data`, `-accept-data-loss`, "
+        "`-discard-old-data` or `-may-rejoin`",
         effect="lets its agent replace or lose data",
         need=Need.ITS_RESOURCE,
         is_free_to_remove=True,
@@ -114,11 +115,12 @@ FEATURES = (
             OwnName(Place.NODE, f"*-{postgresql.REPLACE_DATA}", WORD),
             OwnName(Place.NODE, f"*-{postgresql.MAY_LOSE}", WORD),
             OwnName(Place.NODE, f"*-{postgresql.MAY_REJOIN}", WORD),
+            OwnName(Place.NODE, f"*-{postgresql.MAY_DISCARD}", WORD),
         ),
     ),
     Feature(
         write="change a database's node attribute `NAME-election`, `-guarantee`, `-rejoined`, "
-        "`-standbys` or `-problem`",
+        "`-election-call`, `-election-vote`, `-primary-position`, `-standbys` or `-problem`",
         effect="decides which copy of the data counts as the newest, and what is reported of it",
         need=Need.ITS_RESOURCE,
         agents=postgresql.AGENTS,
@@ -128,6 +130,9 @@ FEATURES = (
             OwnName(Place.NODE, f"*-{postgresql.REJOINED}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.STANDBYS}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.PROBLEM}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.CALL}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.VOTE}", LINE),
+            OwnName(Place.NODE, f"*-{postgresql.PRIMARY_POSITION}", LINE),
         ),
     ),
     Feature(
