@@ -19,6 +19,13 @@ CALLS: dict[str, tuple[Callable[[Daemon], object], wire.Ask]] = {
         lambda daemon: daemon.state("status", with_private=True, with_history=False),
         wire.AskState(parts=(wire.Part.STATUS,), with_private=True, with_history=False),
     ),
+    "state with conditions": (
+        lambda daemon: daemon.state(conditions_of="db"), wire.AskState(parts=(), conditions_of="db")
+    ),
+    "store_attributes": (
+        lambda daemon: daemon.store_attributes({"a": None}),
+        wire.AskStoreAttributes(values={"a": None}),
+    ),
     "internals": (Daemon.internals, wire.AskInternals()),
     "wait": (
         lambda daemon: daemon.wait("quorate", timeout_ms=5, waited_ms=7, slack_ms=9),

@@ -21,6 +21,7 @@ from paceline.cib.access.remote_scope import (
 )
 from paceline.cib.features import adoption_freeze as hold
 from paceline.cib.options.node_attributes import TERMINATE
+from paceline.daemon.managed import Unmanaged, read_unmanaged
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.permissions import (
     NOT_OWN_WORK,
@@ -35,8 +36,9 @@ from paceline.daemon.permissions import (
     readable_by,
     reads_all_status,
 )
+from paceline.daemon.stored_attributes import CLIENT, with_stored
 from paceline.daemon.terminate import askers_of, with_asker
-from paceline.model.errors import InvalidRequestError
+from paceline.model.errors import InvalidRequestError, PacelineError
 from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.rights import ENABLE, Right
@@ -60,6 +62,7 @@ from paceline.ports.daemon_protocol import (
     AskSetTicket,
     AskShutdown,
     AskState,
+    AskStoreAttributes,
     AskSubscribe,
     AskTryConfigure,
     AskWait,
@@ -233,6 +236,7 @@ class Answerer:
         self._check = check_configuration
         self._find_plan_error = find_plan_error
         self._numbers = count(1)
+        self._unmanaged: Unmanaged | None = None
 
     async def answer(self, ask: Ask, peer: Peer) -> bytes:
         """Return the answer to any request but a subscription, as one JSON line."""
@@ -242,6 +246,8 @@ class Answerer:
         match ask:
             case AskState():
                 return await self._state(ask, peer)
+            case AskStoreAttributes():
+                return encode_line(await self._store(ask, peer))
             case AskWait():
                 return encode_line(await self._wait(ask, peer))
             case AskWatch():
@@ -325,13 +331,32 @@ class Answerer:
             return dict.fromkeys(NAMING_INTERNALS, "")
         return {}
 
+    async def _is_managed(self, resource: str) -> bool:
+        await self._driver.wait_for_whole()
+        replica, known = self._driver.replica, self._unmanaged
+        status = replica.status_for_client(with_private=False, with_history=False)
+        if known is None or not known.is_current(replica.version, status):
+            known = self._unmanaged = await self._run_aside(
+                read_unmanaged, replica.configuration, replica.version, status
+            )
+        return resource not in known.resources
+
     async def _state(self, ask: AskState, peer: Peer) -> bytes:
+        user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
+        has_conditions = bool(ask.conditions_of) and not user
+        # This may wait, so it comes first: all that follows is of one moment.
+        is_managed = has_conditions and await self._is_managed(ask.conditions_of)
         await self._driver.wait_for_whole()
         replica = self._driver.replica
         parts: Json = {"ok": True, "version": replica.version}
         if Part.CONFIGURATION in ask.parts and replica.internals().get("change-pending"):
             parts["is_pending"] = True
-        user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
+        if has_conditions:
+            parts["conditions"] = {
+                "is_managed": is_managed,
+                "has_majority": replica.has_majority(),
+                "is_settled": replica.is_settled(),
+            }
         status = None
         if Part.STATUS in ask.parts:
             # An ACL's XPath may depend on the history, so filters always get the whole status.
@@ -419,6 +444,25 @@ class Answerer:
             "log-lines-lost": str(self._notes.lost),
             **self._driver.replica.internals(),
         }
+
+    async def _store(self, ask: AskStoreAttributes, peer: Peer) -> Json:
+        """Try only once: a retry for an agent that was killed could overwrite a later change."""
+        await self._driver.wait_for_whole()
+        replica = self._driver.replica
+        running, version = replica.configuration, replica.version
+        is_pending = bool(replica.internals().get("change-pending"))
+        try:
+            changed = await self._run_aside(with_stored, running, self._identity.node, ask.values)
+        except PacelineError as problem:
+            return refusal("invalid", str(problem))
+        # A repeated request must not succeed merely because the first one is still pending.
+        if changed == running and not is_pending:
+            return to_record(RequestAnswer(outcome=Outcome.ACKNOWLEDGED, version=version))
+        change = AskConfigure(
+            configuration=changed.decode(), based_on=version, user=ask.user, client=CLIENT,
+            durable=True,
+        )  # fmt: skip
+        return await self.find_refusal(change, peer) or await self._change(change, peer)
 
     async def _change(self, ask: AskChange, peer: Peer) -> Json:
         if isinstance(ask, AskTryConfigure) or (isinstance(ask, AskForgetNode) and ask.is_trial):

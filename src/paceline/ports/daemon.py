@@ -69,6 +69,7 @@ class StateAnswer(DaemonAnswer):
         self.is_partial = record.get("is_partial") is True
         self.is_read_only = record.get("is_read_only") is True
         self.status = self._mapping("status")
+        self.conditions = self._mapping("conditions")
 
     @property
     def nodes(self) -> tuple[JsonRecord, ...]:
@@ -106,12 +107,15 @@ class Daemon(ABC):
         *parts: PartName,
         with_private: bool = False,
         with_history: bool = True,
+        conditions_of: str = "",
         timeout_ms: int = TIMEOUT_MS,
     ) -> StateAnswer:
         """Read the configuration's version and the named parts of the state."""
         request = _request("state", parts=list(parts), with_private=with_private)
         if not with_history:
             request = {**request, "with_history": False}
+        if conditions_of:
+            request = {**request, "conditions_of": conditions_of}
         return StateAnswer(self.ask(request, timeout_ms=timeout_ms))
 
     def internals(self, *, timeout_ms: int = TIMEOUT_MS) -> InternalsAnswer:
@@ -176,6 +180,10 @@ class Daemon(ABC):
             "set-attributes", timeout_ms, node=node, values=values, delay_ms=delay_ms,
             private=private,
         )  # fmt: skip
+
+    def store_attributes(self, values: Mapping[str, str | None]) -> ChangeAnswer:
+        """Try once to change permanent attributes of this node, durably. None deletes one."""
+        return self._change("store-attributes", values=values)
 
     def clear_history(
         self,

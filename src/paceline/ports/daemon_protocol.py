@@ -14,6 +14,10 @@ With `configuration` comes `"is_pending": true` if it has a change that is not y
 With `"with_history": false` the nodes' operation history and activation records, which are most of
 a status, may be left out.
 
+With `"conditions_of": "RESOURCE"`, root and hacluster also get `conditions` for its agent:
+`is_managed` (`daemon.managed`), `has_majority` and `is_settled` (`replica.driven`). Daemons up to
+0.4.0 leave them out, and refuse store-attributes.
+
     {"do": "configure", "configuration": "<cib ...>", "based_on": "VERSION", "user": "",
      "client": "cibadmin", "force": false, "request_id": "", "repeated": false, "durable": false}
       -> {"ok": true, "outcome": "acknowledged", "code": "", "detail": "", "version": "..."}
@@ -30,6 +34,7 @@ requests below answer in this form too.
 
     {"do": "try-configure", ...as configure: only the permissions are checked}
     {"do": "set-attributes", "node": "NAME", "values": {"pingd": "1", "old": null}, "delay_ms": 0}
+    {"do": "store-attributes", "values": {"master-db": "1", "old": null}}
     {"do": "clear-history", "resources": [], "nodes": [], "only_failed": true, "task": "",
      "interval_ms": null}
     {"do": "declare-failed", "resource": "IP", "node": "NAME"}
@@ -46,6 +51,9 @@ An empty `node` of set-attributes is this node. Values `++` and `+=N` add to the
 there. What a change means is decided `delay_ms` after the last one. With `"private": true`
 new attributes are private: they cause no plan, and only a `state` request with
 `"with_private": true` shows them.
+
+store-attributes is one durable `configure` that changes permanent attributes of this node. After
+version-moved, the client asks again.
 
     {"do": "wait", "until": "idle", "timeout_ms": 60000}
       -> {"ok": true, "is_reached": true, "waited_ms": 120}; both are false where it took too long
@@ -106,6 +114,7 @@ class AskState(Struct, frozen=True, kw_only=True, tag_field="do", tag="state"):
     user: str = ""
     with_private: bool = False
     with_history: bool = True
+    conditions_of: str = ""
 
 
 class AskConfigure(Struct, frozen=True, kw_only=True, tag_field="do", tag="configure"):
@@ -136,6 +145,13 @@ class AskSetAttributes(Struct, frozen=True, kw_only=True, tag_field="do", tag="s
     request_id: str = ""
     delay_ms: int = 0
     private: bool = False
+
+
+class AskStoreAttributes(Struct, frozen=True, kw_only=True, tag_field="do", tag="store-attributes"):
+    """Set permanent attributes of this node; null deletes."""
+
+    values: dict[str, str | None]
+    user: str = ""
 
 
 class AskClearHistory(Struct, frozen=True, kw_only=True, tag_field="do", tag="clear-history"):
@@ -270,7 +286,8 @@ AskChange = (
     | AskRelease
     | AskShutdown
 )
-Ask = AskState | AskChange | AskWait | AskWatch | AskInternals | AskSubscribe
+Ask = AskState | AskChange | AskStoreAttributes | AskWait | AskWatch | AskInternals | AskSubscribe
+_WithValues = AskSetAttributes | AskStoreAttributes | AskSetTicket
 
 _DECODER: msgspec.json.Decoder[Ask] = msgspec.json.Decoder(Ask)
 
@@ -288,7 +305,9 @@ def parse_request(line: bytes) -> Ask:
         raise _invalid(f"timeout_ms must be 0 to {WAIT_MS_MAX}")
     if isinstance(ask, AskFence) and ask.task not in ("on", "off", "reboot"):
         raise _invalid("task must be on, off or reboot")
-    if isinstance(ask, AskSetAttributes | AskSetTicket) and len(ask.values) > VALUES_MAX:
+    if isinstance(ask, AskStoreAttributes) and "" in ask.values:
+        raise _invalid("an attribute needs a name")
+    if isinstance(ask, _WithValues) and len(ask.values) > VALUES_MAX:
         raise _invalid(f"more than {VALUES_MAX} values in one request")
     if isinstance(ask, AskConfigure) and len(ask.configuration) > CONFIGURATION_BYTES_MAX:
         raise _invalid(f"the configuration is larger than {CONFIGURATION_BYTES_MAX} bytes")

@@ -38,6 +38,14 @@ class DrivenReplica(Protocol):
         """The format in which entries are sent (`docs/guide/upgrading.md`)."""
         ...
 
+    def has_majority(self) -> bool:
+        """Say whether the members hold most of the votes, and have the latest configuration."""
+        ...
+
+    def is_settled(self) -> bool:
+        """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
+        ...
+
     def is_idle(self) -> bool:
         """Say whether nothing is wanted and nothing runs."""
         ...

@@ -185,6 +185,20 @@ class Replica:
             rows_of=rows_of,
         )
 
+    def has_majority(self) -> bool:
+        """Say whether the members hold most of the votes, and have the latest configuration."""
+        view = self._log.view
+        # Only a view with quorum looks for absent nodes whose copies may be newer.
+        return bool(
+            view and view.is_quorate and view.proposal.is_majority and not self._log.awaited
+        )
+
+    def is_settled(self) -> bool:
+        """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
+        status = self.status_for_client(with_private=False, with_history=False)
+        has_doubt = any(node.is_unclean or node.is_silent for node in status.nodes)
+        return status.is_quorate and not (has_doubt or self._answering.is_change_pending)
+
     def is_idle(self) -> bool:
         """Say whether no plan runs, none is wanted, and nothing is in flight."""
         return self._is_at_rest() and not self._fencing.is_busy and not self._answering.waiting

@@ -1,22 +1,21 @@
-"""The cluster as the agent uses it: node attributes, and the reports of all nodes."""
+"""The agent's link to the cluster, through the socket of this node's daemon.
+
+After a package upgrade, a daemon of release 0.4.0 runs this agent until its operations have ended
+(`daemon.upgrade`). Two functions at the end stand in for what that daemon lacks.
+"""
 
 import contextlib
 import json
-import subprocess
 import time
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, fields, replace
+from dataclasses import asdict, fields, replace
 from typing import TypeVar
 from xml.etree import ElementTree
 
 from paceline.adapters.clients.daemon import DaemonClient
-from paceline.adapters.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings, log
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import ELECTION, FIRST_START, GUARANTEE, PROBLEM, STANDBYS
-from paceline.model.postgresql.election import Election, find_last_election
-from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
+from paceline.model.postgresql.attributes import FIRST_START, PROBLEM, STANDBYS
 from paceline.model.postgresql.report import (
-    REPORT_PREFIX,
     Fault,
     Phase,
     Report,
@@ -24,218 +23,153 @@ from paceline.model.postgresql.report import (
     Standby,
     format_standbys,
 )
-from paceline.model.postgresql.standby import NO_SCORE
-from paceline.model.values.booleans import is_true
+from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.values.json import JsonRecord
+from paceline.ports.daemon import AnswerLostError, ChangeAnswer, StateAnswer
+from paceline.ports.postgresql.node import View
+from paceline.ports.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings
 
 ANSWER_WAIT_MS = 5_000
+ATTEMPTS_MAX = 10
+"""How often a change is tried while others keep changing the configuration."""
+REPEATS_MAX, REPEAT_WAIT_S = 4, 1.0
+"""After a lost answer. A daemon that was killed is back by then."""
+STAMP = " joined="
+"""Follows a posted value, with the time at which its holder joined. The cluster keeps the
+attributes of a node that rejoins unfenced, and accepts them for a node that has left."""
 _Record = TypeVar("_Record", Report, Fault, Slot, Standby)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class View:
-    """The cluster at one moment. `is_settled` is as for `Surroundings`."""
-
-    attributes: dict[tuple[str, str], str]
-    reports: dict[str, Report]
-    online: frozenset[str]
-    has_majority: bool
-    is_settled: bool
-    is_managed: bool
-    is_being_added: bool
-
-
-class Cluster:
-    """One process's view of the cluster. It is read when it is first needed, and on request.
-
-    All methods raise AgentError or UnreachableError.
-    """
+class DaemonLink:
+    """The real `ClusterLink`. All methods raise AgentError or UnreachableError."""
 
     def __init__(self, settings: Settings, environment: Mapping[str, str]) -> None:
-        """Read nothing yet."""
-        self._settings = settings
-        self._environment = {k: v for k, v in environment.items() if k != PASSWORD_VARIABLE}
+        """Open nothing yet."""
+        self._resource, self._node = settings.resource, settings.node
+        self._environment = environment
         self._daemon = DaemonClient(environment)
-        self._view: View | None = None
+        self._joined: dict[str, str] = {}
 
-    def notified(self, kind: str) -> set[str]:
-        """Return the nodes in a list of the transition, such as `stop` or `demote`."""
-        return set(self._environment.get(f"OCF_RESKEY_CRM_meta_notify_{kind}_uname", "").split())
-
-    def refresh(self) -> None:
-        """Forget what was read."""
-        self._view = None
-
-    @property
-    def view(self) -> View:
-        """What was last read, with this process's own changes."""
-        if self._view is None:
-            self._view = self._read()
-        return self._view
-
-    # ---- permanent attributes ----
-
-    def _values(self, attribute: str) -> dict[str, str]:
-        name = self._name(attribute)
-        return {node: value for (node, key), value in self.view.attributes.items() if key == name}
-
-    def last_election(self) -> Election | None:
-        """Return the latest election, or None if there never was a primary."""
-        return find_last_election(self._values(ELECTION))
-
-    def has_guarantees(self) -> bool:
-        """Say whether any primary has recorded a guarantee."""
-        return bool(self._values(GUARANTEE))
-
-    def guarantee(self) -> Guarantee:
-        """Return where the commits of the last primary are."""
-        last, records = self.last_election(), parse_guarantees(self._values(GUARANTEE))
-        node, timeline = (last.node, last.timeline) if last else ("", 0)
-        return find_guarantee(records, self._settings.policy, node, timeline)
-
-    def has(self, attribute: str) -> bool:
-        """Say whether the user has set a permission for this node."""
-        return self._values(attribute).get(self._settings.node) == "yes"
-
-    def store(self, attribute: str, value: str) -> None:
-        """Set a permanent attribute of this node. It is durable when this returns."""
-        self._change(self._name(attribute), value)
-
-    def use_up(self, attribute: str) -> None:
-        """Remove a permission that holds only once."""
-        if self.has(attribute):
-            self._change(self._name(attribute), None)
-
-    @property
-    def score(self) -> int:
-        """This node's promotion score."""
-        key = (self._settings.node, f"master-{self._settings.resource}")
-        with contextlib.suppress(ValueError):
-            return int(self.view.attributes.get(key, ""))
-        return NO_SCORE
-
-    def set_score(self, score: int) -> None:
-        """Set this node's promotion score."""
-        if score != self.score:
-            self._change(f"master-{self._settings.resource}", str(score))
-
-    def _name(self, attribute: str) -> str:
-        return f"{self._settings.resource}-{attribute}"
-
-    def _change(self, name: str, value: str | None) -> None:
-        node, how = self._settings.node, "--delete" if value is None else f"--update={value}"
-        words = ("crm_attribute", "--node", node, "--lifetime", "forever", "--name", name, how)
-        done = subprocess.run(
-            words, env=self._environment, capture_output=True, text=True, check=False
-        )
-        if done.returncode:
-            raise AgentError(f"cannot change the attribute {name}: {done.stderr.strip()}")
-        self.view.attributes[node, name] = value or ""
-
-    # ---- reports ----
-
-    @property
-    def own(self) -> Report:
-        """This node's last report."""
-        settings = self._settings
-        found = self.view.reports.get(settings.node)
-        found = found or Report(resource=settings.resource, node=settings.node)
-        return replace(found, is_informed=found.is_informed or self.view.has_majority)
-
-    def find_primary_node(self) -> str:
-        """Return the winner of the last election, if it is another node and seems to run."""
-        last = self.last_election()
-        if last is None or last.node not in self.view.online - {self._settings.node}:
-            return ""
-        report = self.view.reports.get(last.node)  # A node of release 0.3.0 has none.
-        return last.node if report is None or report.phase is Phase.PRIMARY else ""
-
-    def publish(self, report: Report) -> None:
-        """Replace this node's report."""
-        before = self.view.reports.get(report.node)
-        if before is None or before.phase is not report.phase:
-            report = replace(report, since_s=int(time.time()))
-        if report == before:
-            return
-        values = {
-            REPORT_PREFIX + report.resource: json.dumps(asdict(report), separators=(",", ":")),
-            self._name(STANDBYS): format_standbys(report.standbys),
-            self._name(PROBLEM): next((each.text for each in report.faults), "none"),
-        }
-        answer = self._daemon.set_attributes(values, private=True, timeout_ms=ANSWER_WAIT_MS)
-        if not answer.is_ok:
-            raise AgentError(f"cannot publish the state of the database: {answer.message}")
-        self.view.reports[report.node] = report
-
-    def publish_phase(self, phase: Phase, progress: str = "", *faults: Fault) -> None:
-        """Say what this node does now. A failure is only logged."""
-        try:
-            self.publish(replace(self.own, phase=phase, progress=progress, faults=faults))
-        except (AgentError, UnreachableError) as error:
-            log(str(error))
-
-    def _read(self) -> View:
+    def read(self) -> View:
+        """Return the present state."""
         answer = self._daemon.state(
             "configuration", "status", with_private=True, with_history=False,
-            timeout_ms=ANSWER_WAIT_MS,
+            conditions_of=self._resource, timeout_ms=ANSWER_WAIT_MS,
         )  # fmt: skip
         if not answer.is_ok:
             raise AgentError(f"cannot read the configuration: {answer.message}")
         root = ElementTree.fromstring(answer.configuration)
-        members = [each for each in answer.nodes if each.get("kind", "member") == "member"]
-        online = {str(each["name"]): each for each in members if each.get("is_member")}
-        joined = [each for each in members if _has_joined(each)]
-        is_unclean = any(x.get("is_expected") and not _has_joined(x) for x in members)
-        name = REPORT_PREFIX + self._settings.resource
+        self._joined = {str(x["name"]): str(x.get("online_since_ms")) for x in answer.nodes}
+        online = {str(x["name"]): _attributes_of(x) for x in answer.nodes if x.get("is_member")}
+        texts = {node: each.get(REPORT_PREFIX + self._resource) for node, each in online.items()}
         locations = {each.get("id") for each in root.iter("rsc_location")}
+        conditions = answer.conditions or _assume_conditions(answer)
         return View(
             attributes={
                 (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
-                for node in root.iterfind(".//nodes/node")
+                for node in root.iterfind("configuration/nodes/node")
                 for pair in node.iterfind("instance_attributes/nvpair")
             },
-            reports={n: found for n, x in online.items() if (found := _find_report(x, name))},
+            posted={
+                (node, name): value.partition(STAMP)[0]
+                for node, attributes in online.items()
+                for name, value in attributes.items()
+                if value.partition(STAMP)[2] in ("", self._joined[node])
+            },
+            reports={node: found for node, x in texts.items() if x and (found := _find_report(x))},
             online=frozenset(online),
-            has_majority=2 * len(joined) > len(members),
-            is_settled=bool(answer.status.get("is_quorate"))
-            and not (answer.is_pending or is_unclean),
-            is_managed=_is_managed(root, self._settings.resource),
-            is_being_added=self._name(FIRST_START) in locations,
+            has_majority=conditions["has_majority"] is True,
+            is_settled=conditions["is_settled"] is True,
+            is_managed=conditions["is_managed"] is True,
+            is_being_added=f"{self._resource}-{FIRST_START}" in locations,
         )
 
+    def store(self, values: Mapping[str, str | None]) -> None:
+        """Change permanent attributes of this node, all or none, and durably. None deletes one."""
+        for _ in range(ATTEMPTS_MAX):
+            answer = self._submit(values)
+            if answer.code != "version-moved":
+                break
+        if answer.code == "bad-request" and "'store-attributes'" in answer.message:
+            _store_one_by_one(self._node, values, self._environment)
+        elif not answer.is_ok:
+            raise AgentError(f"cannot change the attribute {', '.join(values)}: {answer.message}")
 
-def _has_joined(node: JsonRecord) -> bool:
-    return bool(node.get("is_online")) and not (
-        node.get("is_pending") or node.get("in_maintenance")
-    )
+    def _submit(self, values: Mapping[str, str | None]) -> ChangeAnswer:
+        """Repeat a request whose answer is lost. Storing the same values twice is harmless."""
+        try:
+            return self._daemon.store_attributes(values)
+        except AnswerLostError:
+            for _ in range(REPEATS_MAX):
+                time.sleep(REPEAT_WAIT_S)
+                with contextlib.suppress(UnreachableError):
+                    return self._daemon.store_attributes(values)
+            raise
+
+    def post(self, node: str, name: str, value: str | None) -> None:
+        """Change a private attribute of any node. It lasts until that node leaves the cluster."""
+        if not self._joined:
+            self.read()
+        stamped = None if value is None else f"{value}{STAMP}{self._joined.get(node, 0)}"
+        self._set_private(node, {name: stamped}, f"change the attribute {name} of {node}")
+
+    def publish(self, report: Report) -> None:
+        """Replace this node's report."""
+        values = {
+            REPORT_PREFIX + self._resource: json.dumps(asdict(report), separators=(",", ":")),
+            f"{self._resource}-{STANDBYS}": format_standbys(report.standbys),
+            f"{self._resource}-{PROBLEM}": next((each.text for each in report.faults), "none"),
+        }
+        self._set_private(self._node, values, "publish the state of the database")
+
+    def _set_private(self, node: str, values: Mapping[str, str | None], purpose: str) -> None:
+        answer = self._daemon.set_attributes(
+            values, node=node, private=True, timeout_ms=ANSWER_WAIT_MS
+        )
+        if not answer.is_ok:
+            raise AgentError(f"cannot {purpose}: {answer.message}")
 
 
-def _is_managed(root: ElementTree.Element, resource: str) -> bool:
-    """The cluster cancels the monitors in maintenance mode, but not for an unmanaged resource."""
-    sets = (
-        *root.iterfind(".//rsc_defaults/meta_attributes"),
-        *root.iterfind(f".//primitive[@id='{resource}']/../meta_attributes"),
-        *root.iterfind(f".//primitive[@id='{resource}']/meta_attributes"),
-    )
-    values = {pair.get("name"): pair.get("value", "") for each in sets for pair in each}
-    return is_true(values.get("is-managed", "true"))
-
-
-def _find_report(node: JsonRecord, name: str) -> Report | None:
+def _attributes_of(node: JsonRecord) -> dict[str, str]:
     pairs = node.get("attributes")
+    return dict(pairs if isinstance(pairs, list) else ())
+
+
+def _find_report(text: str) -> Report | None:
     with contextlib.suppress(KeyError, TypeError, ValueError):
-        found = json.loads(dict(pairs if isinstance(pairs, list) else ())[name])
+        found = json.loads(text)
         return replace(
             _load(Report, found),
             phase=Phase(found["phase"]),
             faults=tuple(_load(Fault, each) for each in found["faults"]),
             slots=tuple(_load(Slot, each) for each in found["slots"]),
             standbys=tuple(_load(Standby, each) for each in found["standbys"]),
-            pending_restart=tuple(found["pending_restart"]),
         )
     return None
 
 
 def _load(kind: type[_Record], values: JsonRecord) -> _Record:
-    known = {each.name: values[each.name] for each in fields(kind) if each.name in values}
-    return kind(**known)  # type: ignore[arg-type]  # Only this agent writes the attribute.
+    known = ((each.name, values[each.name]) for each in fields(kind) if each.name in values)
+    frozen = {name: tuple(value) if isinstance(value, list) else value for name, value in known}
+    return kind(**frozen)  # type: ignore[arg-type]  # The daemon has checked the types.
+
+
+def _assume_conditions(answer: StateAnswer) -> JsonRecord:
+    """Return the cautious answers, with which the agent at worst waits for the new daemon."""
+    may_be_unmanaged = b'name="is-managed"' in answer.configuration
+    return {"has_majority": False, "is_settled": False, "is_managed": not may_be_unmanaged}
+
+
+def _store_one_by_one(
+    node: str, values: Mapping[str, str | None], environment: Mapping[str, str]
+) -> None:
+    """Store the values in their order, as the agent of release 0.4.0 did."""
+    import subprocess  # It is slow to load.
+
+    passed = {name: value for name, value in environment.items() if name != PASSWORD_VARIABLE}
+    for name, value in values.items():
+        change = "--delete" if value is None else f"--update={value}"
+        command = ("crm_attribute", "--node", node, "--lifetime", "forever", "--name", name, change)
+        done = subprocess.run(command, env=passed, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise AgentError(f"cannot change the attribute {name}: {done.stderr.strip()}")

@@ -1,0 +1,66 @@
+"""Ask the scheduler's first phases whether a resource is managed on this node.
+
+Only the administrator's settings count: `is-managed`, and maintenance of the resource, the node or
+the cluster. Later phases also mark a resource as unmanaged if it is blocked, as after a failed
+stop. They are left out, because the agent of a running instance must then go on with its work.
+"""
+
+from dataclasses import dataclass
+
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.rule_evaluation import Moment
+from paceline.model.identifiers import base_name
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus
+from paceline.scheduler.options import read_options
+
+# The scheduler would load these when it needs them, which may be after a package upgrade.
+from paceline.scheduler.state import bundle_shape, bundles, remote  # noqa: F401  # see above
+from paceline.scheduler.state.configured_resources import make_resources
+from paceline.scheduler.state.nodes import make_nodes, read_wishes
+from paceline.scheduler.work import Work
+
+KEPT_MS_MAX = 60_000
+"""A rule with a `date_spec` does not say when its result changes."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Unmanaged:
+    """The primitives that are unmanaged on this node, and what that result depends on."""
+
+    resources: frozenset[str]
+    version: str
+    attributes: tuple[tuple[str, str], ...]
+    valid_ms: range
+
+    def is_current(self, version: str, status: ClusterStatus) -> bool:
+        """Say whether `read_unmanaged` would find the same."""
+        is_same = (self.version, self.attributes) == (version, _own_attributes(status))
+        return is_same and status.now_ms in self.valid_ms
+
+
+def read_unmanaged(document: bytes, version: str, status: ClusterStatus) -> Unmanaged:
+    """Parse the configuration, so run this in a thread. `status` has no private attributes."""
+    configuration, moment = read_configuration(document), Moment(status.now_ms)
+    moment.note_change_at(status.now_ms + KEPT_MS_MAX)
+    snapshot = Snapshot(configuration=configuration, status=status)
+    work = Work(snapshot, read_options(configuration, moment), moment)
+    make_nodes(work)
+    make_resources(work)
+    if node := work.node_by_name.get(status.local_node):
+        read_wishes(node)
+    in_maintenance = node is not None and node.in_maintenance
+    return Unmanaged(
+        resources=frozenset(
+            base_name(each.id)
+            for each in work.primitives()
+            if in_maintenance or not each.is_managed
+        ),
+        version=version,
+        attributes=_own_attributes(status),
+        valid_ms=range(status.now_ms, moment.recheck_ms),
+    )
+
+
+def _own_attributes(status: ClusterStatus) -> tuple[tuple[str, str], ...]:
+    return next((each.attributes for each in status.nodes if each.name == status.local_node), ())

@@ -1,0 +1,68 @@
+"""The PostgreSQL agent stores attributes in a whole daemon, as `crm_attribute` does."""
+
+import os
+from unittest.mock import Mock
+
+import msgspec
+import pytest
+from lxml import etree
+from tests.daemon.test_options_with_a_daemon import PROGRAMS, configure, tool
+from tests.daemon.test_whole_daemon import CIB, Node, node
+
+from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.postgresql.cluster import DaemonLink
+from paceline.ports import daemon_protocol as wire
+
+__all__ = ["node"]
+
+BEFORE = CIB.replace(
+    "<nodes/>",
+    '<nodes><!-- rack 3 --><node id="1" uname="worker1"><instance_attributes id="own">'
+    '<nvpair id="a" name="kept" value="1"/><nvpair id="b" name="old" value="1"/>'
+    "</instance_attributes></node></nodes>",
+)
+VALUES = {"kept": "2", "old": None, "new": "x=1"}
+
+
+def make_link() -> DaemonLink:
+    return DaemonLink(Mock(resource="db", node="worker1"), {**os.environ, "PATH": str(PROGRAMS)})
+
+
+def read_cib() -> tuple[int, tuple[object, ...]]:
+    root = etree.fromstring(DaemonClient().state("configuration").configuration)
+    content = (etree.tostring(root[0]), root.get("update-client"), root.get("update-user"))
+    return int(root.get("epoch")), content
+
+
+def test_one_change_gives_what_several_calls_of_crm_attribute_give(node: Node) -> None:
+    def story() -> None:
+        configure(node, BEFORE)
+        for change in ("kept -v 2", "old -D", "new -v x=1"):
+            tool(f"crm_attribute -N worker1 -l forever -n {change}", node.folder)
+        _, expected = read_cib()
+        configure(node, BEFORE.replace('epoch="5"', 'epoch="50"'))
+        epoch, _ = read_cib()
+        for _ in range(2):
+            make_link().store(VALUES)
+            assert read_cib() == (epoch + 1, expected)
+
+    node.run(story)
+
+
+def test_agent_works_cautiously_under_a_daemon_that_lacks_its_requests(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    older = msgspec.json.Decoder(wire.AskState | wire.AskChange | wire.AskWait)
+    parser = Mock(decode=lambda line: older.decode(line.replace(b"conditions_of", b"unknown")))
+    monkeypatch.setattr(wire, "_DECODER", parser)
+
+    def story() -> None:
+        configure(node, BEFORE)
+        make_link().store(VALUES)
+        view = make_link().read()
+        assert view.attributes == {("worker1", "kept"): "2", ("worker1", "new"): "x=1"}
+        assert (view.is_managed, view.has_majority, view.is_settled) == (True, False, False)
+        tool("crm_attribute -t rsc_defaults -n is-managed -v false", node.folder)
+        assert not make_link().read().is_managed
+
+    node.run(story)
