@@ -96,7 +96,10 @@ def test_lone_standby_is_refused_and_the_missing_nodes_are_named() -> None:
 
 
 def test_former_primary_with_more_wal_loses_to_a_later_timeline() -> None:
-    assert winner(server("a", 1, 900), server("b", 2, 110)) == "b"
+    assert winner(server("b", 2, 110), server("a", 1, 900)) == "b"
+    refused = elect(ballot(server("a", 1, 900), server("b", 2, 110)))
+    assert refused.best is None
+    assert refused.reason == "b has later commits, and this node cannot follow it"
 
 
 def test_node_that_was_promoted_by_hand_does_not_win_with_its_later_timeline() -> None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 
+from paceline.cib.features.databases import find_database
 from paceline.cib.features.services import (
     asks_former_address,
     database_in,
@@ -155,10 +156,20 @@ def _failed(
         since_ms=verdict.since_ms,
         caused_by=(
             *dead_interfaces_towards(known, target.host, nodes),
+            *_find_halting(known, check.resource),
             *(() if is_managed else holding),
             *([problem_id("not-ready", check.resource, place)] if is_blocked else ()),
         ),
     )
+
+
+def _find_halting(known: Known, top: str) -> list[str]:
+    """Return the problems with which a database's primary runs, and serves no client."""
+    database = find_database(known.snapshot.configuration, known.snapshot.status, top)
+    if database is None:
+        return []
+    keys = (f"{database.primary}:{fault.code}" for fault in database.halting_faults)
+    return [problem_id("database-fault", top, key) for key in keys]
 
 
 def _cures(known: Known, check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:

@@ -37,7 +37,7 @@ def database_problems(known: Known) -> Iterator[Problem]:
         cut_off = _find_cut_off(known, database)
         yield from _faults(database, cut_off)
         yield from _restarts(database)
-        if database.is_observed:
+        if database.is_observed and not database.halting_faults:
             yield from _standbys(known, database, cut_off)
             yield from _commits(database)
             yield from _successor(database)
@@ -87,14 +87,18 @@ def _faults(database: Database, cut_off: CutOff) -> Iterator[Problem]:
             remedies = [Remedy(text=fault.advice, command=fault.command)] if fault.advice else []
             if fault.code == "not-promoted":
                 remedies = _without_primary(database, node)
+            severity = Severity.ERROR if fault.is_error else Severity.WARNING
+            affected = _impact(database) if fault.is_error else ()
+            if fault in database.halting_faults:
+                severity, affected = Severity.OUTAGE, _impact(database, ServiceState.DOWN)
             yield Problem(
                 code="database-fault",
-                severity=Severity.ERROR if fault.is_error else Severity.WARNING,
+                severity=severity,
                 subject=resource(database.top),
                 key=f"{node}:{fault.code}",
                 title=fault.text,
                 remedies=(*remedies, _show(database)),
-                affected=_impact(database) if fault.is_error else (),
+                affected=affected,
                 caused_by=cut_off.get(node, ()) if fault.code == "no-connection" else (),
             )
 

@@ -2,6 +2,10 @@
 
 No other node archives it: a standby marks what it receives as done. So it is copied aside before
 this node becomes a standby or is rewound, and a background job hands it to `archive_command`.
+
+The same job archives the placeholder for a skipped timeline, because a restore looks for later
+timelines only up to the first missing history file. The server's archiver cannot do that: if the
+archive had the real file already, it would fail forever, and archive nothing else.
 """
 
 import contextlib
@@ -9,18 +13,22 @@ import re
 import shutil
 from pathlib import Path
 
-from paceline.adapters.postgresql.instance import Instance
-from paceline.adapters.postgresql.settings import AgentError, log
+from paceline.adapters.postgresql.instance import LocalInstance
+from paceline.adapters.postgresql.jobs import log
 from paceline.adapters.storage.durable_files import sync_folder
 from paceline.model.postgresql.report import Fault
+from paceline.model.postgresql.wal import parse_history
+from paceline.ports.postgresql.settings import AgentError
 
+SKIPPED_HISTORY = "# Reserved by a promotion that this node did not follow.\n"
+"""The placeholder. It names no parent: a guess could make pg_rewind begin too late."""
 _STATUS = "archive_status"
 
 
-class Archive:
+class LocalArchive:
     """The files that wait in `DATA.unarchived`, which is laid out like `pg_wal`."""
 
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: LocalInstance) -> None:
         """Change nothing yet."""
         self._instance = instance
         self._wal, self._aside = instance.path / "pg_wal", instance.beside("unarchived")
@@ -29,14 +37,13 @@ class Archive:
         with self._instance.as_owner():
             return sorted(path.stem for path in (folder / _STATUS).glob("*.ready"))
 
-    @property
     def has_work(self) -> bool:
-        """Whether files wait for the job."""
-        return bool(self._ready(self._aside))
+        """Say whether files wait for the job."""
+        return bool(self._ready(self._aside) or self._placeholders())
 
     def find_fault(self, *, is_stopped: bool) -> Fault | None:
         """Return a warning if the archive lacks files that only this node can give it."""
-        folder = self._wal if is_stopped and not self.has_work else self._aside
+        folder = self._wal if is_stopped and not self._ready(self._aside) else self._aside
         if not (count := len(self._ready(folder))):
             return None
         node = self._instance.settings.node
@@ -70,23 +77,90 @@ class Archive:
 
     def push(self) -> None:
         """Archive the files in order, as the server would, until one fails."""
-        instance = self._instance
-        template = instance.read_setting("archive_command")
-        if not template:
-            log(f"There is no archive_command. Archive the files in {self._aside}, and remove it.")
+        template = self._instance.read_setting("archive_command")
+        for name in self._placeholders():
+            if self._fill_gap(template, name):
+                with self._instance.as_owner():
+                    (self._wal / _STATUS / f"{name}.done").touch(mode=0o600)
+        if not self._ready(self._aside):
             return
+        if template:
+            self._push_kept(template)
+        else:
+            log(f"There is no archive_command. Archive the files in {self._aside}, and remove it.")
+
+    def _push_kept(self, template: str) -> None:
+        instance = self._instance
         for name in self._ready(self._aside):
-            values = {"%p": str(self._aside / name), "%f": name, "%%": "%"}
-            command = "".join(values.get(part, part) for part in re.split("(%[pf%])", template))
-            # PostgreSQL defines the setting as a shell command.
-            process = instance.spawn("/bin/sh", "-c", command, folder=instance.path)
-            said = " ".join("".join(process.communicate()).split())[-500:]
-            if process.returncode:
-                log(f"archive_command failed for {name} with status {process.returncode}: {said}")
-                return
+            path = self._aside / name
+            if not self._archive(template, path):
+                if not self._is_abandoned(name):
+                    return
+                with instance.as_owner():
+                    kept = shutil.copy(path, instance.beside(name))
+                log(f"The archive may have a placeholder for {name}. The real file is {kept}.")
             with instance.as_owner(), contextlib.suppress(FileNotFoundError):
                 (self._aside / _STATUS / f"{name}.ready").unlink()
-                (self._aside / name).unlink()
+                path.unlink()
         with instance.as_owner():
             if not any((self._aside / _STATUS).glob("*.ready")):
                 shutil.rmtree(self._aside)
+
+    def _archive(self, template: str, path: Path) -> bool:
+        status, said = self._run(template, path, path.name)
+        if status:
+            log(f"archive_command failed for {path.name} with status {status}: {said}")
+        return not status
+
+    def _run(self, template: str, path: Path, name: str) -> tuple[int, str]:
+        values = {"%p": str(path), "%f": name, "%r": "0" * 24, "%%": "%"}
+        command = "".join(values.get(part, part) for part in re.split("(%[pfr%])", template))
+        # PostgreSQL defines these settings as shell commands.
+        process = self._instance.spawn("/bin/sh", "-c", command, folder=self._instance.path)
+        said = " ".join("".join(process.communicate()).split())[-500:]
+        return process.returncode, said
+
+    # ---- skipped timelines ----
+
+    def _histories(self) -> list[Path]:
+        return sorted(self._wal.glob("[0-9A-F]" * 8 + ".history"))
+
+    def _placeholders(self) -> list[str]:
+        """Return those that are due, the highest first: a restore must never end at one."""
+        due, has_successor = [], False
+        with self._instance.as_owner():
+            for path in reversed(self._histories()):
+                if (self._wal / _STATUS / f"{path.name}.done").exists():
+                    has_successor = True
+                elif has_successor and path.read_bytes() == SKIPPED_HISTORY.encode():
+                    due.append(path.name)
+        return due
+
+    def _fill_gap(self, template: str, name: str) -> bool:
+        """Archive a placeholder, unless the real file is there. Say whether that is settled."""
+        instance, path = self._instance, self._wal / name
+        if instance.read_setting("archive_mode") == "off":
+            return True
+        if restore := instance.read_setting("restore_command"):
+            fetched = self._wal / "xlogtemp.0"  # PostgreSQL removes it after a crash.
+            status, _ = self._run(restore, fetched, name)
+            with instance.as_owner():
+                fetched.unlink(missing_ok=True)
+            if not status:
+                return True
+        if template and self._archive(template, path):
+            return True
+        if template and restore:
+            return False
+        # The archive has taken the next history file, so it probably refuses to overwrite this one.
+        log(f"If the archive lacks {name}, add {path}: a restore finds no timeline after a gap.")
+        return True
+
+    def _is_abandoned(self, name: str) -> bool:
+        """Say whether a file is the history of a timeline that the newest one has left out."""
+        with self._instance.as_owner():
+            later = [each for each in self._histories() if each.name > name]
+            if not name.endswith(".history") or not later:
+                return False
+            ancestors = dict(parse_history(later[-1].read_text(errors="replace")))
+        return int(name[:8], 16) not in ancestors

@@ -5,23 +5,24 @@ import os
 import re
 import shutil
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from pathlib import Path
+from typing import BinaryIO
 
-from paceline.adapters.postgresql.instance import SOCKETS, Instance
-from paceline.adapters.postgresql.queries import ROLE, Queries
-from paceline.adapters.postgresql.settings import log
-from paceline.adapters.storage.durable_files import replace_file
-from paceline.model.postgresql.attributes import ELECTION_FILE
-from paceline.model.postgresql.election import Election, find_last_election
+from paceline.adapters.postgresql.archive import SKIPPED_HISTORY
+from paceline.adapters.postgresql.instance import ROLE, SOCKETS, LocalInstance
+from paceline.adapters.postgresql.jobs import log
+from paceline.adapters.postgresql.queries import Psql
+from paceline.adapters.postgresql.validation import HBA, check_rules, check_settings
+from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.own_settings import RECOVERY_TARGETS
-from paceline.model.postgresql.verified import Verified, parse_verified
+from paceline.model.postgresql.own_settings import RECOVERY_TARGETS, WAITING_LEVELS
+from paceline.model.postgresql.slots import without_own_slot
 from paceline.model.postgresql.wal import parse_history
+from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL, Wiring
 
-HBA = "pg_hba.conf"
 _MAIN, _AUTO, _OWN = "postgresql.conf", "postgresql.auto.conf", "paceline.conf"
-_SLOTS, _VERIFIED = "paceline.slots", "paceline.verified"
+_PROBE = "pgsql_tmp.paceline"
+"""PostgreSQL's backups and checks ignore files whose names begin so."""
 _INCLUDE = f"include '{_OWN}'"
 _HBA_MARK = "# Paceline"
 _REMOTE_APPLY = r"\s*synchronous_commit\s*=?\s*'?remote_apply\b.*"
@@ -42,11 +43,14 @@ set log_min_error_statement = panic
 do $$ begin if to_regrole('{role}') is null then create role {role}; end if; end $$
 alter role {role} login replication password '{password}'
 grant pg_monitor to {role}
+grant connect on database postgres to {role}
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), \
 pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to {role}
 """
 _DEFAULTS_TITLE = "# Paceline's defaults. A setting further down overrides them.\n"
 _DEFAULTS = f"""{_DEFAULTS_TITLE}\
+max_wal_senders = 20
+max_replication_slots = 20
 wal_keep_size = 1GB
 max_slot_wal_keep_size = 4GB
 wal_sender_timeout = 20s
@@ -59,20 +63,10 @@ log_truncate_on_rotation = on
 """
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Wiring:
-    """The settings that change with the state of the cluster. `source` replaces the virtual IP."""
+class DataDirectory:
+    """The local data directory: the port `Files`."""
 
-    standby_names: str
-    slot: str = ""
-    syncs_slots: bool = False
-    source: str = ""
-
-
-class Files:
-    """The local data directory. All methods raise OSError."""
-
-    def __init__(self, instance: Instance, queries: Queries) -> None:
+    def __init__(self, instance: LocalInstance, queries: Psql) -> None:
         """Change nothing yet."""
         self._instance, self._queries = instance, queries
         self._settings, self._path = instance.settings, instance.path
@@ -93,6 +87,34 @@ class Files:
             with self._instance.as_owner():
                 replace_file(self._path / name, text.encode(errors="surrogateescape"), mode=0o600)
 
+    def remove(self, name: str) -> None:
+        """Remove a file, if it exists."""
+        with self._instance.as_owner(), contextlib.suppress(FileNotFoundError):
+            (self._path / name).unlink()
+            sync_folder(self._path)
+
+    def is_empty(self) -> bool:
+        """Say whether the directory is empty or missing."""
+        with self._instance.as_owner():
+            return not self._path.exists() or not any(self._path.iterdir())
+
+    def wal_folder(self) -> str:
+        """Return where `pg_wal` leads if it is a link, or ""."""
+        link = self._path / "pg_wal"
+        return str(link.resolve()) if link.is_symlink() else ""
+
+    def try_write(self) -> None:
+        """Flush a write to the file systems of the data, the WAL and the tablespaces.
+
+        An error is an answer too. PostgreSQL stops by itself if it gets one for its WAL.
+        """
+        with self._instance.as_owner(), contextlib.suppress(OSError):
+            folders = (*self._path.glob("pg_tblspc/*/PG_*"), self._path / "pg_wal", self._path)
+            for folder in {each.stat().st_dev: each for each in folders}.values():
+                with contextlib.suppress(OSError), _open_unnamed(folder) as file:
+                    file.write(b"\n")
+                    os.fdatasync(file.fileno())
+
     def prepare_node(self) -> None:
         """Make the folders that the server needs, and the password file, which no backup holds."""
         ids = self._instance.ids
@@ -106,16 +128,18 @@ class Files:
         """Prepare the first primary: a new database, or the existing one. It can be repeated."""
         settings, instance = self._settings, self._instance
         if not self.has("PG_VERSION"):
+            # These locales would give SQL_ASCII. The agent reads errors in the log, in English.
+            encoding = ("--encoding=UTF8",) if settings.locale in ("C", "POSIX") else ()
             instance.run(
                 "initdb", "--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256",
-                "--pgdata", self._path,
+                f"--locale={settings.locale}", "--lc-messages=C", *encoding, "--pgdata", self._path,
             )  # fmt: skip
         with instance.as_owner():
             if settings.initial_config:
                 # In the data directory, the configuration reaches the standbys with the data.
                 shutil.copytree(settings.initial_config, self._path, dirs_exist_ok=True)
                 self._path.chmod(0o700)
-            (self._path / "standby.signal").unlink(missing_ok=True)
+        self.remove(STANDBY_SIGNAL)
         if not settings.clients:
             # The rule for an earlier service's clients is now one of the database's own.
             self.write(HBA, re.sub(rf"(?m)^(host all all .*) {_HBA_MARK}$", r"\1", self.read(HBA)))
@@ -144,7 +168,7 @@ class Files:
         # What comes last wins, and ALTER SYSTEM wins over all files.
         self.write(_MAIN, _without(self.read(_MAIN), re.escape(_INCLUDE)) + f"{_INCLUDE}\n")
         self.write(_AUTO, self._auto_without(own))
-        self.write(HBA, self.with_rules(self.read(HBA)))
+        self.write(HBA, self._with_rules(self.read(HBA)))
 
     def enforce(self, wiring: Wiring, running: Mapping[str, str]) -> bool:
         """Restore what differs on the running server, and say whether anything did.
@@ -152,11 +176,9 @@ class Files:
         A reload also applies the user's edits, so there is none without need.
         """
         own, rules = self._own_settings(wiring), self.read(HBA)
-        changed = [name for name in _PREMISES if own.get(name, running[name]) != running[name]]
-        if "synchronous_commit" in own and running["synchronous_commit"] not in (
-            "on",
-            "remote_apply",
-        ):
+        changed = [x for x in _PREMISES if x in running and own.get(x, running[x]) != running[x]]
+        is_waiting = running.get("synchronous_commit", "on") in WAITING_LEVELS
+        if "synchronous_commit" in own and not is_waiting:
             changed.append("synchronous_commit")
         is_current = self.read(_OWN) == _format(own)
         if changed and is_current:
@@ -169,6 +191,11 @@ class Files:
         self._instance.reload()
         return True
 
+    def check_parameters(self) -> None:
+        """Raise AgentError unless the running server accepts the settings and rules."""
+        check_settings(self._instance, self._queries)
+        check_rules(self, self._queries, self._with_rules(self.read(HBA)))
+
     def _auto_without(self, own: Mapping[str, str]) -> str:
         kept = "" if "synchronous_commit" in self._settings.own_settings else f"(?!{_REMOTE_APPLY})"
         return _without(self.read(_AUTO), rf"(?i){kept}\s*({'|'.join(map(re.escape, own))})[\s=].*")
@@ -180,6 +207,8 @@ class Files:
         upstream += f" dbname=postgres passfile={passfile} application_name={settings.node}"
         upstream += f" options=-ctcp_user_timeout={SENDER_TIMEOUT_MS}"
         own = dict(settings.own_settings)
+        if slots := own.get("synchronized_standby_slots"):
+            own["synchronized_standby_slots"] = without_own_slot(slots, settings.node)
         if wiring.syncs_slots:
             own |= {"sync_replication_slots": "on", "hot_standby_feedback": "on"}
         if settings.policy.mode is not Mode.ASYNCHRONOUS or wiring.standby_names:
@@ -205,7 +234,7 @@ class Files:
             "synchronous_standby_names": wiring.standby_names,
         }
 
-    def with_rules(self, text: str) -> str:
+    def _with_rules(self, text: str) -> str:
         """Return the text of `pg_hba.conf` with the cluster's present rules."""
         first, last = self._rules()
         return first + _without(text, f".* {_HBA_MARK}") + last
@@ -221,19 +250,14 @@ class Files:
 
     # ---- roles and timelines ----
 
-    @property
-    def is_standby(self) -> bool:
-        """Whether the server starts, or was started and not yet promoted, as a standby."""
-        return self.has("standby.signal")
-
     def become_standby(self) -> None:
         """Make sure that the stopped server starts, and as a standby.
 
         The history of a timeline that this node never reached is removed. If the node has diverged
         from it, PostgreSQL would refuse to start; otherwise it fetches the file again.
         """
-        self.write("standby.signal", "")
-        if self.has("backup_label"):
+        self.write(STANDBY_SIGNAL, "")
+        if self.has(BACKUP_LABEL):
             return
         wal, reached = self._path / "pg_wal", self._instance.control().reached.timeline
         with self._instance.as_owner():
@@ -241,22 +265,6 @@ class Files:
             for timeline in self._known_timelines():
                 if timeline > reached:
                     (wal / f"{timeline:08X}.history").unlink()
-
-    def find_election(self) -> Election | None:
-        """Return the election in the data directory, as if this node had won it."""
-        return find_last_election({self._settings.node: self.read(ELECTION_FILE).strip()})
-
-    def store_election(self, election: Election) -> None:
-        """Write an election into the data directory."""
-        self.write(ELECTION_FILE, f"{election}\n")
-
-    def verified(self, timeline: int) -> Verified:
-        """Return the nodes that this primary has verified."""
-        return parse_verified(self.read(_VERIFIED), self._settings.node, timeline)
-
-    def store_verified(self, verified: Verified) -> None:
-        """Keep the verified nodes. Unlike the report, a file lasts as long as the server runs."""
-        self.write(_VERIFIED, f"{verified}\n")
 
     def ancestors(self, timeline: int) -> tuple[tuple[int, int], ...]:
         """Return a timeline's history."""
@@ -271,19 +279,21 @@ class Files:
         """Keep a promotion from using these numbers: it takes the first without a history file."""
         for name in (f"pg_wal/{timeline:08X}.history" for timeline in timelines):
             if not self.has(name):
-                self.write(name, "# Reserved by a promotion that this node did not follow.\n")
+                self.write(name, SKIPPED_HISTORY)
 
     def _known_timelines(self) -> list[int]:
         paths = (self._path / "pg_wal").glob("[0-9A-F]" * 8 + ".history")
         return [int(path.stem, 16) for path in paths]
 
-    def copied_slots(self) -> list[str]:
-        """Return the names of the primary's slots, as this node last saw them."""
-        return self.read(_SLOTS).split()
 
-    def store_slots(self, names: Iterable[str]) -> None:
-        """Keep the names of the primary's slots."""
-        self.write(_SLOTS, "".join(f"{name}\n" for name in sorted(names)))
+def _open_unnamed(folder: Path) -> BinaryIO:
+    """The module `tempfile` would add several milliseconds to the start of every action."""
+    try:
+        descriptor = os.open(folder, os.O_TMPFILE | os.O_WRONLY, 0o600)
+    except OSError:  # NFS and some other file systems need a name.
+        descriptor = os.open(folder / _PROBE, os.O_CREAT | os.O_WRONLY, 0o600)
+        (folder / _PROBE).unlink()
+    return open(descriptor, "wb", buffering=0)
 
 
 def _format(settings: Mapping[str, str]) -> str:

@@ -8,15 +8,18 @@ import subprocess
 import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from paceline.adapters.postgresql.settings import ERR_INSTALLED, AgentError, Settings, log
+from paceline.adapters.postgresql import start_obstacles
+from paceline.adapters.postgresql.jobs import KILL_WAIT_S, log
 from paceline.adapters.process.as_user import ids_of, rights_of
 from paceline.model.postgresql.report import HANGS
 from paceline.model.postgresql.wal import Position, parse_lsn
+from paceline.ports.postgresql.server import Control, HangError
+from paceline.ports.postgresql.settings import ERR_INSTALLED, AgentError, Settings
 
+ROLE = "paceline_replication"
 SOCKETS = Path("/var/run/postgresql")
 """Where the distributions' servers put their sockets."""
 SIGNAL_WAIT_S = 5
@@ -33,6 +36,10 @@ _RECONNECT_WAITS_S = (0.02, 0.05, 0.1, 0.2, 0.5, 1.0)
 """Before each check that a new WAL receiver runs. The old one may take a moment to exit."""
 _LOOPBACK = "127.0.0.1"
 """Not `localhost`: libpq's timeout applies to each address of a name."""
+_CLIENT = r"(\[local\]|\(\d+\))"
+"""In a process title: where a session comes from."""
+_STARTUP = f"startup(?!.*{_CLIENT})"
+"""The title of the startup process, and not of a session whose user has that name."""
 _NO_RESPONSE = 2
 """The exit status of `pg_isready`. A refused login is a response."""
 _LIMITS = {
@@ -47,27 +54,8 @@ the configuration and in the control file."""
 LIMITS = tuple(_LIMITS)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Control:
-    """The control file. The data has at least the WAL up to `reached`.
-
-    `is_clean` means that it was shut down cleanly as a primary. Then the last WAL record is the
-    checkpoint, and `reached` lies inside it.
-    """
-
-    system: str
-    is_shut_down: bool
-    is_clean: bool
-    reached: Position
-    limits: Mapping[str, int]
-
-
-class HangError(AgentError):
-    """New connections to the local server have waited for `ANSWER_WAIT_S` in vain."""
-
-
-class Instance:
-    """PostgreSQL on this node."""
+class LocalInstance:
+    """PostgreSQL on this node: the port `Instance`, and what the other adapters need of it."""
 
     def __init__(self, settings: Settings) -> None:
         """Raises AgentError if PostgreSQL was never installed."""
@@ -153,6 +141,18 @@ class Instance:
             raise AgentError("; ".join(line.rstrip(".") for line in lines[:3]))
         return out.removesuffix("\n")
 
+    def check_start(self, known: Mapping[str, str], slots: int, *options: str) -> None:
+        """Raise AgentError unless the server could start with its files and these options."""
+        self.read_setting("port", *options)
+        values = {
+            name: known[name] if name in known else self.read_setting(name, *options)
+            for name in start_obstacles.NAMES
+        }
+        with self.as_owner():
+            obstacle = next(start_obstacles.find_start_obstacles(values, self.path, slots), "")
+        if obstacle:
+            raise AgentError(obstacle)
+
     def control(self) -> Control:
         """Return what `pg_controldata` prints. Raises AgentError."""
         rows = (line.partition(":") for line in self.run("pg_controldata", self.path).splitlines())
@@ -169,6 +169,7 @@ class Instance:
             system=found["Database system identifier"],
             is_shut_down=found["Database cluster state"].startswith("shut down"),
             is_clean=found["Database cluster state"] == "shut down",
+            is_in_backup=parse_lsn(found["Backup start location"]) > 0,
             reached=max(checkpoint, replayed),
             limits={name: int(found[f"{label} setting"]) for name, label in _LIMITS.items()},
         )
@@ -190,6 +191,10 @@ class Instance:
         own |= {folders.get(pid, "/") for pid in postmasters} - {"/"}
         return postmasters | {pid for pid, each in folders.items() if each in own}
 
+    def has_processes(self) -> bool:
+        """Say whether any process of the server is left."""
+        return bool(self.processes())
+
     def _lock_file(self) -> list[str]:
         """Return the eight lines of `postmaster.pid`."""
         with self.as_owner(), contextlib.suppress(FileNotFoundError):
@@ -209,6 +214,19 @@ class Instance:
         """Say whether the postmaster has begun to shut down."""
         return self._lock_file()[7].strip() == "stopping"
 
+    def is_in_recovery(self) -> bool:
+        """Say whether the startup process runs."""
+        return bool(self.titles(_STARTUP))
+
+    def replayed_file(self) -> str:
+        """Return the WAL file in the startup process's title, or ""."""
+        found = re.search(r" ([0-9A-F]{24})", "".join(self.titles(_STARTUP).values()))
+        return found[1] if found else ""
+
+    def is_streaming(self) -> bool:
+        """Say whether the WAL receiver is connected."""
+        return bool(self.titles("walreceiver (streaming|restarting)"))
+
     def local_host(self) -> str:
         """Return the directory of the running server's socket, or else a local address."""
         return self._lock_file()[4] or _LOOPBACK
@@ -222,11 +240,11 @@ class Instance:
         words = ("--port", self.settings.port, f"--timeout={ANSWER_WAIT_S}", "--host")
         # Before version 17, libpq counts whole seconds, and may give up almost one early.
         timed_out_s = time.monotonic() + ANSWER_WAIT_S - 1
-        earlier = self.blocked_sessions()
+        earlier = self._blocked_sessions()
         asking = [self.spawn("pg_isready", *words, x) for x in (self.local_host(), _LOOPBACK)]
         try:
             while (statuses := {each.poll() for each in asking}) != {_NO_RESPONSE}:
-                if statuses - {None, _NO_RESPONSE} or self.blocked_sessions() - earlier:
+                if statuses - {None, _NO_RESPONSE} or self._blocked_sessions() - earlier:
                     return True
                 time.sleep(10 * _LOOK_S)
         finally:
@@ -236,9 +254,12 @@ class Instance:
             raise HangError(HANGS)
         return False
 
-    def blocked_sessions(self) -> set[int]:
-        """Return the sessions that wait for a lock. One on a system catalog blocks every login."""
-        return set(self.titles(r".*(\[local\]|\(\d+\)) [\w ]+ waiting(?! for)"))
+    def has_blocked_sessions(self) -> bool:
+        """Say whether sessions wait for a lock."""
+        return bool(self._blocked_sessions())
+
+    def _blocked_sessions(self) -> set[int]:
+        return set(self.titles(rf".*{_CLIENT} [\w ]+ waiting(?! for)"))
 
     def titles(self, kind: str) -> dict[int, str]:
         """Return the titles of the server's processes of one kind, by pid."""
@@ -249,9 +270,9 @@ class Instance:
         return {pid: title for pid, title in titles.items() if re.search(rf": {kind}\b", title)}
 
     def start(
-        self, options: Iterable[str] = (), meanwhile: Callable[[], None] | None = None
+        self, options: Iterable[str] = (), is_enough: Callable[[], bool] | None = None
     ) -> None:
-        """Start the server, and wait until it accepts connections. Raises AgentError."""
+        """Start the server, and wait until it accepts connections or `is_enough`."""
         with self.as_owner():
             (self.path / "postmaster.pid").unlink(missing_ok=True)
             output = (self.path / "startup.log").open("wb")
@@ -262,8 +283,9 @@ class Instance:
             if process.poll() is not None:
                 self.kill()
                 raise AgentError(f"PostgreSQL did not start: {self._find_fatal()}")
-            if meanwhile is not None and time.monotonic() > next_s:
-                meanwhile()
+            if is_enough is not None and time.monotonic() > next_s:
+                if is_enough():
+                    return
                 next_s = time.monotonic() + 1
             time.sleep(_LOOK_S)
 
@@ -282,33 +304,53 @@ class Instance:
         found = re.findall(pattern, text)
         return "; ".join(filter(None, found[-1])) if found else f"see its log in {self.path}"
 
-    def shut_down(self, limit_s: float, *, leaves_archiver: bool = False) -> None:
-        """Stop the server, and kill it if it hangs or takes longer than `limit_s`.
+    def promote(self) -> None:
+        """Ask the standby to become a primary."""
+        self.run("pg_ctl", "promote", "--no-wait", "--pgdata", self.path)
+        # The promotion waits for the WAL receiver to exit.
+        _send(signal.SIGCONT, self.titles("walreceiver"))
 
-        With `leaves_archiver`, return once nothing can be written and the standbys have the WAL.
-        """
+    def shut_down(self, limit_s: float, *, is_returning: bool = False) -> None:
+        """Stop the server, and kill it if it hangs or takes longer than `limit_s`."""
         began_s, written_s, sent_s = time.monotonic(), 0.0, 0.0
+        consumer_s = self.settings.timeouts.consumer_s
+        standbys_s = consumer_s if is_returning else max(consumer_s, SENDERS_WAIT_S)
         _send(signal.SIGINT, self._postmaster())
         while self.is_running():
             now_s = time.monotonic()
             if now_s - began_s > (limit_s if self.is_stopping() else SIGNAL_WAIT_S):
                 log("PostgreSQL does not shut down, and is killed.")
                 break
+            if now_s - began_s > consumer_s:
+                # The last checkpoint waits for logical senders, and for any that is stopped.
+                self.end(self.titles(f"walsender(?! {ROLE} )"))
+                _send(signal.SIGCONT, self.processes())
             if not written_s and now_s - began_s > 0.2 and self.control().is_shut_down:
                 written_s = now_s
             if written_s and not sent_s:
-                is_sent = now_s - written_s > SENDERS_WAIT_S or not self.titles("walsender")
-                sent_s = now_s if is_sent else 0.0
-            if sent_s and leaves_archiver:
+                senders = self.titles("walsender")
+                if not senders or now_s - written_s > standbys_s:
+                    self.end(senders)
+                    sent_s = now_s
+            if sent_s and is_returning:
                 return
             if sent_s and now_s - sent_s > ARCHIVER_WAIT_S:
                 _send(signal.SIGQUIT, self._postmaster())  # That also ends `archive_command`.
             time.sleep(_LOOK_S if now_s - began_s < 1 else 5 * _LOOK_S)
         self.kill()
 
+    def end(self, pids: Iterable[int]) -> None:
+        """Ask some of the server's processes to exit, also if a signal has stopped them."""
+        own = self.processes().intersection(pids)
+        _send(signal.SIGTERM, own)
+        _send(signal.SIGCONT, own)
+
     def kill(self) -> None:
-        """Kill what is left of the server, and wait until it is gone."""
+        """Kill what is left of the server, and wait until it is gone. Raises AgentError."""
+        deadline = time.monotonic() + KILL_WAIT_S
         while pids := self.processes():
+            if time.monotonic() > deadline:
+                raise AgentError("PostgreSQL cannot be killed; it probably waits for its disk")
             _send(signal.SIGKILL, pids)
             time.sleep(_LOOK_S)
 
@@ -318,12 +360,12 @@ class Instance:
 
     def reconnect(self) -> None:
         """Make a standby drop its connection to the primary, and open a new one at once."""
-        _send(signal.SIGTERM, self.titles("walreceiver"))
+        self.end(self.titles("walreceiver"))
         for wait_s in _RECONNECT_WAITS_S:
             time.sleep(wait_s)
             if not self.titles("walreceiver"):
                 # This ends the startup process's wait for `wal_retrieve_retry_interval`.
-                _send(signal.SIGHUP, self.titles("startup"))
+                _send(signal.SIGHUP, self.titles(_STARTUP))
 
 
 def _send(number: signal.Signals, pids: Iterable[int]) -> None:

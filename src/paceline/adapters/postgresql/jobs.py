@@ -10,51 +10,54 @@ import os
 import signal
 import sys
 import time
-import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from paceline.adapters.postgresql.settings import AgentError, Settings
+from paceline.ports.postgresql.node import Note
+from paceline.ports.postgresql.settings import AgentError, Settings
 
-BRING_UP, ARCHIVE = "bring-up", "archive"
-LOCK_WAIT_S = 15
-HANG_KNOWN_S = 10
-"""How long a monitor's finding holds. A server that nobody stops in that time may recover."""
-_LOOK_S = 0.02
+KILL_WAIT_S = 10
+"""A process that outlives SIGKILL for so long is stuck in the kernel. Only fencing ends it."""
+_LOOK_S = 0.01
 
 
-class Jobs:
-    """The background jobs of one database on this node. All methods raise OSError."""
+def log(text: str) -> None:
+    """Write a line to the agents' log."""
+    sys.stderr.write(f"{text}\n")
+    sys.stderr.flush()
+
+
+class ForkedJobs:
+    """The background jobs and the notes of one database on this node: the port `Jobs`."""
 
     def __init__(self, settings: Settings) -> None:
         """Start nothing yet."""
         self._folder = settings.run_folder / f"paceline-{settings.resource}"
-        self.parked = self._folder / "parked"
-        """It exists while the instance counts as started, and its server waits for a promotion."""
 
     def _open(self, name: str, flags: int = os.O_RDWR) -> int:
         self._folder.mkdir(parents=True, exist_ok=True)
         return os.open(self._folder / name, flags | os.O_CREAT, 0o600)
 
-    def park(self) -> None:
-        """Let the instance count as started without a server."""
-        os.close(self._open(self.parked.name))
+    def note(self, name: str, text: str = "") -> None:
+        """Write a file with the time since the boot, and the text."""
+        new = f"{name}.{os.getpid()}"
+        with open(self._open(new, os.O_WRONLY | os.O_TRUNC), "w", encoding="utf-8") as file:
+            file.write(f"{time.monotonic()}\n{text}")
+        (self._folder / new).rename(self._folder / name)
 
-    def note_hang(self) -> None:
-        """Tell the next action that the server hangs."""
-        os.close(self._open("hang", os.O_WRONLY | os.O_TRUNC))
-
-    def take_hang(self) -> bool:
-        """Say whether the last monitor has just found a hang, and forget that."""
-        path = self._folder / "hang"
+    def find_note(self, name: str) -> Note | None:
+        """Return a note. Those of release 0.4.0 are empty, and count as old."""
         with contextlib.suppress(FileNotFoundError):
-            age_s = abs(time.time() - path.stat().st_mtime)
-            path.unlink()
-            return age_s < HANG_KNOWN_S
-        return False
+            written, _, text = (self._folder / name).read_text(encoding="utf-8").partition("\n")
+            return Note(text, time.monotonic() - float(written or 0))
+        return None
+
+    def forget(self, name: str) -> None:
+        """Remove a note."""
+        (self._folder / name).unlink(missing_ok=True)
 
     @contextlib.contextmanager
-    def lock(self, wait_s: float = LOCK_WAIT_S) -> Iterator[None]:
+    def lock(self, wait_s: float) -> Iterator[None]:
         """Keep other checks out. Raises AgentError if one does not end in time."""
         descriptor, deadline = self._open("lock"), time.monotonic() + wait_s
         try:
@@ -86,7 +89,10 @@ class Jobs:
         if self.is_running(name):
             return
         descriptor = self._open(name)
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        while not _try_lock(descriptor, fcntl.LOCK_EX):
+            if self.is_running(name):  # Another process has just started it.
+                os.close(descriptor)
+                return
         if pid := os.fork():
             os.close(descriptor)
             while self.is_running(name) and _read_pid(self._folder / name) != pid:
@@ -100,13 +106,16 @@ class Jobs:
             os.closerange(descriptor + 1, os.sysconf("SC_OPEN_MAX"))
             work()
         except Exception:  # The next monitor passes it on.
-            traceback.print_exc()
+            sys.excepthook(*sys.exc_info())
         finally:
             os._exit(0)
 
     def kill(self, name: str) -> None:
-        """End a job and the programs that it runs, except a server."""
+        """End a job and the programs that it runs, except a server. Raises AgentError."""
+        deadline = time.monotonic() + KILL_WAIT_S
         while self.is_running(name):
+            if time.monotonic() > deadline:
+                raise AgentError(f"the job {name} cannot be killed; it probably waits for a disk")
             if pid := _read_pid(self._folder / name):
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(pid, signal.SIGKILL)

@@ -1,6 +1,7 @@
 """SQL to the local server and to those of the other nodes.
 
-The agent uses replication connections, which work when clients have used up `max_connections`.
+The agent uses replication connections, which work when clients have used up `max_connections`. If
+they have used up `max_wal_senders`, it uses ordinary ones.
 Locally it logs in as `postgres`, and if the user's rules do not allow that, as the standbys do.
 """
 
@@ -9,24 +10,21 @@ import json
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from threading import Thread
 
 from paceline.adapters.postgresql import start_obstacles
-from paceline.adapters.postgresql.instance import LIMITS, Instance
-from paceline.adapters.postgresql.settings import AgentError
+from paceline.adapters.postgresql.instance import LIMITS, ROLE, LocalInstance
 from paceline.model.postgresql.report import Slot, Standby
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_history, parse_lsn
+from paceline.ports.postgresql.server import SWITCH_WAL_SQL, Observation, UnansweredError
 
-ROLE = "paceline_replication"
 QUERY_TIMEOUT_S = 20
+ASK_TIMEOUT_S = 6
+"""For the servers' states. A node that needs longer votes through the cluster."""
 SLOW_S = 0.5
 """If an observation takes longer, the test for a hang begins beside it."""
-SWITCH_WAL_SQL = "SELECT pg_create_restore_point('paceline'), pg_switch_wal()"
-"""PostgreSQL does not leave an empty segment, so this writes a harmless record first."""
-_ADDRESS_WAITS_S = tuple(0.03 * 1.1**number for number in range(50))
-"""For each try to reach the virtual IP, 35 s in all. TCP alone tries again only after a second."""
 _TCP = (
     "connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     " tcp_user_timeout=15000"
@@ -45,6 +43,7 @@ _OBSERVED = (
 # WAL receiver is connecting, which is started only after pg_wal was read to its end, or if the
 # startup process still waits for a retry after a whole retry interval.
 # The position is read last, so that it is not older than that answer.
+# On an ordinary connection only a primary knows its timeline.
 _STATE_SQL = r"""
 select count(pg_sleep_for(current_setting('wal_retrieve_retry_interval')::interval)) > 0
   as has_waited from pg_stat_activity where wait_event = 'RecoveryRetrieveRetryInterval'
@@ -62,11 +61,21 @@ select not pg_is_in_recovery(),
   exists (select from pg_stat_wal_receiver where status = 'streaming'),
   (select min(substr(name, 9)) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'),
   pg_size_bytes(current_setting('wal_segment_size'));
+\if :is_replication
 IDENTIFY_SYSTEM \gset
+\else
+select system_identifier as systemid,
+  ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int as timeline
+  from pg_control_system() \gset
+\endif
 \echo :systemid :timeline
-select :timeline > 1 as has_history \gset
-\if :has_history
+select :timeline = 1 as is_first \gset
+\if :is_first
+\elif :is_replication
 TIMELINE_HISTORY :timeline;
+\else
+select name, encode(pg_read_binary_file('pg_wal/' || name), 'escape')
+  from concat(lpad(upper(to_hex(:timeline)), 8, '0'), '.history') as name;
 \endif
 """
 _DETAILS_SQL = f"""
@@ -81,6 +90,10 @@ select jsonb_build_object(
   'is_paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end,
   'is_checkpointer_idle', exists (select from pg_stat_activity where backend_type = 'checkpointer'
     and wait_event in ('CheckpointerMain', 'CheckpointWriteDelay')),
+  'is_writing_wal', exists (select from pg_stat_activity
+    where wait_event ~* '^wal(init)?(write|sync|insert)$'),
+  'has_free_sender', (select count(*) from pg_stat_replication where application_name <> 'paceline')
+    < current_setting('max_wal_senders')::int,
   'senders', array(select jsonb_build_array(application_name, usename, state,
     coalesce(flush_lsn - '0/0', 0), greatest(lsn - replay_lsn, 0),
     greatest(round(extract(epoch from replay_lag) * 1000), 0)) from pg_stat_replication),
@@ -98,36 +111,10 @@ select jsonb_build_object(
 """
 
 
-class UnansweredError(AgentError):
-    """The local server could not be asked."""
+class Psql:
+    """The servers of all nodes, as this node reaches them: the port `Queries`."""
 
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Observation:
-    """The local server at one moment.
-
-    `lsn` is what a primary has flushed, or a standby has received. `impostors` are other users that
-    replicate under a node's name. `overrides` are the roles and databases with a lower
-    `synchronous_commit`, in the words of `ALTER`. Archiving fails at the file `unarchived`.
-    """
-
-    server: Server
-    lsn: int
-    settings: Mapping[str, str]
-    pending_restart: tuple[str, ...]
-    is_paused: bool
-    is_checkpointer_idle: bool
-    senders: tuple[Standby, ...]
-    impostors: tuple[str, ...]
-    slots: tuple[Slot, ...]
-    overrides: tuple[str, ...]
-    unarchived: str
-
-
-class Queries:
-    """The servers of all nodes, as this node reaches them."""
-
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: LocalInstance) -> None:
         """Connect to nothing yet."""
         self._instance, self._settings = instance, instance.settings
 
@@ -135,9 +122,11 @@ class Queries:
         """Return how a standby connects to the server at an address."""
         return f"host={host} port={self._settings.port} user={ROLE} {_TCP}"
 
-    def _psql(self, server: str, *words: str) -> "subprocess.Popen[str]":
-        target = f"{server} dbname=postgres replication=database application_name=paceline"
-        return self._instance.spawn("psql", "-qAtXw", "-v", "ON_ERROR_STOP=1", *words, target)
+    def _psql(self, server: str, *, is_replication: bool) -> "subprocess.Popen[str]":
+        kind = "database" if is_replication else "false"
+        target = f"{server} dbname=postgres replication={kind} application_name=paceline"
+        variables = ("-v", "ON_ERROR_STOP=1", "-v", f"is_replication={is_replication}")
+        return self._instance.spawn("psql", "-qAtXw", *variables, target)
 
     def _as_postgres(self) -> str:
         return f"host={self._instance.local_host()} port={self._settings.port} connect_timeout=5"
@@ -176,39 +165,51 @@ class Queries:
         if_slow: Callable[[], object] | None = None,
     ) -> str:
         """Run SQL on a node's server, by default the local one. Raises UnansweredError."""
-        if node in ("", self._settings.node):
-            process = self._psql(self._as_postgres())
-            try:
-                return self._finish(process, sql, timeout_s, if_slow)
-            except UnansweredError as error:
-                if process.returncode != _LOGIN_FAILED or "timeout expired" in str(error):
-                    raise
-        return self._finish(
-            self._psql(self._as_standby(node or self._settings.node)), sql, timeout_s, if_slow
-        )
+        return self._run_at(self._logins(node or self._settings.node), sql, timeout_s, if_slow)
 
-    def begin_checkpoint(self) -> None:
-        """Ask the local server for a checkpoint, and do not wait for it."""
-        self._psql(self._as_postgres(), "--command=checkpoint")
+    def _logins(self, node: str) -> list[str]:
+        local = [self._as_postgres()] if node == self._settings.node else []
+        return [*local, self._as_standby(node)]
+
+    def _run_at(
+        self,
+        logins: Sequence[str],
+        sql: str,
+        timeout_s: float,
+        if_slow: Callable[[], object] | None = None,
+    ) -> str:
+        """Run SQL with the first of these logins that the server accepts."""
+        process = self._psql(logins[0], is_replication=True)
+        try:
+            return self._finish(process, sql, timeout_s, if_slow)
+        except UnansweredError as error:
+            if process.returncode != _LOGIN_FAILED or "timeout expired" in str(error):
+                raise
+            if "max_wal_senders" in str(error):
+                with contextlib.suppress(UnansweredError):
+                    ordinary = self._psql(logins[0], is_replication=False)
+                    return self._finish(ordinary, sql, timeout_s, if_slow)
+            if len(logins) == 1:
+                raise
+        return self._run_at(logins[1:], sql, timeout_s, if_slow)
 
     def ask(self, nodes: Iterable[str]) -> tuple[list[Server], dict[str, str]]:
-        """Return the state of the servers that answer, and the error of each other one."""
-        own, servers, errors = self._settings.node, [], {}
-        started = {x: None if x == own else self._psql(self._as_standby(x)) for x in sorted(nodes)}
-        for node, process in started.items():
-            try:
-                if process is None:
-                    text = self.run(_STATE_SQL)
-                else:
-                    text = self._finish(process, _STATE_SQL, QUERY_TIMEOUT_S)
-                servers.append(_parse_server(node, text))
-            except UnansweredError as error:
-                errors[node] = str(error)
-        return servers, errors
+        """Ask the servers at the same time. Return their states, and the errors of the others."""
+        texts, errors = dict[str, str](), dict[str, str]()
 
-    def find_own_state(self) -> Server | None:
-        """Return the state of the local server, if it answers."""
-        return next(iter(self.ask([self._settings.node])[0]), None)
+        def ask_one(node: str, logins: Sequence[str]) -> None:
+            try:
+                texts[node] = self._run_at(logins, _STATE_SQL, ASK_TIMEOUT_S)
+            except (UnansweredError, OSError) as error:
+                errors[node] = str(error)
+
+        # `_logins` changes the whole process's user for a moment, so no thread may run yet.
+        threads = [Thread(target=ask_one, args=(x, self._logins(x)), daemon=True) for x in nodes]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
+        return [_parse_server(node, texts[node]) for node in sorted(texts)], errors
 
     def observe(self) -> Observation:
         """Return all that a check needs of the local server. Raises UnansweredError, HangError."""
@@ -223,6 +224,8 @@ class Queries:
             pending_restart=tuple(found["pending"]),
             is_paused=found["is_paused"],
             is_checkpointer_idle=found["is_checkpointer_idle"],
+            is_writing_wal=found["is_writing_wal"],
+            has_free_sender=found["has_free_sender"],
             senders=tuple(
                 Standby(
                     node=nodes[name.lower()], state=state, flushed_lsn=lsn, lag_bytes=lag, lag_ms=ms
@@ -236,6 +239,29 @@ class Queries:
             unarchived=found["unarchived"] or "",
         )
 
+    def standby_names(self) -> str:
+        """Return the value of `synchronous_standby_names`."""
+        text = self.run("show synchronous_standby_names", timeout_s=ASK_TIMEOUT_S)
+        return text.removesuffix("\n")
+
+    def checkpoint(self, timeout_s: float) -> None:
+        """Write a checkpoint."""
+        self.run("checkpoint", timeout_s=timeout_s)
+
+    def switch_wal(self) -> None:
+        """Begin a new WAL segment."""
+        self.run(SWITCH_WAL_SQL)
+
+    def resume_replay(self) -> None:
+        """End a pause of replay."""
+        self.run("select pg_wal_replay_resume()")
+
+    def end_sender(self, node: str) -> None:
+        """End the WAL senders of a standby, whose name needs no quoting."""
+        condition = f"usename = '{ROLE}' and application_name = '{node}'"
+        pids = self.run(f"select pid from pg_stat_replication where {condition}")
+        self._instance.end(map(int, pids.split()))
+
     def change_slots(self, changes: SlotChanges) -> None:
         """Change the local server's slots, whose names need no quoting. Raises UnansweredError."""
         calls = (
@@ -246,14 +272,13 @@ class Queries:
         if calls:
             self.run("".join(f"select {call};\n" for call in calls))
 
-    def wait_for_address(self) -> bool:
-        """Wait until a server listens at the virtual IP; say whether one did in time."""
+    def is_address_served(self, wait_s: float) -> bool:
+        """Say whether a server accepts a TCP connection at the virtual IP."""
         server = (self._settings.address, int(self._settings.port))
-        for wait_s in _ADDRESS_WAITS_S:
-            next_try = time.monotonic() + wait_s
-            with contextlib.suppress(OSError), socket.create_connection(server, wait_s):
-                return True
-            time.sleep(max(0, next_try - time.monotonic()))
+        deadline = time.monotonic() + wait_s
+        with contextlib.suppress(OSError), socket.create_connection(server, wait_s):
+            return True
+        time.sleep(max(0, deadline - time.monotonic()))
         return False
 
 

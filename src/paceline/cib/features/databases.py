@@ -22,9 +22,12 @@ from paceline.model.postgresql.guarantee import (
 )
 from paceline.model.postgresql.report import (
     AT_WORK,
+    CRASH_RECOVERY,
+    DISK_STALLED,
     FAILOVER_REASONS,
+    NO_REPLAY,
     STREAMING,
-    Phase,
+    Fault,
     Report,
     Standby,
 )
@@ -86,8 +89,14 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        faults = self.reports[node].faults if node in self.reports else ()
-        return self.is_streaming(node) and all(each.code != "replay" for each in faults)
+        is_stuck = node in self.reports and self.reports[node].has_fault(NO_REPLAY, DISK_STALLED)
+        return self.is_streaming(node) and not is_stuck
+
+    @property
+    def halting_faults(self) -> tuple[Fault, ...]:
+        """The faults with which the primary runs, and completes no commit."""
+        faults = self.reports[self.primary].faults if self.is_observed else ()
+        return tuple(each for each in faults if each.code in (DISK_STALLED, CRASH_RECOVERY))
 
     def is_connecting(self, node: str) -> bool:
         """Say whether a standby that does not stream is expected to do so by itself."""
@@ -115,8 +124,8 @@ class Database:
     @property
     def can_lose_primary(self) -> bool:
         """Whether the standbys could elect a successor."""
-        reports = self.reports
-        busy = {node for node, report in reports.items() if report.phase in AT_WORK}
+        reports = self.reports.values()
+        busy = {x.node for x in reports if x.phase in AT_WORK or x.has_fault(DISK_STALLED)}
         return self.guarantee.is_met_by(self.running - busy - {self.primary})
 
     def handover(self, *, cut_off: Collection[str], reaching: Collection[str]) -> Handover:
@@ -125,8 +134,7 @@ class Database:
             node
             for node, report in self.reports.items()
             if node in self.running and node not in (self.primary, *cut_off)
-            if report.phase is Phase.STANDBY
-            and all(each.code not in ("needs-rejoin", "replay") for each in report.faults)
+            if report.could_take_over
         }
         if not successors:
             return Handover()

@@ -1,6 +1,7 @@
 """The decisions of the PostgreSQL service. Begin with `election`, which has the safety argument.
 
     election    who may be promoted
+    votes       how a node votes that cannot be asked by SQL
     guarantee   where the acknowledged commits are, and the mode that the user chose
     primary     how the primary keeps that record true
     verified    the standbys whose confirmations count
@@ -8,9 +9,10 @@
     slots       which replication slots each node keeps
     wal         positions in the WAL, and what a server says about itself
     report      what each node publishes
+    timeouts    how long the agent waits
     attributes  the names of the node attributes
     own_settings    the settings and access rules that the user gave to all nodes
 
-The agent (`paceline.adapters.postgresql`) observes, asks these functions, and acts. It runs with
+The agent (`paceline.agents.postgresql`) observes, asks these functions, and acts. It runs with
 the system's Python, so they import only the standard library.
 """

@@ -18,7 +18,9 @@ REPLACE_DATA = "replace-data"
 """Set by the user: the next start moves this node's data aside and takes a base backup."""
 MAY_LOSE = "accept-data-loss"
 """Set by the user: this node may be promoted although commits may be lost, once."""
-PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE)
+MAY_DISCARD = "discard-old-data"
+"""Set by the user: a base backup that has no room beside the old data may delete that, once."""
+PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE, MAY_DISCARD)
 PERMANENT = (ELECTION, GUARANTEE, REJOINED, *PERMISSIONS)
 
 FIRST_START = "first-start"
@@ -26,6 +28,11 @@ FIRST_START = "first-start"
 
 STANDBYS, PROBLEM = "standbys", "problem"
 """Private attributes with parts of the `Report`. Release 0.3.0 reads and writes only these."""
+
+CALL, VOTE = "election-call", "election-vote"
+"""Private attributes: a candidate's request for votes, and a node's `Vote`."""
+PRIMARY_POSITION = "primary-position"
+"""A private attribute of the standbys, so that it outlives the primary: its last known position."""
 
 ELECTION_FILE = "paceline.election"
 """In the data directory: the last `Election` that this copy, or its source, won. It outlives the

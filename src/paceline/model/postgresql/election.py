@@ -9,7 +9,7 @@ election needs |S| - C + 1 voters from S, so at least one voter has each of thos
 - In the synchronous modes, S is all N nodes and C is N // 2 + 1. With three nodes, a commit is on
   two, and an election needs two. This is the condition that Patroni's quorum mode keeps.
 - In asynchronous mode, S is the primary and the standbys within the limit on lag, and any one of
-  them is enough.
+  them is enough. So is any other voter within that limit of the primary's last known position.
 - While a premise is broken, or adaptive mode goes on without standbys, S is the primary alone.
 
 The record rests on two premises:
@@ -20,15 +20,16 @@ The record rests on two premises:
 - Only the primary changes the record, and `primary` keeps it true. Putting back an earlier
   configuration does not bring back an earlier record (`cib.edit.live_records`).
 
-The rest shows that the voter with the highest (timeline, LSN) has all that any voter has.
+The rest shows that the voter with the highest (timeline, LSN) has all that any voter has. A node
+with later WAL that the candidate cannot fetch is not counted as a voter.
 
 1. An election runs inside the promote action. The cluster begins that action only after the former
    primary was demoted or fenced, and never two at once. So nothing is acknowledged while the votes
    are collected, and no vote becomes outdated.
-2. A node votes only once it has replayed all the WAL that it has. A standby that was restarted
-   accepts connections earlier than that, and would report too little. A primary that has shut down
-   cleanly votes with its last checkpoint, which is the end of its WAL. A candidate that is the
-   only voter may report too little, because the promotion replays the rest.
+2. A node votes with the end of its WAL. By SQL it does so only once it has replayed all of that: a
+   standby that was restarted accepts connections earlier, and would report too little. Otherwise
+   its agent reads the WAL files (`votes`). A primary that has shut down cleanly votes with its last
+   checkpoint, and no node on its timeline can have more.
 3. Timelines are unique and increasing. The winner records its timeline in the configuration before
    it is promoted, and the next winner takes a higher one, even if no standby ever saw the last.
    (PostgreSQL alone would use that number again.) Only a primary that has shut down cleanly and
@@ -50,19 +51,19 @@ Otherwise nobody is promoted. An administrator can override that, and accept the
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy
-from paceline.model.postgresql.report import Phase, Report
+from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
+from paceline.model.postgresql.report import DISK_STALLED, Phase, Report
 from paceline.model.postgresql.verified import Verified, reported_positions, unrestricted
-from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_lsn
+from paceline.model.postgresql.votes import Vote
+from paceline.model.postgresql.wal import Position, Server, format_ends, parse_ends
 
 ANCESTORS_MAX = 4
 """An election records so many. A node on an even older timeline cannot be the only voter."""
 _ELECTION = re.compile(
     r"timeline=(\d{1,10}) system=(\d+) time=(\d{1,11}) (?:ancestors=(\S+) )?(.*)", re.DOTALL
 )
-_ANCESTOR = re.compile(r"(\d{1,10}):([0-9A-F]{1,8}/[0-9A-F]{1,8})")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,7 +81,7 @@ class Election:
     def __str__(self) -> str:
         text = f"timeline={self.timeline} system={self.system} time={self.time_s}"
         if latest := self.ancestors[-ANCESTORS_MAX:]:
-            text += " ancestors=" + ",".join(f"{each}:{lsn_text(lsn)}" for each, lsn in latest)
+            text += f" ancestors={format_ends(latest)}"
         return f"{text} {self.reason}"
 
 
@@ -92,7 +93,7 @@ def find_last_election(values: Mapping[str, str]) -> Election | None:
             timeline=int(m[1]),
             system=m[2],
             time_s=int(m[3]),
-            ancestors=tuple((int(x), parse_lsn(lsn)) for x, lsn in _ANCESTOR.findall(m[4] or "")),
+            ancestors=parse_ends(m[4] or ""),
             reason=m[5],
         )
         for node, value in sorted(values.items())
@@ -106,8 +107,9 @@ class Ballot:
     """All that an election is decided on.
 
     `former` is the last primary, or "" if that is unknown, and `ancestors` are from its election.
-    `servers` are those that answered, and `reports` are from the nodes that are online. Without
-    `is_patient`, a server that is still replaying counts as absent.
+    `servers` are the candidate and those that answered by SQL, `posted` are the votes that came
+    through the cluster, and `reports` are from the nodes that are online. `written` is as for
+    `is_covered`. Without `is_patient`, the election waits for no node that it can do without.
     """
 
     candidate: str
@@ -116,10 +118,17 @@ class Ballot:
     former: str
     ancestors: tuple[tuple[int, int], ...] = ()
     servers: Sequence[Server]
+    posted: Sequence[Vote] = ()
     reports: Sequence[Report] = ()
+    written: Position | None = None
     is_informed: bool = True
     is_forced: bool = False
     is_patient: bool = True
+
+    @property
+    def own(self) -> Server | None:
+        """The candidate's server."""
+        return next((each for each in self.servers if each.node == self.candidate), None)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -133,30 +142,83 @@ class Verdict:
 
 def elect(ballot: Ballot) -> Verdict:
     """Decide on the promotion of the candidate."""
-    nodes, end = ballot.policy.nodes, _find_end(ballot)
-    answered = [server for server in ballot.servers if server.node in nodes]
+    answered = [server for server in ballot.servers if server.node in ballot.policy.nodes]
     if primary := next((server for server in answered if server.is_primary), None):
         return Verdict(best=None, reason=f"PostgreSQL on {primary.node} still runs as a primary")
-    complete = [x for x in answered if end is not None and x.position.contains(end)]
-    ready = {x.node: x for x in answered if x.has_replayed_all or x in complete}
+    ready = _find_ready(ballot, answered)
+    may_wait = ballot.is_patient and not any(_is_complete(ballot, each) for each in answered)
     for node in (server.node for server in answered if server.node not in ready):
-        if node == ballot.candidate or (ballot.is_patient and not complete):
+        if node == ballot.candidate or may_wait:
             return Verdict(best=None, reason=f"{node} is still replaying its WAL")
-    if ballot.candidate not in ready:
+    own = ready.get(ballot.candidate)
+    if own is None:
         return Verdict(best=None, reason=f"PostgreSQL on {ballot.candidate} is not ready")
-    own = ready[ballot.candidate].position
-    eligible = (x for x in ready.values() if not ballot.is_forced or x.position.contains(own))
-    best = max(eligible, key=lambda one: (one.position, one.node == ballot.candidate))
-    votes = {node: server.position for node, server in ready.items()}
-    if complete and end is not None:
-        votes.setdefault(ballot.former, end)
-    if not ballot.is_forced and (objection := _find_objection(ballot, best, votes)):
+    sources = [
+        x for x in ready.values() if x.is_open and (not ballot.is_forced or can_follow(own, x))
+    ]
+    best = max([own, *sources], key=lambda each: each.position.rank)
+    if not ballot.is_patient and (without := _count(ballot, ready, own)).best is not None:
+        return without
+    verdict = _count(ballot, ready, best)
+    if verdict.best is not None and not can_follow(own, best):
+        return Verdict(best=None, reason=cannot_follow(best))
+    return verdict
+
+
+def _find_ready(ballot: Ballot, answered: Sequence[Server]) -> dict[str, Server]:
+    """Return the servers whose position is the end of their WAL."""
+    reached, others = {x.node for x in answered}, set(ballot.policy.nodes) - {ballot.candidate}
+    posted = (each.server for each in ballot.posted if each.server.node in others)
+    ready = {each.node: replace(each, is_open=each.node in reached) for each in posted}
+    ready |= {x.node: x for x in answered if x.has_replayed_all or _is_complete(ballot, x)}
+    if ballot.is_forced and not ballot.is_patient and ballot.own is not None:
+        ready[ballot.candidate] = ballot.own  # The promotion replays whatever it can.
+    return ready
+
+
+def _count(ballot: Ballot, ready: Mapping[str, Server], best: Server) -> Verdict:
+    """Decide whether the WAL of `best` is enough for the new primary."""
+    nodes, end = ballot.policy.nodes, _find_end(ballot)
+    compared = {node: each.position for node, each in ready.items()}
+    followers = {}
+    if end is not None and best.position.contains(end):
+        compared.setdefault(ballot.former, end)
+        followers = {
+            each.node: Server(node=each.node, system=best.system, position=each.position)
+            for each in ballot.reports
+            if each.node in nodes and each.node not in compared and _is_follower(ballot, each)
+        }
+    ends = compared | {node: each.position for node, each in followers.items()}
+    votes = {node: each for node, each in ends.items() if each.rank <= best.position.rank}
+    if not ballot.is_forced and (objection := _find_objection(ballot, best, votes, ends)):
         return Verdict(best=None, reason=objection)
-    reason = "Compared " + ", ".join(f"{node} at {votes[node]}" for node in nodes if node in votes)
-    if missing := [node for node in nodes if node not in votes]:
+    reason = "Compared " + ", ".join(f"{x} at {compared[x]}" for x in nodes if x in compared)
+    if followers:
+        reason += f"; {', '.join(sorted(followers))} cannot have more"
+    if skipped := [node for node in nodes if node in ends and node not in votes]:
+        reason += f"; the later WAL of {', '.join(skipped)} could not be fetched"
+    if missing := [node for node in nodes if node not in ends]:
         reason += f"; no answer from {', '.join(missing)}"
-    reason += ". An administrator accepted data loss" * ballot.is_forced
-    return Verdict(best=best, reason=reason, voters=tuple(ready.values()))
+    if ballot.is_forced:
+        reason += ". An administrator accepted data loss"
+    voters = (each for each in (*ready.values(), *followers.values()) if each.node in votes)
+    return Verdict(best=best, reason=reason, voters=tuple(voters))
+
+
+def _is_complete(ballot: Ballot, server: Server) -> bool:
+    end = _find_end(ballot)
+    return end is not None and server.position.contains(end)
+
+
+def _is_follower(ballot: Ballot, report: Report) -> bool:
+    return report.phase is Phase.STANDBY and report.timeline == ballot.guarantee.timeline
+
+
+def needs_other_voters(ballot: Ballot, online: Iterable[str]) -> bool:
+    """Say whether to ask the other nodes. In a switchover the candidate usually has all WAL."""
+    known = {x.node for x in ballot.reports if x.phase is Phase.STOPPED or _is_follower(ballot, x)}
+    is_complete = ballot.own is not None and _is_complete(ballot, ballot.own)
+    return not (is_complete and known.issuperset(online))
 
 
 def _find_end(ballot: Ballot) -> Position | None:
@@ -202,9 +264,12 @@ def _has_verified_voter(ballot: Ballot, votes: Mapping[str, Position]) -> bool:
     )
 
 
-def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position]) -> str:
+def _find_objection(
+    ballot: Ballot, best: Server, votes: Mapping[str, Position], ends: Mapping[str, Position]
+) -> str:
+    """`ends` are the `votes`, and the positions of the nodes that have more than `best`."""
     guarantee, policy = ballot.guarantee, ballot.policy
-    if not guarantee.is_met_by(votes):
+    if not is_covered(guarantee, policy, votes, ballot.written):
         missing = _either(node for node in guarantee.nodes if node not in votes)
         return f"the latest commits may be only on {missing}, where PostgreSQL is not ready"
     if not _has_verified_voter(ballot, votes):
@@ -221,13 +286,20 @@ def _find_objection(ballot: Ballot, best: Server, votes: Mapping[str, Position])
     if not ballot.is_informed and not needs_no_record:
         missing = _either(node for node in policy.nodes if node not in votes)
         return f"{missing} may have gone on while {ballot.candidate} was down"
-    if guarantee.needs_waiting:
-        return ""
-    for report in (each for each in ballot.reports if each.node not in votes):
-        if report.node in policy.nodes and report.position > best.position:
-            return f"{report.node} has newer data, and PostgreSQL is not ready there"
-        if report.node == ballot.former and report.phase is Phase.RECOVERING:
-            return f"{report.node} was the primary, and is still recovering"
+    return "" if guarantee.needs_waiting else _find_newer_data(ballot, best, ends)
+
+
+def _find_newer_data(ballot: Ballot, best: Server, ends: Mapping[str, Position]) -> str:
+    """Object to a loss that the mode allows, but that a little patience would avoid."""
+    given_up = {each.server.node for each in ballot.posted if each.is_overdue}
+    given_up |= {each.node for each in ballot.reports if each.has_fault(DISK_STALLED)}
+    recovering = {each.node for each in ballot.reports if each.phase is Phase.RECOVERING}
+    known = {**reported_positions(ballot.reports), **ends}
+    for node in (each for each in ballot.policy.nodes if each not in given_up):
+        if node in known and known[node].rank > best.position.rank:
+            return f"{node} has newer data, and PostgreSQL is not ready there"
+        if node == ballot.former and node in recovering and node not in ends:
+            return f"{node} was the primary, and is still recovering"
     return ""
 
 
@@ -252,6 +324,11 @@ def can_follow(own: Server, best: Server) -> bool:
     """Say whether a candidate can get all of the best voter's WAL by streaming."""
     is_kept = own.position.lsn >= best.oldest_lsn
     return own.node == best.node or (best.position.contains(own.position) and is_kept)
+
+
+def cannot_follow(best: Server) -> str:
+    """Return the reason for a refusal if it cannot."""
+    return f"{best.node} has later commits, and this node cannot follow it"
 
 
 def keeps_guarantee(ballot: Ballot, verdict: Verdict, standby_names: str) -> bool:

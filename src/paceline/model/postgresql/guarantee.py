@@ -9,6 +9,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
+from paceline.model.postgresql.wal import Position
+
 LAG_BYTES_DEFAULT = 1 << 20
 """Patroni's default: about a second of a moderate load."""
 _RECORD = re.compile(r"timeline=(\d{1,10}) (exact|lagging) copies=([1-9]\d?) nodes=(\S+)")
@@ -91,6 +93,22 @@ class Policy:
         if self.mode is Mode.SYNCHRONOUS and not guarantee.needs_waiting:
             return self.synchronous(guarantee.timeline).standby_names
         return guarantee.standby_names
+
+
+def is_covered(
+    guarantee: Guarantee, policy: Policy, ends: Mapping[str, Position], written: Position | None
+) -> bool:
+    """Say whether one of these nodes must have all that the mode promises.
+
+    `written` is the primary's position at its last check. A standby that was beyond the limit on
+    lag then, and is not named in the guarantee, may have caught up since.
+    """
+    if guarantee.is_met_by(ends):
+        return True
+    if guarantee.is_exact or written is None or written.timeline != guarantee.timeline:
+        return False
+    least = replace(written, lsn=max(0, written.lsn - (policy.lag_bytes_max or 0)))
+    return any(each.contains(least) for each in ends.values())
 
 
 def parse_hosts(nodes: str) -> dict[str, str]:

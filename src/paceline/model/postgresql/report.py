@@ -11,15 +11,22 @@ from enum import StrEnum
 
 from paceline.model.postgresql.wal import Position
 
-REPORT_PREFIX = "paceline-database-"
-"""Followed by the resource's id, this is the attribute's name."""
 STREAMING, STALLED = "streaming", "stalled"
 UNOBSERVED = "unobserved"
 """The code of the fault that the server could not be checked. The rest is then outdated."""
+START_FAILED = "start-failed"
+DISK_STALLED, CRASH_RECOVERY = "disk-stalled", "crash-recovery"
+"""The codes of the faults with which a running primary completes no commit."""
+NEEDS_REJOIN, NO_REPLAY = "needs-rejoin", "replay"
+"""The codes of the faults with which a standby does not follow its primary."""
 REFUSED_PROMOTION = "not promoted: "
 """The exit reason of a promotion that the agent refused begins so."""
 HANGS = "PostgreSQL does not answer new connections"
 """The exit reason of a monitor that has found the server running, and of no use to new clients."""
+DISK_STALLS = "PostgreSQL's disk completes no write"
+RECOVERS_TOO_LONG = "PostgreSQL's crash recovery takes too long"
+FAILOVER_REASONS = (HANGS, DISK_STALLS, RECOVERS_TOO_LONG)
+"""After a monitor with such an exit reason, a restart in place would not help."""
 _STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
 
@@ -113,11 +120,23 @@ class Report:
 
     stuck_since_s: int = 0
     """Since when a standby has neither replayed anything nor been up to date."""
+    received_lsn: int = 0
+    """What a standby had received, if it had not replayed all of that."""
 
     @property
     def position(self) -> Position:
         """How far the node's WAL goes at least."""
         return Position(timeline=self.timeline, lsn=self.lsn)
+
+    def has_fault(self, *codes: str) -> bool:
+        """Say whether it has a fault with one of these codes."""
+        return any(each.code in codes for each in self.faults)
+
+    @property
+    def could_take_over(self) -> bool:
+        """Whether it is a standby of which nothing is known that would prevent its promotion."""
+        is_unfit = self.has_fault(NEEDS_REJOIN, NO_REPLAY, DISK_STALLED)
+        return self.phase is Phase.STANDBY and not is_unfit
 
 
 def format_standbys(standbys: Iterable[Standby]) -> str:

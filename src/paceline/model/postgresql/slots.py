@@ -33,6 +33,15 @@ def slot_of(node: str) -> str:
     return f"{name[: _NAME_LENGTH_MAX - 9]}_{zlib.crc32(node.encode()):08x}"
 
 
+def without_own_slot(names: str, node: str) -> str:
+    """Return a value of `synchronized_standby_slots` for one node.
+
+    A primary has no slot for itself, and its logical clients would wait for that one forever.
+    """
+    listed = (each.strip() for each in names.split(","))
+    return ",".join(each for each in listed if each.strip('"').lower() != slot_of(node))
+
+
 def is_own(slot: Slot) -> bool:
     """Say whether Paceline has made a slot."""
     return slot.name.startswith(OWN_PREFIX) and not slot.is_logical

@@ -9,7 +9,7 @@ from enum import Enum
 from paceline.model.postgresql.report import Report
 from paceline.model.postgresql.wal import Server
 
-PRIMARY_SCORE, STANDBY_SCORE, BEHIND_SCORE = 1001, 1000, 10
+PRIMARY_SCORE, STANDBY_SCORE, SLOW_SCORE, BEHIND_SCORE = 1001, 1000, 500, 10
 NO_SCORE = -1_000_000
 """Pacemaker's -INFINITY."""
 FORCED_SCORE = 1002
@@ -19,6 +19,8 @@ ARCHIVE_WAIT_S = 30
 """How long `restore_command` gets to bring WAL that the primary no longer has."""
 REPLAY_WAIT_S = 60
 """Twice the default time for which a query on the standby may hold up replay."""
+BACKLOG_BYTES_MIN, BACKLOG_BYTES_MAX = 1 << 20, 64 << 20
+"""Unreplayed WAL below the first size delays no promotion, and above the second it always does."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -92,11 +94,22 @@ def find_obstacle(seen: Follower, primary: Server | None, stuck_s: int) -> Obsta
     return None
 
 
-def score_beside_primary(obstacle: Obstacle | None, stuck_s: int) -> int:
+def is_slow(seen: Follower, before: Report) -> bool:
+    """Say whether it would take this standby seconds to replay what it has received."""
+    replayed = seen.server.position.lsn
+    is_old = replayed < before.received_lsn
+    return seen.received_lsn - replayed > (BACKLOG_BYTES_MIN if is_old else BACKLOG_BYTES_MAX)
+
+
+def score_beside_primary(
+    obstacle: Obstacle | None, stuck_s: int, *, needs_time: bool = False
+) -> int:
     """Return a standby's promotion score while a primary runs."""
     if obstacle is not None and obstacle.cure is Cure.REWIND:
         return NO_SCORE
-    return BEHIND_SCORE if obstacle is not None or stuck_s >= BEHIND_S else STANDBY_SCORE
+    if obstacle is not None or stuck_s >= BEHIND_S:
+        return BEHIND_SCORE
+    return SLOW_SCORE if needs_time else STANDBY_SCORE
 
 
 def score_without_primary(score: int, *, was_primary: bool, could_win: bool) -> int:

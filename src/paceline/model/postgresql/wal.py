@@ -1,6 +1,10 @@
 """Positions in the write-ahead log (WAL), and what a server says about its own."""
 
+import re
+from collections.abc import Iterable
 from dataclasses import dataclass
+
+_END = re.compile(r"(\d{1,10}):([0-9A-F]{1,8}/[0-9A-F]{1,8})")
 
 
 def parse_lsn(text: str) -> int:
@@ -20,6 +24,16 @@ def parse_history(text: str) -> tuple[tuple[int, int], ...]:
     return tuple((int(row[0]), parse_lsn(row[1])) for row in rows if row and row[0].isdigit())
 
 
+def format_ends(ends: Iterable[tuple[int, int]]) -> str:
+    """Return timelines, each with an LSN, as one word such as `1:0/3000148,2:0/5000000`."""
+    return ",".join(f"{timeline}:{lsn_text(lsn)}" for timeline, lsn in ends)
+
+
+def parse_ends(text: str) -> tuple[tuple[int, int], ...]:
+    """Return the timelines and LSNs in a text of `format_ends`."""
+    return tuple((int(timeline), parse_lsn(lsn)) for timeline, lsn in _END.findall(text))
+
+
 @dataclass(frozen=True, slots=True, kw_only=True, order=True)
 class Position:
     """The end of a node's WAL. A later timeline is higher, whatever the LSN."""
@@ -30,6 +44,11 @@ class Position:
 
     def __str__(self) -> str:
         return f"{lsn_text(self.lsn)} on timeline {self.timeline}"
+
+    @property
+    def rank(self) -> tuple[int, int]:
+        """What positions are compared by, however much of their history is known."""
+        return self.timeline, self.lsn
 
     def contains(self, other: "Position") -> bool:
         """Say whether all WAL up to `other` is part of the WAL up to here."""
@@ -59,5 +78,7 @@ class Server:
     is_primary: bool = False
     has_replayed_all: bool = True
     is_streaming: bool = False
+    is_open: bool = True
+    """It accepts connections, so it can send its WAL to another node."""
     oldest_lsn: int = 0
     """Where the WAL begins that it can still send."""

@@ -1,7 +1,6 @@
 """The parameters of the resource, and the agent's errors."""
 
 import re
-import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -9,6 +8,7 @@ from pathlib import Path
 from paceline.model.identifiers import base_name
 from paceline.model.postgresql.guarantee import Policy, read_policy
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
+from paceline.model.postgresql.timeouts import NO_TIMEOUT, Timeouts, read_timeouts
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_INSTALLED = 0, 1, 2, 3, 5
 NOT_RUNNING, RUNNING_PROMOTED = 7, 8
@@ -17,6 +17,7 @@ PASSWORD_VARIABLE = "OCF_RESKEY_replication_password"
 # These values are written into PostgreSQL's files and SQL, so they must need no quoting.
 _HOST = r"[\w.:-]+"
 _PATH = r"(/[\w.+-]+)+"
+_SECONDS = r"([1-9]\d{0,5})?"
 _FORMS = {
     "bindir": _PATH,
     "pgdata": _PATH,
@@ -29,6 +30,11 @@ _FORMS = {
     "synchronous": "true|false|adaptive",
     "max_lag": r"\d{0,18}",
     "rejoin": "auto|manual",
+    "locale": r"[\w.@-]+",
+    "disk_timeout": f"{_SECONDS}|{NO_TIMEOUT}",
+    "recovery_timeout": f"{_SECONDS}|{NO_TIMEOUT}",
+    "vote_timeout": _SECONDS,
+    "consumer_timeout": _SECONDS,
     "replication_password": r"[\w.+/=-]+",
     "CRM_meta_timeout": r"\d{1,12}",
 }
@@ -36,6 +42,7 @@ _DEFAULTS = {
     "pgport": "5432",
     "synchronous": "false",
     "rejoin": "manual",
+    "locale": "C.UTF-8",
     "CRM_meta_timeout": "120000",
 }
 
@@ -49,15 +56,12 @@ class AgentError(Exception):
         self.status = status
 
 
-def log(text: str) -> None:
-    """Write a line to the agents' log."""
-    sys.stderr.write(f"{text}\n")
-    sys.stderr.flush()
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
-    """The parameters, which the agent's metadata describes; this node; the action's timeout."""
+    """The parameters, which the agent's metadata describes; this node; the action's timeout.
+
+    `notified` has the nodes on which the transition will `stop`, `demote` and `promote` it.
+    """
 
     resource: str
     node: str
@@ -71,7 +75,10 @@ class Settings:
     clients: str
     policy: Policy
     rejoins_automatically: bool
+    locale: str
+    timeouts: Timeouts
     timeout_s: float
+    notified: Mapping[str, frozenset[str]]
     run_folder: Path
     own_settings: Mapping[str, str] = field(repr=False)
     hba_rules: tuple[str, ...] = field(repr=False)
@@ -104,6 +111,12 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
         clients=values["clients"],
         policy=read_policy(values),
         rejoins_automatically=values["rejoin"] == "auto",
+        locale=values["locale"],
+        timeouts=read_timeouts(values),
+        notified={
+            task: frozenset(environment.get(f"OCF_RESKEY_CRM_meta_notify_{task}_uname", "").split())
+            for task in ("stop", "demote", "promote")
+        },
         timeout_s=int(values["CRM_meta_timeout"]) / 1000,
         run_folder=Path(environment.get("HA_RSCTMP") or "/run/resource-agents"),
         own_settings=own_settings,

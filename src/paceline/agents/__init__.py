@@ -1,0 +1,1 @@
+"""Paceline's own resource agents. They reach the outside only through ports."""

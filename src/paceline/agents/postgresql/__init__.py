@@ -1,0 +1,23 @@
+"""The agent `ocf:paceline:postgresql`. Begin with `agent`.
+
+It observes through `paceline.ports.postgresql`, decides with `paceline.model.postgresql`, and acts.
+The same code runs on real nodes and in the simulator.
+
+    agent           the OCF actions
+    monitor         the action that finds the role, and whether the server has failed
+    notifications   what makes a change of the primary quicker
+    health          disks that complete no write, and crash recovery that takes too long
+    checks          what a monitor does besides: `primary_check`, `standby_check`
+    findings        the faults that those report
+    candidate       the election, as the node that the cluster has chosen holds it
+    voter           the election, as the other nodes see it
+    promotion       the promotion of the winner
+    bring_up        the background job that ends with a running standby
+    rebuild         pg_rewind and base backups
+    stopped         what a stopped server leaves behind
+    node            this node: its jobs, its notes, and the records in its data directory
+    cluster         the node attributes and the other nodes' reports
+
+It runs with the system's Python, so it imports only the standard library and such parts of Paceline
+as need nothing else.
+"""

@@ -1,0 +1,184 @@
+"""The background job that ends with a running standby. It may take hours, and blocks no failover.
+
+    no usable data --base backup--> recovery --consistent--> standby
+    standby --diverged, and may be rebuilt--> pg_rewind or base backup --> recovery
+    standby --a limit is too low--> recovery
+
+Meanwhile the instance counts as started, and its report shows the progress.
+"""
+
+import math
+
+from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.node import EXPECTED, Job, Node
+from paceline.agents.postgresql.rebuild import Rebuild
+from paceline.agents.postgresql.standby_check import standby_wiring
+from paceline.agents.postgresql.voter import is_called, vote
+from paceline.model.postgresql.report import START_FAILED, Fault, Phase
+from paceline.model.postgresql.standby import NO_SCORE, Cure, Obstacle
+from paceline.ports.postgresql.server import HangError, UnansweredError
+from paceline.ports.postgresql.settings import AgentError
+from paceline.ports.postgresql.storage import BACKUP_LABEL
+
+STALL_S = 45
+"""How long a rewound server may wait for WAL, which the primary may no longer have."""
+WATCH_ROUNDS, WATCH_S = 20, 0.3
+"""How long the job watches the new standby. The monitor finds later what it misses."""
+SUCCESSOR_ROUNDS, SUCCESSOR_S = 12, 0.25
+"""How long a demoted primary waits for the new one, before it starts as a standby."""
+SHUTDOWN_S_MAX = 300
+STARTS_MAX = 7
+"""The WAL can raise each of five limits, and then the timeline may be the wrong one."""
+_PINNED = ("--recovery_target_timeline=current", "--restore_command=")
+
+
+def bring_up(node: Node, *, awaits_successor: bool = False) -> None:
+    """Start the job."""
+    node.start_job(Job.BRING_UP, lambda job: BringUp(job).run(awaits_successor=awaits_successor))
+
+
+class BringUp:
+    """One run of the job."""
+
+    def __init__(self, node: Node) -> None:
+        """Change nothing yet."""
+        self._node, self._cluster, self._ports = node, node.cluster, node.ports
+        self._instance, self._rebuild = node.ports.instance, Rebuild(node)
+
+    def run(self, *, awaits_successor: bool) -> None:
+        """Do all that is needed. If that fails, the server is stopped and the report says why."""
+        instance = self._instance
+        try:
+            if instance.is_stopping():
+                instance.shut_down(SHUTDOWN_S_MAX)
+            if awaits_successor:
+                self._wait_for_successor()
+            if not instance.is_running():
+                self._ports.archive.keep_pending()
+                if self._rebuild.needs_copy():
+                    self._rebuild.copy()
+                self.start_standby()
+            self._watch()
+        except EXPECTED as error:
+            self._ports.log(str(error))
+            if not instance.is_running():
+                reason = str(error).replace("PostgreSQL did not start: ", "")
+                text = f"PostgreSQL cannot start on {self._node.name}: {reason}"
+                self._cluster.publish_phase(Phase.STOPPED, "", Fault(code=START_FAILED, text=text))
+
+    def _wait_for_successor(self) -> None:
+        """Wait for the new primary, unless its election needs this node's WAL.
+
+        A standby that starts earlier finds no primary, and must be woken to try again.
+        """
+        for _ in range(SUCCESSOR_ROUNDS):
+            is_served = self._ports.queries.is_address_served(SUCCESSOR_S)
+            self._cluster.refresh()
+            if is_served or is_called(self._node):
+                return
+
+    def start_standby(self, stall_s: float = math.inf) -> None:
+        """Start the server as a standby, and wait until its data is consistent.
+
+        Raises AgentError if it exits, or needs one WAL segment for longer than `stall_s`.
+        """
+        files, instance, tried = self._ports.files, self._instance, list[tuple[str, ...]]()
+        self._cluster.publish_phase(Phase.RECOVERING)
+        files.prepare_start(standby_wiring(self._node))
+        options: tuple[str, ...] = ()
+        while True:
+            files.become_standby()
+            try:
+                instance.start(options, _Recovery(self._node, stall_s).is_over)
+            except AgentError as error:
+                tried.append(options)
+                options = self._other_options(tried)
+                if instance.is_running() or options in tried or len(tried) >= STARTS_MAX:
+                    instance.kill()
+                    raise
+                self._ports.log(f"{error} Trying again with {' '.join(options)}")
+            else:
+                return
+
+    def _other_options(self, tried: list[tuple[str, ...]]) -> tuple[str, ...]:
+        """Return options that may let a standby start after all.
+
+        It needs at least the limits that the primary had. And if it has diverged, it must not take
+        up the new timeline that `restore_command` brings.
+        """
+        control, last = self._instance.control(), self._cluster.last_election()
+        limits = tuple(
+            f"--{name}={least}"
+            for name, least in control.limits.items()
+            if int(self._instance.read_setting(name)) < least
+        )
+        may_have_diverged = last is not None and control.reached.timeline < last.timeline
+        may_have_diverged &= not self._ports.files.has(BACKUP_LABEL)
+        return (*limits, *_PINNED) if limits in tried and may_have_diverged else limits
+
+    def _watch(self) -> None:
+        """Check the standby until it streams, and try each cure that needs a restart once."""
+        tried: set[Cure] = set()
+        for _ in range(WATCH_ROUNDS):
+            try:
+                with self._node.lock():
+                    found = check(self._node, may_act=True)
+            except (UnansweredError, HangError):
+                self._cluster.publish_phase(Phase.STANDBY)
+                raise
+            if found.obstacle is None and found.is_steady:
+                return
+            if found.obstacle is None or found.obstacle.cure in tried:
+                self._ports.clock.sleep(WATCH_S)
+                continue
+            tried.add(found.obstacle.cure)
+            self._cure(found.obstacle)
+
+    def _cure(self, obstacle: Obstacle) -> None:
+        cure, rebuild = obstacle.cure, self._rebuild
+        if cure is Cure.COPY:
+            primary, _ = self._node.ask_primary()
+            if primary is None or not rebuild.has_room(primary):
+                rebuild.give_up()
+                return
+        self._ports.log(f"Restarting this standby, because {obstacle.text}")
+        self._cluster.set_score(NO_SCORE)
+        self._instance.shut_down(SHUTDOWN_S_MAX)
+        if cure is Cure.REWIND and (primary := self._node.ask_primary()[0]):
+            try:
+                rebuild.rewind(primary, lambda: self.start_standby(STALL_S))
+            except AgentError as error:
+                if self._instance.is_running():
+                    raise
+                self._ports.log(f"{error}; taking a base backup instead")
+                cure = Cure.COPY
+            else:
+                return
+        if cure is Cure.COPY:
+            rebuild.replace_standby()
+        self.start_standby()
+
+
+class _Recovery:
+    """Follows a starting server without SQL, and votes for it."""
+
+    def __init__(self, node: Node, stall_s: float) -> None:
+        self._node, self._ports, self._stall_s = node, node.ports, stall_s
+        self._segment, self._since_s = "", node.ports.clock.now_s()
+
+    def is_over(self) -> bool:
+        """Say whether the server has replayed all its WAL, though it takes no connections."""
+        node, now_s = self._node, self._ports.clock.now_s()
+        with node.logging_failure():
+            node.cluster.refresh()
+            if not node.cluster.find_primary_node():
+                node.start_job(Job.VOTE, vote)
+        name = self._ports.instance.replayed_file()
+        if name[8:] > self._segment:  # The name begins with the timeline.
+            self._segment, self._since_s = name[8:], now_s
+            node.cluster.publish_phase(Phase.RECOVERING, f"at WAL file {name}")
+            return False
+        if self._segment and now_s - self._since_s > self._stall_s:
+            raise AgentError(f"PostgreSQL has waited {self._stall_s} s for WAL")
+        state = self._ports.wal.find_state()
+        return state is not None and state.has_replayed_all

@@ -1,0 +1,155 @@
+"""Servers that run and answer, and complete no commit: a stalled disk, or a long crash recovery.
+
+A write to a frozen disk cannot be interrupted, so a background job makes it, and actions only wait
+for that job. A primary gives up its role after a timeout, but only if a standby could take over.
+"""
+
+import math
+from dataclasses import replace
+
+from paceline.agents.postgresql.node import Job, Node, Topic
+from paceline.model.postgresql.guarantee import is_covered
+from paceline.model.postgresql.report import (
+    CRASH_RECOVERY,
+    DISK_STALLED,
+    DISK_STALLS,
+    RECOVERS_TOO_LONG,
+    Fault,
+    Phase,
+)
+from paceline.model.postgresql.standby import BEHIND_SCORE, NO_SCORE
+from paceline.ports.postgresql.server import HangError, Observation
+
+STALL_S = 15
+"""A slow disk, or one that is frozen for a snapshot, completes a write within this time."""
+_GIVEN_UP = "given up"
+"""In the note `RECOVERING`: the time was over before the server was restarted."""
+
+
+class Health:
+    """Whether the local server gets anything written."""
+
+    def __init__(self, node: Node) -> None:
+        """Change nothing yet."""
+        self._node, self._cluster, self._jobs = node, node.cluster, node.ports.jobs
+        self._timeouts = node.settings.timeouts
+        self.stall_s = min(STALL_S, self._timeouts.disk_s)
+        """After this time a write that has not completed is reported."""
+
+    # ---- the disk ----
+
+    def completes_write(self, limit_s: float) -> bool:
+        """Try a write, unless the last one still waits. Say whether it took less than `limit_s`."""
+        with self._node.logging_failure():
+            if not self._jobs.is_running(Job.TRY_WRITE):
+                self._jobs.note(Topic.WRITE_BEGUN)
+                self._node.start_job(Job.TRY_WRITE, lambda node: node.ports.files.try_write())
+        return self._jobs.wait(Job.TRY_WRITE, max(0, limit_s - self._age_s(Topic.WRITE_BEGUN)))
+
+    def watch_flush(self, seen: Observation) -> list[Fault]:
+        """Return a fault if the primary's own WAL writes have stalled, whatever ours do."""
+        note = self._jobs.find_note(Topic.UNFLUSHED)
+        if not seen.is_writing_wal:
+            self._jobs.forget(Topic.UNFLUSHED)
+        elif note is None or note.text != str(seen.lsn):
+            self._jobs.note(Topic.UNFLUSHED, str(seen.lsn))
+        elif note.age_s >= self.stall_s:
+            return [self.stall_fault(is_primary=True)]
+        return []
+
+    def check_flush(self) -> None:
+        """Raise HangError if that has lasted too long."""
+        if self._is_failover_due(self._age_s(Topic.UNFLUSHED), self._timeouts.disk_s):
+            raise self._give_up(DISK_STALLS)
+
+    def report_stall(self, *, is_primary: bool) -> None:
+        """Report that our write has not completed. Raises HangError if that has lasted too long."""
+        cluster = self._cluster
+        phase = Phase.PRIMARY if is_primary else cluster.own.phase
+        cluster.publish_phase(phase, "", self.stall_fault(is_primary=is_primary))
+        if not is_primary:
+            if cluster.view.is_managed:
+                cluster.set_score(NO_SCORE)
+        elif self._is_failover_due(self._age_s(Topic.WRITE_BEGUN), self._timeouts.disk_s):
+            raise self._give_up(DISK_STALLS)
+
+    def stall_fault(self, *, is_primary: bool) -> Fault:
+        """Return the fault that the disk completes no write."""
+        name = self._node.name
+        advice = f"Check the storage of {self._node.settings.pgdata} on {name}, or thaw it"
+        return Fault(
+            code=DISK_STALLED,
+            text=f"the database's disk on {name} completes no write",
+            advice=f"{advice}. {self._outlook(self._timeouts.disk_s)}" if is_primary else advice,
+        )
+
+    # ---- recovery ----
+
+    def report_crash_recovery(self) -> None:
+        """Report that the primary recovers in place. Raises HangError if that takes too long."""
+        cluster, limit_s = self._cluster, self._timeouts.recovery_s
+        self._begin_recovery()
+        fault = Fault(
+            code=CRASH_RECOVERY,
+            text=f"PostgreSQL on {self._node.name} recovers from a crash, and takes no connections",
+            advice=f"Wait for the recovery. {self._outlook(limit_s)}",
+        )
+        rows = tuple(replace(each, state="") for each in cluster.own.standbys)
+        cluster.publish(replace(cluster.own, faults=(fault,), standbys=rows))
+        if self._is_failover_due(self._age_s(Topic.RECOVERING), limit_s):
+            self._jobs.note(Topic.RECOVERING, _GIVEN_UP)
+            raise self._give_up(RECOVERS_TOO_LONG)
+
+    def is_replay_overdue(self) -> bool:
+        """Say whether an election has waited long enough for this node, which still replays."""
+        self._begin_recovery()
+        last, timeouts = self._cluster.last_election(), self._timeouts
+        was_primary = last is None or last.node == self._node.name
+        limit_s = timeouts.recovery_s if was_primary else timeouts.vote_s
+        return self._has_given_up() or self._age_s(Topic.RECOVERING) >= limit_s
+
+    def end_recovery(self) -> None:
+        """Note that nobody waits for this node's replay any more."""
+        self._jobs.forget(Topic.RECOVERING)
+
+    def restart(self) -> None:
+        """Give a new server its full time, unless it repeats a recovery that took too long."""
+        self._jobs.forget(Topic.UNFLUSHED)
+        if not self._has_given_up():
+            self.end_recovery()
+
+    def _begin_recovery(self) -> None:
+        if self._jobs.find_note(Topic.RECOVERING) is None:
+            self._jobs.note(Topic.RECOVERING)
+
+    def _has_given_up(self) -> bool:
+        note = self._jobs.find_note(Topic.RECOVERING)
+        return note is not None and note.text == _GIVEN_UP
+
+    # ---- failover ----
+
+    def _age_s(self, topic: Topic) -> float:
+        note = self._jobs.find_note(topic)
+        return 0 if note is None else note.age_s
+
+    def _has_successor(self) -> bool:
+        cluster = self._cluster
+        reports = (x for x in cluster.view.reports.values() if x.node in cluster.peers)
+        ends = {each.node: each.position for each in reports if each.could_take_over}
+        policy = self._node.settings.policy
+        return is_covered(cluster.guarantee(), policy, ends, cluster.find_written())
+
+    def _is_failover_due(self, lasts_s: float, limit_s: float) -> bool:
+        return lasts_s >= limit_s and self._cluster.view.is_managed and self._has_successor()
+
+    def _outlook(self, limit_s: float) -> str:
+        if limit_s == math.inf or not self._cluster.view.is_managed:
+            return "The primary does not fail over by itself"
+        if not self._has_successor():
+            return "The primary stays, because no standby could take over"
+        return f"The primary fails over when this has lasted {limit_s:g} s"
+
+    def _give_up(self, reason: str) -> HangError:
+        with self._node.logging_failure():
+            self._cluster.set_score(BEHIND_SCORE)
+        return HangError(reason)

@@ -1,0 +1,148 @@
+"""The action `monitor`, and the probe.
+
+It fails if the server is gone or gives no answer at all to a new connection, and if a primary has
+completed no commit for too long (`health`). If our own checks cannot run, that is reported, and the
+server goes on serving its clients. A monitor never kills a server that hangs, because it may be
+unmanaged. The next demotion or stop does.
+"""
+
+import contextlib
+from collections.abc import Iterator
+from dataclasses import replace
+
+from paceline.agents.postgresql.bring_up import bring_up
+from paceline.agents.postgresql.candidate import Candidate
+from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.findings import unobserved_fault
+from paceline.agents.postgresql.health import Health
+from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
+from paceline.agents.postgresql.stopped import forbid_writes, report_stopped, why_not_started
+from paceline.agents.postgresql.voter import try_logins, vote
+from paceline.model.postgresql.report import HANGS, Phase
+from paceline.ports.postgresql.server import HangError, UnansweredError
+from paceline.ports.postgresql.settings import NOT_RUNNING, RUNNING_PROMOTED, SUCCESS, AgentError
+
+PARKED_S_MAX = 60
+"""If nobody was promoted by then, the last primary is started as a standby."""
+
+
+def unpark(node: Node) -> None:
+    """Start the last primary as a standby. Hold the lock."""
+    bring_up(node)
+    node.ports.jobs.forget(Topic.PARKED)
+
+
+class Monitor:
+    """One monitor. A probe may come in maintenance mode, so it changes no setting."""
+
+    def __init__(self, node: Node, *, is_probe: bool = False) -> None:
+        """Change nothing yet."""
+        self._node, self._cluster, self._is_probe = node, node.cluster, is_probe
+        self._instance, self._jobs = node.ports.instance, node.ports.jobs
+        self._health = Health(node)
+
+    def run(self) -> int:
+        """Return the role as an OCF exit status. Raises AgentError if the server has failed."""
+        self._jobs.forget(Topic.HANG)
+        try:
+            return self._find_role()
+        except HangError:
+            with self._node.logging_failure():
+                self._jobs.note(Topic.HANG)
+            raise
+
+    def _find_role(self) -> int:
+        node, instance, health = self._node, self._instance, self._health
+        has_processes = instance.has_processes()
+        if node.is_parked and not has_processes:
+            with self._best_effort(), node.lock():
+                self._tend_parked()
+            return SUCCESS
+        if has_processes and not health.completes_write(health.stall_s):
+            return self._monitor_stalled()
+        if self._jobs.is_running(Job.BRING_UP):
+            return SUCCESS
+        if not instance.is_running():
+            return self._monitor_stopped()
+        if instance.is_stopping():
+            raise AgentError("PostgreSQL is shutting down, and accepts no connections")
+        return self._monitor_running()
+
+    def _monitor_running(self) -> int:
+        node, instance = self._node, self._instance
+        is_primary, is_answered = not node.is_standby, True
+        with self._best_effort(), node.lock():
+            try:
+                found = check(node, may_act=not self._is_probe)
+            except UnansweredError:
+                is_answered = False
+                if not (is_primary and instance.is_in_recovery()):
+                    raise
+                self._health.report_crash_recovery()
+            else:
+                is_primary, is_answered = found.is_primary, found.is_answered
+                if is_primary:
+                    self._health.check_flush()
+                if found.obstacle is not None:
+                    bring_up(node)
+                try_logins(node)
+        with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
+            if not is_answered and not instance.responds():
+                raise AgentError(HANGS if instance.is_running() else "PostgreSQL has exited")
+        return RUNNING_PROMOTED if is_primary else SUCCESS
+
+    def _monitor_stalled(self) -> int:
+        """Even a read may block, so the role comes from the last report if there is one."""
+        node, phase = self._node, Phase.STOPPED
+        with node.logging_failure():
+            phase = self._cluster.own.phase
+        is_primary = not node.is_standby if phase is Phase.STOPPED else phase is Phase.PRIMARY
+        with self._best_effort():
+            self._health.report_stall(is_primary=is_primary)
+            if not is_primary and not self._cluster.find_primary_node():
+                node.start_job(Job.VOTE, vote)
+        return RUNNING_PROMOTED if is_primary else SUCCESS
+
+    def _monitor_stopped(self) -> int:
+        node = self._node
+        if self._instance.has_processes():
+            raise AgentError("postmaster.pid or its process is gone, but PostgreSQL still runs")
+        with contextlib.suppress(*EXPECTED):
+            if self._is_probe:
+                report_stopped(node, Phase.STOPPED)
+                last = self._cluster.last_election()
+                # A primary that has lost its power was never stopped.
+                is_replaced = last is not None and last.node != node.name and not node.is_standby
+                if is_replaced and self._health.completes_write(self._health.stall_s):
+                    forbid_writes(node)
+            elif why := why_not_started(node):
+                node.ports.log(f"ocf-exit-reason:{why}")
+        return NOT_RUNNING
+
+    def _tend_parked(self) -> None:
+        node, cluster, note = self._node, self._cluster, self._jobs.find_note(Topic.PARKED)
+        if self._is_probe or note is None or not cluster.view.is_managed:
+            return
+        if not node.find_resumable() or (note.age_s > PARKED_S_MAX and not node.is_first):
+            unpark(node)
+            return
+        score, faults = Candidate(node).try_out()
+        cluster.publish(replace(cluster.own, faults=faults))
+        cluster.set_score(score)
+
+    @contextlib.contextmanager
+    def _best_effort(self) -> Iterator[None]:
+        """Run checks for a part of the action's time. Any error but a hang is only reported."""
+        node = self._node
+        try:
+            with node.ports.clock.limit(node.settings.timeout_s / 3):
+                yield
+        except HangError:
+            raise
+        except Exception as error:  # Not even a bug may stop a working server.
+            import traceback  # It takes long to load.
+
+            node.ports.log(str(error) if isinstance(error, EXPECTED) else traceback.format_exc())
+            with contextlib.suppress(*EXPECTED):
+                phase = Phase.STANDBY if node.is_standby else self._cluster.own.phase
+                self._cluster.publish_phase(phase, "", unobserved_fault(node, error))

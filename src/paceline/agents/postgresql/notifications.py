@@ -1,0 +1,73 @@
+"""What the nodes do while the primary changes, instead of at their next monitor.
+
+The agent's shell script starts this work in the background. Safety does not depend on it: without
+it everything only takes longer.
+"""
+
+from collections.abc import Callable, Mapping
+
+from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.monitor import unpark
+from paceline.agents.postgresql.node import Job, Node
+from paceline.agents.postgresql.standby_check import resume_replay
+from paceline.agents.postgresql.voter import is_called, vote
+
+SETTLE_ROUNDS, SETTLE_S = 12, 0.5
+"""How long the checks repeat after a notification."""
+CALL_ROUNDS, CALL_S = 60, 0.25
+"""How long a standby listens for a candidate's call. Its monitor answers a later one."""
+ADDRESS_WAITS_S = tuple(0.03 * 1.1**number for number in range(50))
+"""For each try to reach the virtual IP, 35 s in all. TCP alone tries again only after a second."""
+
+
+def prepare_vote(node: Node) -> None:
+    """Get ready for an election: have a running server, which replays all that it has.
+
+    A standby that has received half a WAL record cannot vote while it waits for the rest.
+    """
+    is_chosen = node.name in node.settings.notified["promote"]
+    if node.is_parked:
+        with node.lock():
+            if node.is_parked and not is_chosen:
+                unpark(node)
+    elif node.is_standby:
+        if not is_chosen:
+            node.start_job(Job.LISTEN, _listen)
+        node.ports.instance.reconnect()
+        resume_replay(node, node.ports.queries.observe())
+
+
+def _listen(node: Node) -> None:
+    for _ in range(CALL_ROUNDS):
+        node.ports.clock.sleep(CALL_S)
+        node.cluster.refresh()
+        if is_called(node):
+            node.start_job(Job.VOTE, vote)
+        elif node.cluster.find_primary_node():
+            return
+
+
+def follow(node: Node) -> None:
+    """Connect to the new primary as soon as it has the address. Synchronous commits wait."""
+    instance = node.ports.instance
+    is_served = any(map(node.ports.queries.is_address_served, ADDRESS_WAITS_S))
+    # The vote has ended any connection to a lost primary, so one that streams is the new one.
+    if is_served and node.is_standby and not instance.is_streaming():
+        instance.reconnect()
+    settle(node)
+
+
+def settle(node: Node) -> None:
+    """Check the server until the change has had its effect."""
+    for _ in range(SETTLE_ROUNDS):
+        with node.lock():
+            if node.ports.jobs.is_running(Job.BRING_UP) or check(node, may_act=True).is_steady:
+                return
+        node.ports.clock.sleep(SETTLE_S)
+
+
+NOTIFICATIONS: Mapping[str, Callable[[Node], None]] = {
+    "vote": prepare_vote,
+    "follow": follow,
+    "settle": settle,
+}
