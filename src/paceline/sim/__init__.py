@@ -25,5 +25,6 @@ Begin with `run` and `world`.
     rulebook, terms    a configuration as the judge reads it; which one applies to an action
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
     forecasts          runs that compare `--dry-run`, `foresee` and the headline with what happens
+    postgresql         a separate simulation: the PostgreSQL agent against a model server
     run, cli           one run of the product's own replica and scheduler; `paceline sim`
 """

@@ -6,6 +6,7 @@ import traceback
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
+from importlib.util import find_spec
 
 from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
 from paceline.sim.faults import (
@@ -17,7 +18,7 @@ from paceline.sim.faults import (
     read_kinds,
 )
 from paceline.sim.forecasts.world import TRIAL_COUNT
-from paceline.sim.options import FAULTS
+from paceline.sim.options import FAULTS, read_seeds
 from paceline.sim.quorum_device import CHOICES
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
@@ -30,10 +31,12 @@ STORY_BEFORE_S = 60
 
 def main(words: Sequence[str]) -> int:
     """Run what the words say. Returns 0 if every promise held, 1 if not, 2 for bad words."""
+    if words and words[0] == "postgresql":
+        return _simulate_postgresql(words[1:])
     parser = _parser()
     try:
         chosen = parser.parse_args(list(words))
-        first, last = _seeds(chosen.seeds)
+        first, last = read_seeds(chosen.seeds)
         options = _options(chosen)
     except SystemExit as wrong:
         return 0 if wrong.code in (0, None) else 2
@@ -77,7 +80,7 @@ def read_seed(text: str) -> tuple[int, RunOptions]:
     Raises ValueError where they are wrong.
     """
     chosen = _parser().parse_args(["--seeds", *text.split()])
-    return _seeds(chosen.seeds)[0], _options(chosen)
+    return read_seeds(chosen.seeds)[0], _options(chosen)
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -85,6 +88,7 @@ def _parser() -> argparse.ArgumentParser:
         prog="paceline sim",
         description="Run the replica and the scheduler in a deterministic simulation with injected"
         " faults.",
+        epilog="'paceline sim postgresql' simulates the PostgreSQL agent instead.",
     )
     add = parser.add_argument
     add("--seeds", default="1..10", metavar="A..B", help="range of seeds to run, or a single seed")
@@ -170,12 +174,17 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _seeds(text: str) -> tuple[int, int]:
-    """Return the first and the last seed. Raises ValueError where the text is no range."""
-    first, dots, last = text.partition("..")
-    if not first.isdecimal() or (dots and not last.isdecimal()):
-        raise ValueError(f"'{text}' is not a range of seeds such as 1..200")
-    return int(first), int(last) if dots else int(first)
+def _simulate_postgresql(arguments: Sequence[str]) -> int:
+    if find_spec("greenlet") is None:
+        print(
+            "paceline sim postgresql: the Python package greenlet is missing. Run this command"
+            " from a source checkout, after 'pip install -e .[dev]'.",
+            file=sys.stderr,
+        )
+        return 2
+    from paceline.sim.postgresql import cli
+
+    return cli.main(arguments)
 
 
 def _options(chosen: argparse.Namespace) -> RunOptions:

@@ -51,3 +51,11 @@ class RunOptions:
     """Every resource has a parameter that identifies its service."""
     probes_set_scores: bool = True
     """An agent sets its promotion score in a probe too, not only in starts and monitors."""
+
+
+def read_seeds(text: str) -> tuple[int, int]:
+    """Return the first and the last seed. Raises ValueError where the text is no range."""
+    first, dots, last = text.partition("..")
+    if not first.isdecimal() or (dots and not last.isdecimal()):
+        raise ValueError(f"'{text}' is not a range of seeds such as 1..200")
+    return int(first), int(last) if dots else int(first)

@@ -1,0 +1,301 @@
+"""The history of one seed: a few rounds of faults, and the progress that each round must make.
+
+Every round begins with a healthy database. It ends by repairing everything, and then a primary must
+appear without a command, and all standbys must follow it. The judge checks the commits throughout.
+"""
+
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass
+from random import Random
+
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.timeouts import DEFAULTS_S
+from paceline.sim.postgresql.faults import BLOWS, FAULTS, HARMLESS, end_all
+from paceline.sim.postgresql.judge import Violation
+from paceline.sim.postgresql.server import REPLAY_BYTES_PER_S, Host
+from paceline.sim.postgresql.world import FENCE_S, World
+
+ROUNDS = 3
+CALM_S = 14
+"""Two monitors of each node. By then a healthy database is ready for a failover."""
+FAILOVER_S = 120
+"""For detection, fencing, one refused promotion, and one that succeeds."""
+REPAIR_S = 300
+"""This includes the expiry of a failed start."""
+REPLAY_S = 900
+"""For the promotion of a node that replays slowly."""
+_DETECTION_S = {
+    # A server on a frozen disk cannot be stopped, so its node is fenced.
+    "long-freeze": DEFAULTS_S["disk_timeout"] + 2 * max(FENCE_S),
+    "long-recovery": DEFAULTS_S["recovery_timeout"],
+}
+_PAUSES_S = (0.3, 1, 3, 8, 20, 40)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Options:
+    """What is left empty is chosen by the seed. `faults` restricts the random choices of faults."""
+
+    nodes: int = 0
+    mode: Mode | None = None
+    rounds: tuple[str, ...] = ()
+    faults: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Result:
+    """What happened. Each line of the story has a time, a speaker and a text."""
+
+    nodes: int
+    mode: Mode
+    violations: tuple[Violation, ...]
+    story: tuple[tuple[float, str, str], ...]
+    counts: Mapping[str, int]
+
+
+def run_history(seed: int, options: Options) -> Result:
+    """Run one seed. Any six consecutive seeds cover two and three nodes in each mode."""
+    nodes, mode = options.nodes or 2 + seed % 2, options.mode or list(Mode)[seed % 3]
+    world = World(Random(seed), nodes, mode)
+    history, judge = _History(world, options), world.judge
+    try:
+        history.run()
+        counts = {
+            "faults": history.faults,
+            "promotions": judge.promotions,
+            "commits kept": len(judge.acknowledged),
+            "commits lost": judge.lost_commits,
+            "simulated seconds": int(world.kernel.now_s),
+        }
+        story, violations = tuple(world.kernel.story), tuple(judge.violations)
+        return Result(nodes=nodes, mode=mode, violations=violations, story=story, counts=counts)
+    finally:
+        world.kernel.close()
+
+
+class _History:
+    def __init__(self, world: World, options: Options) -> None:
+        self._world, self._options = world, options
+        self._kernel, self._chance, self._judge = world.kernel, world.chance, world.judge
+        self.faults = 0
+
+    def run(self) -> None:
+        world = self._world
+        self._expect(world.find_primary, FAILOVER_S, "no-primary", "at the first start")
+        self._repair()
+        for _ in range(ROUNDS):
+            if self._judge.violations:
+                return
+            self._kernel.sleep(CALM_S + self._chance.uniform(0, 6))
+            world.back_up()
+            kind = self._chance.choice(self._options.rounds or _WEIGHTED_KINDS)
+            world.log(f"ROUND {kind}, with {world.last_primary.name} as the primary")
+            ROUND_KINDS[kind](self)
+            self._repair()
+
+    # ---- steps ----
+
+    def _expect(
+        self, condition: Callable[[], object], limit_s: float, rule: str, when: str
+    ) -> None:
+        if not self._kernel.wait_for(condition, limit_s):
+            self._judge.violate(rule, f"for {limit_s} s {when}")
+
+    def _allowed(self, kinds: Collection[str]) -> list[str]:
+        return [each for each in kinds if each in (self._options.faults or kinds)]
+
+    def _pick(self, kinds: Collection[str]) -> str:
+        return self._chance.choice(self._allowed(kinds) or list(kinds))
+
+    def _inject(self, kind: str, host: Host) -> None:
+        self.faults += 1
+        self._world.log(f"{kind} ({host.name})")
+        FAULTS[kind](self._world, host)
+
+    def _pause(self) -> None:
+        self._kernel.sleep(self._chance.uniform(0, self._chance.choice(_PAUSES_S)))
+
+    def _add_conditions(self) -> list[str]:
+        allowed, standby = self._allowed(HARMLESS), self._chance.choice(self._world.standbys)
+        kinds = self._chance.sample(allowed, min(len(allowed), self._chance.choice((0, 1, 1, 2))))
+        for kind in kinds:
+            self._inject(kind, standby)
+            self._pause()
+        return kinds
+
+    def _repair(self) -> None:
+        world = self._world
+
+        def boot_fenced() -> None:
+            for node in world.hosts:
+                world.boot(node)
+
+        def has_primary() -> bool:
+            boot_fenced()
+            return world.find_primary() is not None
+
+        def is_healthy() -> bool:
+            boot_fenced()
+            world.allow_rejoin(is_allowed=world.find_primary() is not None)
+            return world.is_healthy()
+
+        world.log("all faults end")
+        world.fence_choices_s = FENCE_S
+        end_all(world)
+        self._expect(has_primary, REPAIR_S, "no-primary", "after all faults had ended")
+        if not self._judge.violations:
+            self._expect(is_healthy, REPAIR_S, "no-recovery", "after all faults had ended")
+        world.allow_rejoin(is_allowed=False)
+
+    def _perhaps_accept_loss(self) -> None:
+        """If the cluster stays without a primary, force a node that has consistent data."""
+        world = self._world
+        if self._chance.random() < 0.5 or self._kernel.wait_for(world.find_primary, 60):
+            return
+        partition = world.membership.find_working()
+        if partition is None or world.membership.is_fencing(partition) or world.placement.target:
+            return
+        hosts = [world.hosts[node] for node in partition.nodes]
+        usable = [x.name for x in hosts if _has_data(x) and x.name not in world.placement.banned]
+        if usable and not any(each.is_frozen for each in hosts):
+            node = self._chance.choice(usable)
+            if not world.accept_data_loss(
+                node, REPAIR_S if all(map(_is_fast, hosts)) else REPLAY_S
+            ):
+                self._judge.violate("not-forced", f"--accept-data-loss on {node} yields no primary")
+
+    # ---- rounds ----
+
+    def calm(self) -> None:
+        """Conditions that must cause no failover. Commits go on despite a stopped WAL sender."""
+        world, primary = self._world, self._judge.primary
+        if not self._add_conditions():
+            self._inject("stopped-sender", self._chance.choice(world.standbys))
+            self._kernel.sleep(CALM_S)
+            self._expect(world.is_healthy, FAILOVER_S, "no-recovery", "with a stopped WAL sender")
+        self._kernel.sleep(DEFAULTS_S["disk_timeout"] + CALM_S)
+        if world.find_primary() is not primary:
+            self._judge.violate("needless-failover", "a primary that worked was stopped")
+
+    def failover(self) -> None:
+        """One blow to the primary, which is not repaired. A standby with all WAL must take over."""
+        world, judge, old = self._world, self._judge, self._world.last_primary
+        conditions, blow = self._add_conditions(), self._pick(BLOWS)
+        promotions, lost = judge.promotions, judge.lost_commits
+        self._inject(blow, old)
+
+        def has_successor() -> bool:
+            has_won_race = blow == "isolation" and not any(each.is_on for each in world.standbys)
+            return has_won_race or (judge.promotions > promotions and bool(world.find_primary()))
+
+        limit_s = FAILOVER_S + _DETECTION_S.get(blow, 0)
+        has_moved = self._kernel.wait_for(has_successor, limit_s)
+        # Adaptive mode may have gone on alone, and then no standby can know what it lacks.
+        may_be_alone = judge.mode is Mode.ADAPTIVE and "short-lag" in conditions
+        may_be_slow = blow == "switchover" and "slow-replay" in conditions
+        if not (has_moved or may_be_alone or may_be_slow) and self._has_heir(old):
+            judge.violate("no-failover", f"for {limit_s} s after {', '.join([*conditions, blow])}")
+        if blow in ("switchover", "node-standby") and judge.lost_commits > lost:
+            judge.violate("lost-commit", f"a {blow} has lost commits")
+        self._perhaps_accept_loss()
+        self._pause()
+
+    def _has_heir(self, old: Host) -> bool:
+        """Say whether a fast standby has every acknowledged commit, and all that any other has."""
+        last = self._judge.acknowledged[-1][1]
+        copies = {
+            x: x.directory for x in self._world.hosts.values() if x is not old and x.directory
+        }
+        longest = max(len(each.wal) for each in copies.values())
+        return any(
+            host.is_on and _is_fast(host) and last.is_in(copy) and len(copy.wal) == longest
+            for host, copy in copies.items()
+        )
+
+    def storm(self) -> None:
+        """Any faults on any nodes, also in the middle of the actions that earlier ones caused."""
+        world = self._world
+        for _ in range(self._chance.randint(2, 6)):
+            kind = self._pick(self._chance.choice((FAULTS, BLOWS)))
+            busy = [each.host for each in world.instances.values() if each.pending]
+            self._inject(
+                kind, self._chance.choice([*world.hosts.values(), world.last_primary, *busy])
+            )
+            if self._chance.random() < 0.4:
+                self._kernel.wait_for(
+                    lambda: any(x.pending == "promote" for x in world.instances.values()), 20
+                )
+                self._kernel.sleep(self._chance.uniform(0, 1))
+            else:
+                self._pause()
+        self._perhaps_accept_loss()
+
+    def relapse(self) -> None:
+        """The primary is isolated and returns, and then its successor is isolated."""
+        world = self._world
+        world.fence_choices_s = self._chance.choice((FENCE_S, (60,)))
+        for _ in range(2):
+            self._inject("isolation", world.last_primary)
+            self._kernel.wait_for(
+                lambda: not all(x.is_on for x in world.hosts.values()), FAILOVER_S
+            )
+            self._kernel.wait_for(world.find_primary, 40)
+            self._inject("boot", world.last_primary)
+            self._kernel.sleep(CALM_S)
+            self._pause()
+
+    def stale(self) -> None:
+        """Standbys fall behind, and the primary is lost. The configuration may be put back."""
+        world, old = self._world, self._world.last_primary
+        for host in self._chance.sample(
+            world.standbys, self._chance.randint(1, len(world.standbys))
+        ):
+            self._inject("stall", host)
+            self._pause()
+        self._kernel.sleep(CALM_S)
+        for kind in self._chance.sample(("restore", self._pick(("power-cut", "hang", "kill"))), 2):
+            self._inject(kind, old)
+            self._pause()
+        for host in world.hosts.values():
+            host.is_receiver_stalled = False
+        self._kernel.wait_for(world.find_primary, 40)
+        self._perhaps_accept_loss()
+
+    def absence(self) -> None:
+        """A standby is off while the primary goes on. It returns when the primary is off."""
+        world, old = self._world, self._world.last_primary
+        absent = self._chance.choice(world.standbys)
+        self._inject("power-cut", absent)
+        self._inject("stall", absent)
+        self._kernel.sleep(CALM_S)
+        self._pause()
+        self._inject("power-cut", old)
+        self._pause()
+        absent.is_receiver_stalled = False
+        world.boot(absent.name)
+        self._kernel.sleep(5)
+        if len(world.hosts) == 2:
+            world.log(f"{absent.name} may go on alone")
+            world.membership.confirm_alone(absent.name)
+        self._kernel.wait_for(world.find_primary, 40)
+        self._perhaps_accept_loss()
+
+
+def _is_fast(host: Host) -> bool:
+    return host.replay_bytes_per_s == REPLAY_BYTES_PER_S
+
+
+def _has_data(host: Host) -> bool:
+    is_whole = host.directory is not None and not host.directory.is_in_backup
+    return is_whole and not host.is_copy_unfinished
+
+
+ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
+    "calm": _History.calm,
+    "failover": _History.failover,
+    "storm": _History.storm,
+    "relapse": _History.relapse,
+    "stale": _History.stale,
+    "absence": _History.absence,
+}
+_WEIGHTED_KINDS = (*ROUND_KINDS, *("failover", "storm") * 3)

@@ -1,0 +1,135 @@
+"""The real PostgreSQL agent passes random histories, and fails them when a safeguard is removed."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import NamedTuple
+
+import pytest
+
+from paceline.agents.postgresql import agent, candidate, health, node
+from paceline.agents.postgresql.cluster import Cluster
+from paceline.cib.edit import live_records
+from paceline.model.postgresql import election, primary
+from paceline.model.postgresql.guarantee import Guarantee, Mode
+from paceline.model.postgresql.verified import Verified
+from paceline.sim.postgresql.cli import format_story
+from paceline.sim.postgresql.history import Options, run_history
+
+SEEDS_MAX = 40
+"""Most bugs are found by the first few. A change to the agent changes what each seed does."""
+
+
+@pytest.mark.parametrize("seed", range(1, 19))
+def test_a_history_violates_no_invariant(seed):
+    result = run_history(seed, Options())
+    assert not result.violations, format_story(result)
+
+
+def test_a_seed_determines_the_whole_history():
+    options = Options(rounds=("storm",))
+    assert run_history(1, options) == run_history(1, options)
+
+
+def count_unverified_standbys(patch):
+    patch(Verified, "restrict", lambda _self, names: names)
+
+
+def restore_old_records(patch):
+    patch(live_records, "keep_live_records", lambda _root, _running: "")
+
+
+def vote_only_by_sql(patch):
+    patch(node.Node, "read_standby", lambda _self: None)
+
+
+def restart_after_a_refusal(patch):
+    patch(agent.Agent, "_may_be_primary", lambda _self: True)
+
+
+def ignore_a_frozen_disk(patch):
+    patch(health.Health, "_is_failover_due", lambda *_: False)
+
+
+def ignore_the_primarys_position(patch):
+    patch(Cluster, "find_written", lambda _self: None)
+
+
+def wait_for_the_slowest_standby(patch):
+    applied_to = candidate._Patience.applied_to
+
+    def renewed_by_any_voter(self, ballot):
+        ballot = applied_to(self, ballot)
+        replays = not all(each.has_replayed_all for each in ballot.servers)
+        return replace(ballot, is_patient=True, posted=()) if replays else ballot
+
+    patch(candidate._Patience, "applied_to", renewed_by_any_voter)
+
+
+def take_half_for_a_majority(patch):
+    view = Cluster.view.fget
+    patch(Cluster, "view", property(lambda self: replace(view(self), has_majority=True)))
+
+
+def trust_an_old_record_in_adaptive_mode(patch):
+    find = election._find_objection
+
+    def in_any_mode(ballot, *rest):
+        return find(replace(ballot, policy=replace(ballot.policy, mode=Mode.SYNCHRONOUS)), *rest)
+
+    patch(election, "_find_objection", in_any_mode)
+
+
+def stop_waiting_before_the_record_is_durable(patch):
+    names = primary._names
+    patch(primary, "_names", lambda x, around, y: names(x, replace(around, is_settled=True), y))
+
+
+def need_one_vote_less(patch):
+    patch(Guarantee, "voters_needed", property(lambda self: len(self.nodes) - self.copies))
+
+
+def promote_without_fetching(patch):
+    patch(candidate.Candidate, "_stream_from", lambda *_: False)
+    patch(candidate, "_has_wal", lambda *_: True)
+
+
+class Bug(NamedTuple):
+    inject: Callable
+    rule: str
+    nodes: int
+    mode: Mode
+    rounds: str
+    faults: str = ""
+
+
+ASYNC, SYNC, ADAPTIVE = Mode.ASYNCHRONOUS, Mode.SYNCHRONOUS, Mode.ADAPTIVE
+BUGS = (
+    Bug(count_unverified_standbys, "lost-commit", 3, SYNC, "relapse"),
+    Bug(restore_old_records, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
+    Bug(vote_only_by_sql, "no-primary", 3, SYNC, "failover", "overflow blackout"),
+    Bug(restart_after_a_refusal, "needless-restart", 2, ASYNC, "stale", "power-cut"),
+    Bug(ignore_a_frozen_disk, "no-failover", 2, SYNC, "failover", "long-freeze"),
+    Bug(ignore_the_primarys_position, "no-failover", 3, ASYNC, "failover", "short-lag power-cut"),
+    Bug(wait_for_the_slowest_standby, "no-failover", 3, ASYNC, "failover", "slow-replay power-cut"),
+    Bug(take_half_for_a_majority, "lost-commit", 2, ASYNC, "absence"),
+    Bug(trust_an_old_record_in_adaptive_mode, "lost-commit", 2, ADAPTIVE, "absence"),
+    Bug(stop_waiting_before_the_record_is_durable, "lost-commit", 2, ADAPTIVE, "relapse"),
+    Bug(need_one_vote_less, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
+    Bug(promote_without_fetching, "lost-commit", 3, SYNC, "absence"),
+)
+
+
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.inject.__name__)
+def test_an_injected_bug_fails_a_history_that_passes_without_it(bug, monkeypatch):
+    faults = tuple(bug.faults.split())
+    options = Options(nodes=bug.nodes, mode=bug.mode, rounds=(bug.rounds,), faults=faults)
+
+    def fails(seed):
+        return any(each.rule == bug.rule for each in run_history(seed, options).violations)
+
+    with monkeypatch.context() as patched:
+        bug.inject(patched.setattr)
+        seed = next(filter(fails, range(SEEDS_MAX)), None)
+    assert seed is not None
+    result = run_history(seed, options)
+    assert not result.violations, format_story(result)
