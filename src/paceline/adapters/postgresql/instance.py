@@ -329,9 +329,12 @@ class LocalInstance:
                 written_s = now_s
             if written_s and not sent_s:
                 senders = self.titles("walsender")
-                if not senders or now_s - written_s > standbys_s:
-                    self.end(senders)
+                if not senders:
                     sent_s = now_s
+                elif now_s - written_s > standbys_s:
+                    # One that cannot write ignores SIGTERM. The data is shut down cleanly by now.
+                    _send(signal.SIGQUIT, self._postmaster())
+                    _send(signal.SIGKILL, senders)
             if sent_s and is_returning:
                 return
             if sent_s and now_s - sent_s > ARCHIVER_WAIT_S:
