@@ -39,7 +39,7 @@ _SWITCH = b"\x40\x00"
 """The type and the resource manager of a WAL switch, which begin its last aligned word."""
 _ALIGNMENT = 8
 _IDLE_SAMPLES, _SAMPLE_WAIT_S = 5, 0.005
-"""Most must agree: replay has no file open between two segments, and a retry opens one briefly."""
+"""A startup process that waits for WAL wakes briefly for each retry."""
 
 
 class LocalWalReader:
@@ -89,27 +89,21 @@ class LocalWalReader:
     def _find_idle_title(self, *, is_streaming: bool) -> str:
         """Return the title of the startup process, or "" if it is known to be busy.
 
-        It closes its segment while it waits for WAL, unless it waits for a stream.
+        A pause looks like a wait for WAL. That is harmless in the last segment: the position
+        includes what is not replayed, and a promotion ends the pause. Open files would say nothing,
+        because a standby that has streamed keeps its segment open while it waits.
         """
-        for pid, title in self._instance.titles("startup").items():
-            if is_streaming:
-                return title
-            idle = 0
-            for _ in range(_IDLE_SAMPLES):
-                idle += 0 if _may_have_segment_open(pid) else 1
-                time.sleep(_SAMPLE_WAIT_S)
-            if idle > _IDLE_SAMPLES // 2:
-                return title
-        return ""
+        titles = self._instance.titles("startup").items()
+        return next((title for pid, title in titles if is_streaming or _is_asleep(pid)), "")
 
 
-def _may_have_segment_open(pid: int) -> bool:
-    try:
-        return any(
-            _SEGMENT_NAME.match(x.readlink().name) for x in Path(f"/proc/{pid}/fd").iterdir()
-        )
-    except OSError:
-        return True
+def _is_asleep(pid: int) -> bool:
+    """Say whether a process mostly waits for an event, and not for a processor or a disk."""
+    states = []
+    for _ in range(_IDLE_SAMPLES):
+        states.append(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0])
+        time.sleep(_SAMPLE_WAIT_S)
+    return states.count("S") > _IDLE_SAMPLES // 2
 
 
 def _has_reached(title: str, segment: str) -> bool:
