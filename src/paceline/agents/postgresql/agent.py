@@ -23,7 +23,7 @@ from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import DISK_STALLS, REFUSED_PROMOTION, Phase
 from paceline.model.postgresql.standby import NO_SCORE, PRIMARY_SCORE
 from paceline.ports.postgresql.node import Ports
-from paceline.ports.postgresql.server import UnansweredError
+from paceline.ports.postgresql.server import HangError, UnansweredError
 from paceline.ports.postgresql.settings import (
     ERR_ARGS,
     ERR_GENERIC,
@@ -209,6 +209,8 @@ class Agent:
         try:
             self._promote()
         except EXPECTED as error:
+            if isinstance(error, HangError):
+                self._jobs.note(Topic.HANG)
             # The monitor gives the score back as soon as an election would succeed.
             self._cluster.set_score(NO_SCORE)
             if self._cluster.has(MAY_LOSE):

@@ -19,7 +19,8 @@ from paceline.ports.postgresql.server import UnansweredError
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL, Wiring
 
-LOOK_S = 0.01
+LOOK_S, HANG_TEST_S = 0.01, 2
+"""How often a server that is being promoted is looked at, and tested for a hang."""
 CHECKPOINT_DELAY_S = 2
 """The first checkpoint would compete with the start of the address, for which clients wait."""
 _UNKNOWN_NAMES = "unknown"
@@ -43,6 +44,8 @@ class Promotion:
 
     def _promote_standby(self) -> None:
         ballot, verdict, best, files = self._ballot, self._verdict, self._best, self._ports.files
+        if ballot.own is None or not ballot.own.is_open:
+            self._ports.instance.responds()  # Its files have voted, and it may hang.
         servers = (*ballot.servers, *(each.server for each in ballot.posted))
         known = (each.position.timeline for each in servers)
         timeline = max(ballot.guarantee.timeline, files.newest_timeline(), *known) + 1
@@ -68,12 +71,16 @@ class Promotion:
 
     def _end_recovery(self) -> int:
         """Promote the server, and return its new timeline."""
-        instance, files = self._ports.instance, self._ports.files
+        instance, files, clock = self._ports.instance, self._ports.files, self._ports.clock
         files.write(STANDBY_SIGNAL, "")
         self._ports.jobs.note(Topic.PROMOTING)
         instance.promote()
+        asked_s = clock.now_s()
         while instance.is_in_recovery():
-            self._ports.clock.sleep(LOOK_S)
+            clock.sleep(LOOK_S)
+            if clock.now_s() - asked_s >= HANG_TEST_S:
+                instance.responds()
+                asked_s = clock.now_s()
         if self._node.is_standby or not instance.is_running():
             raise AgentError("PostgreSQL has exited during the promotion")
         self._ports.jobs.forget(Topic.PROMOTING)

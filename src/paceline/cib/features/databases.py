@@ -26,6 +26,7 @@ from paceline.model.postgresql.report import (
     DISK_STALLED,
     FAILOVER_REASONS,
     NO_REPLAY,
+    PAUSED,
     STREAMING,
     Fault,
     Report,
@@ -89,7 +90,8 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        is_stuck = node in self.reports and self.reports[node].has_fault(NO_REPLAY, DISK_STALLED)
+        codes = (NO_REPLAY, PAUSED, DISK_STALLED)
+        is_stuck = node in self.reports and self.reports[node].has_fault(*codes)
         return self.is_streaming(node) and not is_stuck
 
     @property
