@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from paceline.agents.postgresql.node import Node
-from paceline.model.postgresql.attributes import CALL, MAY_LOSE, VOTE
+from paceline.model.postgresql.attributes import CALL, MAY_LOSE, STARTED_ALONE, VOTE
 from paceline.model.postgresql.election import (
     Ballot,
     Verdict,
@@ -130,7 +130,7 @@ class Candidate:
             posted=[each for each in fresh if known and each.server.system == known.system],
             reports=list(cluster.view.reports.values()),
             written=cluster.find_written(),
-            is_informed=cluster.own.is_informed,
+            is_informed=cluster.own.is_informed and not cluster.has(STARTED_ALONE),
             is_forced=cluster.has(MAY_LOSE),
         )
 
@@ -189,7 +189,8 @@ class _Patience:
 
     def is_over(self, ballot: Ballot, *, is_fetching: bool) -> bool:
         """Say whether to refuse: this node makes no progress, or another one would be quicker."""
-        others = (each for each in ballot.servers if each.node != ballot.candidate)
+        servers = (*ballot.servers, *(each.server for each in ballot.posted))
+        others = (each for each in servers if each.node != ballot.candidate)
         has_rival = not is_fetching and any(each.has_replayed_all for each in others)
         return not ballot.is_patient and (has_rival or self._has_passed(self._moved_s))
 

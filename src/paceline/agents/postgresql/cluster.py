@@ -5,7 +5,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE, PRIMARY_POSITION
+from paceline.model.postgresql.attributes import (
+    ELECTION,
+    GUARANTEE,
+    MAY_LOSE,
+    PRIMARY_POSITION,
+    STARTED_ALONE,
+)
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
 from paceline.model.postgresql.report import Fault, Phase, Report
@@ -94,10 +100,22 @@ class Cluster:
 
     def set_score(self, score: int) -> None:
         """Set this node's promotion score, unless the user is forcing its promotion."""
+        self.note_lone_start()
         if score != self.score:
             self.refresh()
             if not self.has(MAY_LOSE):
                 self.store({SCORE: str(score)})
+
+    def note_lone_start(self) -> None:
+        """Keep `STARTED_ALONE` set from a start without a majority until there is a primary.
+
+        Any change makes the configuration of a node that was unblocked win over a newer one.
+        """
+        if self.own.phase is Phase.PRIMARY or self.find_primary_node():
+            if self.has(STARTED_ALONE):
+                self.store({STARTED_ALONE: None})
+        elif not (self.own.is_informed or self.has(STARTED_ALONE)) and self.last_election():
+            self.store({STARTED_ALONE: "yes"})
 
     # ---- private attributes ----
 

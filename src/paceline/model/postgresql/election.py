@@ -43,8 +43,9 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
 6. A node gives up WAL (pg_rewind, base backup) only for that of the primary of the latest
    timeline, which has every guaranteed commit. It does not vote until the copy is consistent.
 7. The candidate must know the latest record. One that has not met a majority of the nodes since it
-   joined may have missed a change. It goes on only in synchronous mode, where no commit is
-   acknowledged without a majority, or if nobody else could have been promoted.
+   joined may have missed a change. That may be a change of the mode. And its old configuration wins
+   when the others return, if an administrator has let it go on alone. So until it has seen a
+   primary, it goes on only if all nodes vote, or if nobody else could have been promoted.
 
 Otherwise nobody is promoted. An administrator can override that, and accept the loss.
 """
@@ -282,7 +283,7 @@ def _find_objection(
             if not best.position.contains(position):
                 return f"{best.node} was promoted outside the cluster, and lacks commits of {node}"
     needs_no_record = policy.is_unlimited or guarantee.nodes == (ballot.candidate,)
-    needs_no_record |= policy.mode is Mode.SYNCHRONOUS and guarantee.needs_waiting
+    needs_no_record |= all(node in votes for node in policy.nodes)
     if not ballot.is_informed and not needs_no_record:
         missing = _either(node for node in policy.nodes if node not in votes)
         return f"{missing} may have gone on while {ballot.candidate} was down"
