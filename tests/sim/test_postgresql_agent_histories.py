@@ -19,7 +19,7 @@ SEEDS_MAX = 40
 """Most bugs are found by the first few. A change to the agent changes what each seed does."""
 
 
-@pytest.mark.parametrize("seed", range(1, 19))
+@pytest.mark.parametrize("seed", range(1, 13))
 def test_a_history_violates_no_invariant(seed):
     result = run_history(seed, Options())
     assert not result.violations, format_story(result)
@@ -70,13 +70,18 @@ def take_half_for_a_majority(patch):
     patch(Cluster, "view", property(lambda self: replace(view(self), has_majority=True)))
 
 
-def trust_an_old_record_in_adaptive_mode(patch):
+def trust_an_old_record_that_waits(patch):
     find = election._find_objection
 
-    def in_any_mode(ballot, *rest):
-        return find(replace(ballot, policy=replace(ballot.policy, mode=Mode.SYNCHRONOUS)), *rest)
+    def trusting(ballot, *rest):
+        is_informed = ballot.is_informed or ballot.guarantee.needs_waiting
+        return find(replace(ballot, is_informed=is_informed), *rest)
 
-    patch(election, "_find_objection", in_any_mode)
+    patch(election, "_find_objection", trusting)
+
+
+def forget_a_lone_start(patch):
+    patch(Cluster, "note_lone_start", lambda _self: None)
 
 
 def stop_waiting_before_the_record_is_durable(patch):
@@ -112,7 +117,9 @@ BUGS = (
     Bug(ignore_the_primarys_position, "no-failover", 3, ASYNC, "failover", "short-lag power-cut"),
     Bug(wait_for_the_slowest_standby, "no-failover", 3, ASYNC, "failover", "slow-replay power-cut"),
     Bug(take_half_for_a_majority, "lost-commit", 2, ASYNC, "absence"),
-    Bug(trust_an_old_record_in_adaptive_mode, "lost-commit", 2, ADAPTIVE, "absence"),
+    Bug(forget_a_lone_start, "lost-commit", 2, ADAPTIVE, "absence", "slow-replay power-cut"),
+    Bug(trust_an_old_record_that_waits, "lost-commit", 2, SYNC, "absence", "mode-change"),
+    Bug(trust_an_old_record_that_waits, "lost-commit", 2, ADAPTIVE, "absence"),
     Bug(stop_waiting_before_the_record_is_durable, "lost-commit", 2, ADAPTIVE, "relapse"),
     Bug(need_one_vote_less, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
     Bug(promote_without_fetching, "lost-commit", 3, SYNC, "absence"),

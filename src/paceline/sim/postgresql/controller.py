@@ -10,6 +10,8 @@ from paceline.sim.postgresql.processes import Kernel
 
 IDLE_S, ADDRESS_S = 0.5, 0.1
 """Between two plans, and the start of the virtual IP."""
+NOTIFY_DELAYS_S = (0, 0, 0, 0.5, 3)
+"""The work of a notification runs in the background, and may begin late."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -102,6 +104,8 @@ class Controller:
             "promote": _nodes([chosen] if chosen and promoted == demotions else []),
         }
         self._do("probe", (x for x in instances if x.status is Status.UNKNOWN), notified)
+        if demotions:
+            self._notify("pre-demote", notified)
         self._do("demote", demotions, notified)
         self._place_address()
         if (
@@ -166,7 +170,7 @@ class Controller:
     def _notify(self, event: str, notified: Notified) -> None:
         for each in self.instances if self._may_act() else ():
             if each.is_active and self.chance.random() >= self.drop_rate:
-                each.notify(event, notified)
+                each.notify(event, notified, self.chance.choice(NOTIFY_DELAYS_S))
 
 
 def _nodes(instances: Iterable[Executor]) -> frozenset[str]:

@@ -96,6 +96,10 @@ class Executor:
         """Whether the instance counts as started."""
         return self.status is Status.UNPROMOTED or self.status is Status.PROMOTED
 
+    def clear_failures(self) -> None:
+        """Forget the failures and the mark that keep the role away from this node."""
+        self.banned_until_s = self.refused_until_s = self.avoided_until_s = 0.0
+
     def order(self, action: str, mode: Mode, notified: Notified) -> None:
         """Cancel the monitor, and run an action as soon as the present one has ended."""
 
@@ -114,18 +118,28 @@ class Executor:
         self.pending, self._monitor_s = action, math.inf
         self._kernel.spawn(self.node, work)
 
-    def notify(self, event: str, notified: Notified) -> None:
+    def notify(self, event: str, notified: Notified, delay_s: float) -> None:
         """Start the background work that the agent's shell script starts for a notification."""
-        work = ""
-        if event == "pre-promote":
-            is_switchover = notified["demote"] and not notified["stop"]
-            work = "" if is_switchover and not self._ports.jobs.find_note("parked") else "vote"
-        elif event == "post-promote":
-            work = "follow"
-        elif self.status is Status.PROMOTED and self.node not in notified["demote"]:
-            work = "settle"
-        if work:
-            self._kernel.spawn(self.node, partial(self._call, work, notified))
+        is_switchover = bool(notified["demote"]) and not notified["stop"]
+        match event:
+            case "pre-demote":
+                work, waits = "hand-over", self.mode is not Mode.ASYNCHRONOUS
+                is_needed = waits and is_switchover and self.node not in notified["promote"]
+            case "pre-promote":
+                work, is_parked = "vote", self._ports.jobs.find_note("parked") is not None
+                is_needed = is_parked or not is_switchover
+            case "post-promote":
+                work, is_needed = "follow", True
+            case _:
+                work = "settle"
+                is_needed = self.status is Status.PROMOTED and self.node not in notified["demote"]
+
+        def run() -> None:
+            self._kernel.sleep(delay_s)
+            self._call(work, notified)
+
+        if is_needed:
+            self._kernel.spawn(self.node, run)
 
     def _call(self, action: str, notified: Notified) -> int:
         settings = replace(

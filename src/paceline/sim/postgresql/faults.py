@@ -14,6 +14,7 @@ MB = 1 << 20
 SLOW_BYTES_PER_S, BACKLOG_BYTES = 0.1 * MB, 37 * MB
 """Replaying that takes six minutes."""
 SWITCHOVER_S_MAX = 60
+"""The administrator then interrupts the command, which removes its constraint."""
 
 
 def _write(world: World, size: int) -> None:

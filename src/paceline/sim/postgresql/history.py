@@ -268,6 +268,8 @@ class _History:
         self._inject("power-cut", absent)
         self._inject("stall", absent)
         self._kernel.sleep(CALM_S)
+        if self._chance.random() < 0.5:
+            self._inject(self._pick(("mode-change", "slow-replay", "overflow")), old)
         self._pause()
         self._inject("power-cut", old)
         self._pause()
@@ -277,7 +279,11 @@ class _History:
         if len(world.hosts) == 2:
             world.log(f"{absent.name} may go on alone")
             world.membership.confirm_alone(absent.name)
-        self._kernel.wait_for(world.find_primary, 40)
+        if not self._kernel.wait_for(world.find_primary, 40) and self._chance.random() < 0.5:
+            self._inject("boot", old)
+            self._pause()
+            self._inject(self._pick(BLOWS), old)
+            self._kernel.wait_for(world.find_primary, 40)
         self._perhaps_accept_loss()
 
 

@@ -216,7 +216,7 @@ class ModelWalReader(HostPort):
             system=directory.system,
             position=directory.position(len(directory.wal)),
             is_primary=server is not None and server.role is not Role.STANDBY,
-            has_replayed_all=server is not None and _waits_for_wal(server),
+            has_replayed_all=server is not None and _seems_to_wait(server),
             is_streaming=server is not None and server.receiver is not None,
             is_open=False,
             oldest_lsn=SEGMENT_BYTES,
@@ -335,6 +335,15 @@ class ModelQueries(HostPort):
 
 def _waits_for_wal(server: Postmaster) -> bool:
     return server.role is Role.STANDBY and server.has_replayed_all and not server.is_paused
+
+
+def _seems_to_wait(server: Postmaster) -> bool:
+    """Without SQL, a startup process that sleeps in the last segment looks as if it had ended."""
+    last_segment = server.directory.wal[-1].end // SEGMENT_BYTES
+    may_sleep = server.is_paused or server.receiver is not None
+    return _waits_for_wal(server) or (
+        may_sleep and server.replayed.end // SEGMENT_BYTES == last_segment
+    )
 
 
 def _state_of(server: Postmaster) -> Server:

@@ -66,6 +66,9 @@ class World:
         self.kernel.log("***", text)
 
     def _control(self, partition: Partition) -> None:
+        if self.membership.has_majority(partition):
+            # A change of the mode is set aside if the node that missed it was unblocked (ADR 10).
+            self.judge.change_mode(partition.configuration.mode)
         controller = Controller(
             kernel=self.kernel, membership=self.membership, partition=partition,
             instances=[self.instances[node] for node in partition.nodes], placement=self.placement,
@@ -140,8 +143,10 @@ class World:
         """Run `service switchover --accept-data-loss`, and say whether a primary appears."""
         self.log(f"data loss is accepted on {node}")
         self.judge.may_lose.add(node)
+        self.judge.change_mode(self.membership.partitions[node].configuration.mode)
         self._store(node, {f"{RESOURCE}-{MAY_LOSE}": "yes"})
         self.kernel.sleep(0.2)
+        self.instances[node].clear_failures()
         self._store(node, {SCORE: str(FORCED_SCORE)})
         has_primary = self.kernel.wait_for(self.find_primary, limit_s)
         self._store(node, {f"{RESOURCE}-{MAY_LOSE}": None})
