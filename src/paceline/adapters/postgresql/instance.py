@@ -224,8 +224,14 @@ class LocalInstance:
         return found[1] if found else ""
 
     def is_streaming(self) -> bool:
-        """Say whether the WAL receiver is connected."""
-        return bool(self.titles("walreceiver (streaming|restarting)"))
+        """Say whether the WAL receiver is connected.
+
+        Its title says so only after new WAL. Before that, it fetches the present segment again.
+        """
+        return any(
+            re.search("walreceiver (streaming|restarting)", title) or _has_segment_open(pid)
+            for pid, title in self.titles("walreceiver").items()
+        )
 
     def local_host(self) -> str:
         """Return the directory of the running server's socket, or else a local address."""
@@ -369,6 +375,13 @@ class LocalInstance:
             if not self.titles("walreceiver"):
                 # This ends the startup process's wait for `wal_retrieve_retry_interval`.
                 _send(signal.SIGHUP, self.titles(_STARTUP))
+
+
+def _has_segment_open(pid: int) -> bool:
+    with contextlib.suppress(OSError):
+        files = Path(f"/proc/{pid}/fd").iterdir()
+        return any(re.fullmatch("[0-9A-F]{24}", each.readlink().name) for each in files)
+    return False
 
 
 def _send(number: signal.Signals, pids: Iterable[int]) -> None:

@@ -11,7 +11,6 @@ from paceline.model.postgresql.own_settings import WAITING_LEVELS
 from paceline.model.postgresql.report import (
     NEEDS_REJOIN,
     NO_REPLAY,
-    PAUSED,
     UNOBSERVED,
     Fault,
     Phase,
@@ -149,7 +148,7 @@ def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:
         return Fault(code=NEEDS_REJOIN, text=text, advice=advice, command=rejoin_command(settings))
     if obstacle.cure is Cure.RESUME:
         command = psql_command(settings, "SELECT pg_wal_replay_resume()")
-        return Fault(code=PAUSED, text=text, advice=f"On {node}, resume it", command=command)
+        return Fault(code=NO_REPLAY, text=text, advice=f"On {node}, resume it", command=command)
     advice = f"See PostgreSQL's log in {settings.pgdata} on {node}"
     return Fault(code=NO_REPLAY, text=text, advice=advice)
 

@@ -119,6 +119,7 @@ class StandbyCheck:
                 report, faults=(*faults, *report.faults), stuck_since_s=since_s, is_final=is_final,
                 lsn=max(report.lsn, before.lsn) if is_final else report.lsn,
                 received_lsn=follower.received_lsn if follower.received_lsn > report.lsn else 0,
+                is_paused=follower.is_paused,
                 standbys=(), standbys_per_commit=0, waiting_from_lsn=0,
             )
         )  # fmt: skip

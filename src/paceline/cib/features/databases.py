@@ -26,7 +26,6 @@ from paceline.model.postgresql.report import (
     DISK_STALLED,
     FAILOVER_REASONS,
     NO_REPLAY,
-    PAUSED,
     STREAMING,
     Fault,
     Report,
@@ -90,8 +89,7 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        codes = (NO_REPLAY, PAUSED, DISK_STALLED)
-        is_stuck = node in self.reports and self.reports[node].has_fault(*codes)
+        is_stuck = node in self.reports and self.reports[node].has_fault(NO_REPLAY, DISK_STALLED)
         return self.is_streaming(node) and not is_stuck
 
     @property

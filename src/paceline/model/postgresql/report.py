@@ -17,7 +17,7 @@ UNOBSERVED = "unobserved"
 START_FAILED = "start-failed"
 DISK_STALLED, CRASH_RECOVERY = "disk-stalled", "crash-recovery"
 """The codes of the faults with which a running primary completes no commit."""
-NEEDS_REJOIN, NO_REPLAY, PAUSED = "needs-rejoin", "replay", "replay-paused"
+NEEDS_REJOIN, NO_REPLAY = "needs-rejoin", "replay"
 """The codes of the faults with which a standby does not follow its primary."""
 REFUSED_PROMOTION = "not promoted: "
 """The exit reason of a promotion that the agent refused begins so."""
@@ -122,6 +122,8 @@ class Report:
     """Since when a standby has neither replayed anything nor been up to date."""
     received_lsn: int = 0
     """What a standby had received, if it had not replayed all of that."""
+    is_paused: bool = False
+    """A standby's replay is paused. An election resumes it."""
 
     @property
     def position(self) -> Position:
@@ -135,7 +137,8 @@ class Report:
     @property
     def could_take_over(self) -> bool:
         """Whether it is a standby of which nothing is known that would prevent its promotion."""
-        is_unfit = self.has_fault(NEEDS_REJOIN, NO_REPLAY, DISK_STALLED)
+        is_unfit = self.has_fault(NEEDS_REJOIN, DISK_STALLED)
+        is_unfit |= self.has_fault(NO_REPLAY) and not self.is_paused
         return self.phase is Phase.STANDBY and not is_unfit
 
 
