@@ -1,0 +1,60 @@
+"""The real `Copier` and `Archive`, after interruptions and with files in their way."""
+
+import re
+import shutil
+
+import pytest
+from tests.ports.postgresql.real_nodes import RealNode
+
+from paceline.adapters.postgresql.archive import SKIPPED_HISTORY, LocalArchive
+from paceline.adapters.postgresql.instance import LocalInstance
+from paceline.ports.postgresql.settings import AgentError
+
+pytestmark = [pytest.mark.lab, pytest.mark.large]
+
+
+def test_base_backup_finishes_an_interrupted_discard(one: RealNode, two: RealNode) -> None:
+    one.start_primary()
+    (primary,), _ = two.queries.ask(["one"])
+    shutil.chown(two.path / "base", "root")
+    with pytest.raises(PermissionError):
+        two.copier.discard()
+    assert two.copier.is_unfinished()
+    assert not two.files.has("global/pg_control")
+    shutil.chown(two.path / "base", "postgres")
+    said: list[str] = []
+    assert two.copier.clone(primary, "", said.append) == ""
+    assert re.fullmatch(r"100% of \d+ MB", said[-1])
+    assert [each.name for each in two.path.parent.glob("data*")] == ["data"]
+
+
+def test_occupied_tablespace_is_refused_before_a_discard(one: RealNode, two: RealNode) -> None:
+    one.start_primary()
+    folder = one.path.with_name("space")
+    one.instance.run("/bin/mkdir", folder)
+    one.sql(f"create tablespace space location '{folder}'")
+    (primary,), _ = two.queries.ask(["one"])
+    with pytest.raises(AgentError, match="space to be empty"):
+        two.copier.check_room(primary, is_discarding=True)
+
+
+@pytest.mark.parametrize("can_restore", [False, True])
+def test_placeholder_fills_a_gap_and_leaves_a_real_history_alone(
+    one: RealNode, *, can_restore: bool
+) -> None:
+    folder, archive = one.path.with_name("archive"), LocalArchive(LocalInstance(one.settings))
+    one.instance.run("/bin/mkdir", folder)
+    guard = "" if can_restore else f"test ! -e {folder}/%f && "
+    one.add_settings(f"archive_mode = on\narchive_command = '{guard}cp %p {folder}/%f'")
+    if can_restore:
+        one.add_settings(f"restore_command = 'cp {folder}/%f %p'")
+    one.start_standby()
+    one.files.skip_timelines([2, 3])
+    assert not archive.has_work()
+    one.files.write(folder / "00000003.history", "# real")
+    assert one.promote().position.timeline == 4
+    one.wait_until(archive.has_work, "the history of timeline 4 in the archive")
+    archive.push()
+    assert (folder / "00000002.history").read_text() == SKIPPED_HISTORY
+    assert (folder / "00000003.history").read_text() == "# real"
+    assert not archive.has_work()
