@@ -162,10 +162,6 @@ def test_crash_during_a_catalog_lock_ends_with_a_primary(database: Database, cat
     old = database.lab.node(at_rest(database))
     lock = f"{LOCAL_PSQL} -c 'begin; lock {catalog}; select pg_sleep(60)'"
     run(old, f"cd /; {lock} & sleep 2; {signal_server('KILL')}")
-    if database.mode == "synchronous":  # Of three nodes, two would have to vote.
-        wait_for("a refusal", lambda: "not promoted" in run(old, "pcs status"))
-        assert "wait for a lock" in " ".join(old.shell("paceline overview").out.split())
-        database.shell(old.name, f"paceline service switchover db {old.name} --accept-data-loss")
     wait_until_served(database, f"crash with {catalog} locked")
     database.wait_until_whole()
     assert database.judge() == []

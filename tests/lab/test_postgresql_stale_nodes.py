@@ -2,16 +2,12 @@
 
 import json
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 
-import paf_guide
 import pytest
-from real_things import need_programs
-from tests.harness.labs import CheckedLab
+from postgresql_labs import service, wait_until_shown
 
 from paceline.lab.postgresql.chores import NOTICE_S
-from paceline.lab.postgresql.database import DATA, DISK_MIB, LOCAL_PSQL, Database, wait_for
+from paceline.lab.postgresql.database import DATA, LOCAL_PSQL, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.extra]
 
@@ -19,21 +15,6 @@ REFUSE_VOTES = """table inet votes {
   chain input { type filter hook input priority 0; iif != lo tcp dport 5432 drop; }
 }
 """
-
-
-@contextmanager
-def service(nodes: int, *options: str) -> Iterator[Database]:
-    need_programs(*paf_guide.PROGRAMS)
-    with CheckedLab("pgn", nodes=nodes, disk_mib=DISK_MIB) as lab:
-        database = Database(lab)
-        database.set_up_cluster()
-        database.add(*options)
-        assert database.wait_until_whole() == "worker1"
-        yield database
-
-
-def wait_until_shown(database: Database, node: str, text: str) -> None:
-    wait_for(f"'{text}'", lambda: text in database.shell(node, "paceline service show db"))
 
 
 def test_diverged_primary_confirms_nothing_and_is_not_elected_until_it_is_rewound() -> None:

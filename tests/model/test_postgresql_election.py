@@ -12,6 +12,7 @@ from paceline.model.postgresql.election import (
     find_last_election,
     find_objection_to_first_start,
     keeps_guarantee,
+    needs_other_voters,
     verify_voters,
 )
 from paceline.model.postgresql.guarantee import (
@@ -39,6 +40,7 @@ from paceline.model.postgresql.slots import (
     slot_of,
 )
 from paceline.model.postgresql.standby import Cure, Follower, find_obstacle
+from paceline.model.postgresql.votes import Vote, parse_vote
 from paceline.model.postgresql.wal import Position, Server, parse_history
 
 NODES = ("a", "b", "c")
@@ -296,3 +298,67 @@ def test_attributes_are_read_back_and_the_highest_timeline_is_the_last_election(
     row = Standby(node="a-1.example", state="streaming", lag_bytes=3, lag_ms=4)
     assert parse_standbys(format_standbys([row])) == (row,)
     assert parse_standbys(format_standbys([])) == ()
+
+
+def posted(node: str, lsn: int, **more: object) -> list[Vote]:
+    return [Vote(server=server(node, 1, lsn, is_open=False), **more)]
+
+
+def test_vote_is_read_as_it_was_written() -> None:
+    closed = server("b", 2, 5 << 32, is_open=False, oldest_lsn=7)
+    for vote in (Vote(server=closed), Vote(server=closed, calls={"a-1", "c-2"}, is_overdue=True)):
+        assert parse_vote("b", str(vote)) == vote
+    assert parse_vote("b", "calls= system=1 wal=x oldest=0 in-time") is None
+
+
+def test_server_that_takes_no_connections_counts_only_if_the_winner_has_its_wal() -> None:
+    assert winner(server("a", 1, 50), posted=posted("b", 50)) == "a"
+    assert winner(server("a", 1, 50), posted=posted("b", 51), is_patient=False) is None
+    assert winner(server("a", 1, 50), server("c", 1, 50), posted=posted("b", 51)) == "a"
+
+
+def test_slow_standby_is_not_awaited_once_the_end_of_its_wal_is_known() -> None:
+    servers = server("a", 1, 50), server("b", 1, 10, has_replayed_all=False)
+    assert winner(*servers) is None
+    assert winner(*servers, posted=posted("b", 50)) == "a"
+    assert winner(*servers, posted=posted("b", 60)) == "b"
+
+
+def test_newer_data_is_skipped_only_after_its_recovery_is_overdue() -> None:
+    own = server("a", 1, 50)
+    assert winner(own, policy=LIMITED, posted=posted("c", 60), is_patient=False) is None
+    overdue = posted("c", 60, is_overdue=True)
+    assert winner(own, policy=LIMITED, posted=overdue) == "a"
+    assert winner(own, policy=LIMITED, posted=overdue, guarantee=alone("c", 1)) is None
+
+
+@pytest.mark.parametrize(
+    ("written", "is_exact", "expected"),
+    [((1, 6000), False, "a"), ((1, 6001), False, None), ((1, 5000), True, None)],
+)
+def test_limit_on_lag_compares_positions(written, is_exact, expected) -> None:
+    guarantee = replace(alone("c", 1), is_exact=is_exact)
+    position = Position(timeline=written[0], lsn=written[1])
+    own = server("a", 1, 5000)
+    assert winner(own, policy=LIMITED, guarantee=guarantee, written=position) == expected
+
+
+def test_position_of_an_earlier_primary_allows_no_promotion() -> None:
+    guarantee, old = replace(alone("c", 2), is_exact=False), Position(timeline=1, lsn=100)
+    assert winner(server("a", 2, 500), policy=LIMITED, guarantee=guarantee, written=old) is None
+
+
+def test_forced_candidate_wins_although_its_replay_is_stuck() -> None:
+    servers = server("a", 1, 50, has_replayed_all=False), server("b", 1, 90, oldest_lsn=80)
+    assert winner(*servers, is_forced=True) is None
+    assert winner(*servers, is_forced=True, is_patient=False) == "a"
+
+
+def test_candidate_with_the_last_checkpoint_asks_only_nodes_of_unknown_state() -> None:
+    reports = [*stopped("c", 50, is_final=True), *stopped("b", 20, phase=Phase.STANDBY)]
+    complete = ballot(server("a", 1, 50), reports=reports)
+    assert not needs_other_voters(complete, ["b", "c"])
+    assert [each.node for each in elect(complete).voters] == ["a", "b"]
+    assert needs_other_voters(ballot(server("a", 1, 49), reports=reports), ["b", "c"])
+    rogue = [reports[0], replace(reports[1], phase=Phase.PRIMARY)]
+    assert needs_other_voters(replace(complete, reports=rogue), ["b", "c"])
