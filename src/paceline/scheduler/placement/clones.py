@@ -1,10 +1,10 @@
 """Placing the instances of a clone.
 
-First each healthy instance tries to stay where it is. If the trial shows that another node would be
-chosen, an instance is reserved for that node (another one will take it), the trial is undone and it
-tries again with that node less free. So instances do not shuffle. Then the rest are placed. At most
-clone-max instances run in all, clone-node-max on a node, and while others are still to come no node
-gets more than its even share.
+First each healthy instance tries to stay where it is, and then each that only needs a demotion. If
+the trial shows that another node would be chosen, an instance is reserved for that node (another
+one will take it), the trial is undone and it tries again with that node less free. So instances do
+not shuffle. Then the rest are placed. At most clone-max instances run in all, clone-node-max on a
+node, and while others are still to come no node gets more than its even share.
 """
 
 from paceline.model.values.scores import INFINITY, MINUS_INFINITY
@@ -17,7 +17,7 @@ from paceline.scheduler.placement.colocation import (
     this_with,
     with_this,
 )
-from paceline.scheduler.work import Kind, Node, Place, Resource, Role, Work
+from paceline.scheduler.work import Kind, Node, OnFail, Place, Resource, Role, Work
 
 
 def place_clone(work: Work, clone: Resource, place: Place) -> None:
@@ -66,7 +66,7 @@ def place_instances(
     share = min(share, node_max) if node_max else share
     instances = clone.placing_order = sort_instances(work, clone, children)
     placed = 0
-    for each in instances:
+    for each in sorted(instances, key=lambda child: any(part.failed for part in child.walk())):
         if placed >= total_max:
             break
         if _is_settled(each):
@@ -102,7 +102,8 @@ def _node_to_keep(work: Work, clone: Resource, child: Resource, share: int) -> N
     """Return the node a healthy active instance is on, if it may stay there."""
     if not child.is_active() or not child.is_provisional:
         return None
-    if any(each.failed for each in child.walk()):
+    # An instance that only needs a demotion would be restarted if another one took its node.
+    if any(each.failed and each.on_fail is not OnFail.DEMOTE for each in child.walk()):
         return None
     nodes = child.active_nodes()
     node = nodes[0]
