@@ -85,7 +85,9 @@ def test_records_of_an_earlier_service_are_removed_before_its_data_is_used(
 ) -> None:
     cluster.give_database("node2")
     cluster.systems["node2"].write(f"{MAIN}/paceline.election", "timeline=5 system=1 time=1 Old.")
-    cluster.run("paceline node attribute node3 'pg-election=timeline=5 system=1 time=1 Old.'")
+    cluster.run(
+        "paceline node attribute node3 'pg-election=timeline=5 system=1 time=1 Old.' --force"
+    )
     said = cluster.run(f"{ADD} --from node2 --take-over")
     assert f"rm -f {MAIN}/paceline.election" in said
     assert (cluster.shown()["primary"], cluster.shown()["last_election"]) == ("node2", None)
@@ -187,6 +189,7 @@ def test_set_changes_nothing_unless_every_server_accepts_it(cluster: Cluster) ->
     assert "needs synchronous_commit" in cluster.refused(
         "paceline service set pg synchronous_commit=off"
     )
+    assert "monitors need" in cluster.refused("paceline service set pg update_process_title=off")
     accepting = cluster.systems["node3"].run
     cluster.systems["node3"].run = lambda _: HostChanged(
         status=2, err="ocf-exit-reason:no such unit"

@@ -225,6 +225,7 @@ class DataDirectory:
             "port": settings.port,
             "hot_standby": "on",
             "wal_log_hints": "on",
+            "update_process_title": "on",
             # A restore from a backup leaves its target behind, and every standby would stop there.
             **dict.fromkeys(RECOVERY_TARGETS, ""),
             "recovery_target_timeline": "latest",

@@ -67,6 +67,8 @@ def find_conflict(settings: Mapping[str, str], *, is_synchronous: bool) -> str:
     values = {name: value.lower() for name, value in settings.items()}
     if values.get("wal_level") == "minimal":
         return "replication needs wal_level=replica or logical"
+    if values.get("update_process_title", "on") not in ("on", "true", "yes", "1"):
+        return "elections and monitors need update_process_title=on"
     senders = values.get("max_wal_senders", "")
     if senders.isdecimal() and int(senders) < 10:
         return "the standbys, base backups and monitors need a max_wal_senders of at least 10"
