@@ -1,10 +1,13 @@
 """Debian hosts in memory with PostgreSQL, and what the agent reports to the cluster."""
 
 import json
+from collections.abc import Callable
 from dataclasses import asdict
 
 from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
 
+from paceline.cib.features.databases import node_values
+from paceline.cib.parse.document import read_configuration
 from paceline.model.operation import Operation
 from paceline.model.postgresql.report import Phase, Report, Standby
 from paceline.model.service.databases import REPORT_PREFIX
@@ -59,6 +62,24 @@ def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
         return plain(operation)
 
     replicas.agent = agent
+
+    def copy(node: str) -> None:
+        cluster.run(f"pcs node attribute {node} '{name}-rejoined=base backup'")
+
+    on_copy_request(cluster, copy, name)
+
+
+def on_copy_request(cluster: ExampleCluster, act: Callable[[str], None], name: str = "pg") -> None:
+    """While a command waits, act for each node that may take a base backup, as a monitor does."""
+    replicas, permission = cluster.replicas, f"{name}-replace-data"
+
+    def pause(wait_ms: int) -> None:
+        replicas.tick(wait_ms)
+        for node in node_values(read_configuration(replicas.pcs.read().document), permission):
+            act(node)
+            cluster.run(f"pcs node attribute {node} {permission}=")
+
+    cluster._pause = pause
 
 
 def publish(cluster: ExampleCluster, node: str, name: str = "pg", **fields: object) -> None:

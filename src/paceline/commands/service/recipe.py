@@ -40,6 +40,8 @@ class OptionType(StrEnum):
     PATH = "path"
     PORT = "port"
     NODE = "node"
+    DURATION = "duration"
+    """The recipe checks it, together with its range."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,10 +1,14 @@
 """The recipe `postgresql`, and the commands that only such a service has. Begin with `recipe`.
 
-    recipe       the options, resources and constraints
-    survey       what is installed on the nodes, and whether they hold data
-    replication  roles, lag and the last election, for `service show`
-    roles        `service switchover` and `service rejoin`
-    tuning       `service set`, and the rolling restart
+    recipe            the options, resources and constraints
+    timeouts          the options for the agent's timeouts
+    survey            what is installed on the nodes, and whether they hold data
+    replication       roles, lag and the last election, for `service show`
+    roles             `service switchover` and `service rejoin`
+    forced_promotion  `service switchover --accept-data-loss`
+    permissions       the user's consent to replace or lose data
+    tuning            `service set`, and the rolling restart
+    removal           the end of `service remove`
 
-The databases are created and rebuilt by the agent, `paceline.adapters.postgresql`.
+The databases are created and rebuilt by the agent, `paceline.agents.postgresql`.
 """

@@ -2,22 +2,27 @@
 
 import ipaddress
 import secrets
-from collections.abc import Sequence
 
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
 from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.postgresql.removal import after_remove, unset_attributes
 from paceline.commands.service.postgresql.replication import (
     describe,
-    find_stored,
     own_settings,
     read_replication,
     wait_for_standbys,
 )
 from paceline.commands.service.postgresql.survey import Survey, survey
-from paceline.commands.service.postgresql.tuning import check_release, prepare_reload, restart
+from paceline.commands.service.postgresql.timeouts import TIMEOUT_OPTIONS, timeout_parameters
+from paceline.commands.service.postgresql.tuning import (
+    check_agents_know,
+    check_release,
+    prepare_reload,
+    restart,
+)
 from paceline.commands.service.recipe import (
     ADDRESS,
     Job,
@@ -32,8 +37,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.display.databases import parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
-from paceline.model.postgresql.attributes import AGENT, ELECTION, FIRST_START, REPLACE_DATA
-from paceline.model.postgresql.election import find_last_election
+from paceline.model.postgresql.attributes import AGENT, FIRST_START, REPLACE_DATA
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, parse_hosts
 from paceline.model.postgresql.own_settings import find_conflict
 from paceline.model.secrecy.secret_word import SECRET_WORD
@@ -43,12 +47,16 @@ from paceline.ports.node_calls import File, FileName, secret_instance
 
 PASSWORD = "replication_password"
 NO_LIMIT = "none"
+_ON_FAIL = "on-fail=demote"
+"""A refused promotion is a failure. By default, the cluster would restart that healthy standby."""
+_PROMOTE = ("op", "promote", "interval=0s", "timeout=600s", _ON_FAIL)
 
 
 def plan(job: Job) -> Plan:
     """Check the nodes, and return the resources and constraints."""
     if not job.is_configured:
         _check_cluster(job)
+        _check_later_options(job)
     found, port = survey(job), job.answers["port"]
     return Plan(
         resources=(f"{job.name}-clone", f"{job.name}-ip"),
@@ -65,7 +73,7 @@ def plan(job: Job) -> Plan:
             "synchronous": job.answers["synchronous"] * (_mode(job) is Mode.SYNCHRONOUS),
             "max-lag": _lag_limit(job),
         },
-        adjust=lambda: _adjust(job),
+        adjust=lambda: [*_adjust(job), *_update_promote(job)],
         prepare=lambda: _store_password(job),
         finish=lambda: _start_standbys(job),
         examine=lambda node: _examine(job, node),
@@ -121,6 +129,12 @@ def _check_mode(job: Job) -> None:
     _lag_bytes(job)
 
 
+def _check_later_options(job: Job) -> None:
+    """The agents of release 0.5.0 and before would ignore these."""
+    names = ("locale", *(each.name for each in TIMEOUT_OPTIONS))
+    check_agents_know(job, [name for name in names if job.answers[name]])
+
+
 def _adjust(job: Job) -> list[Words]:
     """Check an update against the running database, and return the commands for other nodes."""
     database, given = read_replication(job).database, job.request.has
@@ -128,6 +142,8 @@ def _adjust(job: Job) -> list[Words]:
     if given("mode") or given("max-lag") or given("nodes"):
         _check_mode(job.on(*nodes))
         check_release(job, database)
+    if given("nodes") or any(given(each.name) for each in TIMEOUT_OPTIONS):
+        _check_later_options(job.on(*nodes))
     is_synchronous = _mode(job) is not Mode.ASYNCHRONOUS
     if why := find_conflict(own_settings(database)[0], is_synchronous=is_synchronous):
         job.error("invalid-setting", why, f"Change it with: paceline service set {job.name}")
@@ -164,6 +180,20 @@ def _adjust(job: Job) -> list[Words]:
         _only_own_nodes(job),
         ("resource", "update", job.name, f"nodes={_node_list(job)}"),
     ]
+
+
+def _update_promote(job: Job) -> list[Words]:
+    """Give `_ON_FAIL` to a service of an earlier release, unless the user has chosen a value."""
+    path = f".//primitive[@id='{job.name}']/operations/op[@name='promote']"
+    present = read_cib(job.ports).find(path)
+    if present is None:
+        return [("resource", "update", job.name, *_PROMOTE)]
+    pairs = {x.get("name", ""): x.get("value", "") for x in present.iter("nvpair")}
+    pairs |= {str(name): str(value) for name, value in present.items() if name != "name"}
+    if "on-fail" in pairs:
+        return []
+    kept = (f"{name}={value}" for name, value in pairs.items())
+    return [("resource", "update", job.name, "op", "promote", *kept, _ON_FAIL)]
 
 
 def _node_list(job: Job) -> str:
@@ -236,6 +266,8 @@ def _commands(job: Job, found: Survey) -> list[Words]:
         "synchronous": MODE_VALUES[_mode(job)],
         "max_lag": _lag_bytes(job),
         "rejoin": answers["rejoin"],
+        "locale": answers["locale"],
+        **timeout_parameters(job),
         PASSWORD: SECRET_WORD,
     }
     # A refused promotion is a failure. It must not ban a node that the next election needs.
@@ -245,8 +277,8 @@ def _commands(job: Job, found: Survey) -> list[Words]:
     rule = ("constraint", "location", clone, "rule")
     commands = [
         # An earlier service of this name may have been deleted with pcs.
-        *_unset_attributes(job),
-        ("resource", "create", name, AGENT, *values, *meta),
+        *unset_attributes(job),
+        ("resource", "create", name, AGENT, *values, *_PROMOTE, *meta),
         ("resource", "promotable", name, "meta", "notify=true"),
         create_address(job),
         ("constraint", "colocation", "add", address, "with", "Promoted", clone, "score=INFINITY"),
@@ -261,10 +293,6 @@ def _commands(job: Job, found: Survey) -> list[Words]:
         ("node", "attribute", node, f"{name}-{REPLACE_DATA}=yes") for node in found.occupied
     ]
     return commands
-
-
-def _unset_attributes(job: Job) -> list[Words]:
-    return [("node", "attribute", node, f"{key}=") for node, key in find_stored(job)]
 
 
 def _first_start(job: Job) -> str:
@@ -293,20 +321,6 @@ def _start_standbys(job: Job) -> None:
         is_update = job.is_configured and not held
         online = (x.node for x in read_replication(job).members.values() if x.role != "offline")
         wait_for_standbys(job, tuple(online) if is_update else job.nodes)
-
-
-def _remove_attributes(job: Job) -> Sequence[str]:
-    last = find_last_election(
-        {node: x for (node, key), x in find_stored(job).items() if key == f"{job.name}-{ELECTION}"}
-    )
-    job.steps.configure(_unset_attributes(job))
-    if last is None:
-        return ()
-    return (
-        f"The data directories were kept. {last.node} was the last primary; to use its database"
-        f" again, add the service with: --from {last.node} --data-dir {job.answers['data-dir']}"
-        " --replace-data",
-    )
 
 
 RECIPE = Recipe(
@@ -342,6 +356,12 @@ RECIPE = Recipe(
             type=OptionType.CHOICE,
             choices=("manual", "auto"),
             default="manual",
+        ),
+        *TIMEOUT_OPTIONS,
+        Option(
+            name="locale",
+            is_advanced=True,
+            help="Locale of a new database, which all nodes must have (C.UTF-8 by default)",
         ),
         Option(
             name="from",
@@ -394,9 +414,16 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "nodes", "mode", "max-lag", "rejoin"),
+    changeable=(
+        "address",
+        "nodes",
+        "mode",
+        "max-lag",
+        "rejoin",
+        *(x.name for x in TIMEOUT_OPTIONS),
+    ),
     restart=restart,
     has_fixed_nodes=True,
     details=lambda job, _service: describe(job.name, read_replication(job)),
-    after_remove=_remove_attributes,
+    after_remove=after_remove,
 )

@@ -8,6 +8,7 @@ from paceline.cib.features.databases import Database, node_values, read_database
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.waiting import wait_for_resources
+from paceline.commands.service.postgresql.timeouts import timeouts_in, timeouts_text
 from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
 from paceline.display.databases import activity_text, size_text
@@ -21,6 +22,8 @@ from paceline.model.values.json import Json
 LOOK_MS = 300
 START_WAIT_MS = 3_600_000
 """The timeout of a start, for a service of release 0.3.0."""
+PROMOTE_WAIT_MS = 900_000
+"""The timeouts of a demotion and a promotion."""
 STREAM_WAIT_MS = 120_000
 """For a running standby to connect, and for the primary's monitor to see it."""
 FAILURE_WAIT_MS = 30_000
@@ -144,15 +147,19 @@ def wait_for(job: Job, what: str, limit_ms: int, is_done: Callable[[Replication]
     return True
 
 
-def wait_for_standbys(job: Job, nodes: Sequence[str]) -> None:
+def wait_for_standbys(
+    job: Job, nodes: Sequence[str], check: Callable[[Replication], None] = lambda _: None
+) -> None:
     """Wait until these nodes stream from the primary, or are it. Raises InvalidRequestError.
 
-    A copy or a recovery may take any time, and its progress is shown.
+    A copy or a recovery may take any time, and its progress is shown. `check` sees each state,
+    and may end the wait by raising.
     """
     ports = job.ports
 
     def lagging() -> list[Member]:
-        members = [one for one in read_replication(job).members.values() if one.node in nodes]
+        check(now := read_replication(job))
+        members = [one for one in now.members.values() if one.node in nodes]
         return [one for one in members if one.role != "primary" and not one.is_streaming]
 
     def saying() -> list[str]:
@@ -180,6 +187,11 @@ def wait_for_standbys(job: Job, nodes: Sequence[str]) -> None:
         )
 
 
+def see_show(job: Job) -> str:
+    """Return the advice to look at the service."""
+    return f"  'paceline service show {job.name}' shows the state of each node."
+
+
 def describe(name: str, replication: Replication) -> Details:
     """Return the part of `service show` that is about PostgreSQL."""
     database, members = replication.database, list(replication.members.values())
@@ -188,6 +200,7 @@ def describe(name: str, replication: Replication) -> Details:
     width = max((len(member.node) for member in members), default=0)
     warnings, (settings, rules) = _warnings(name, replication), own_settings(database)
     lines = [f"Replication: {_mode_text(database)}", *(_row(x, width) for x in members), *warnings]
+    lines.append(f"Timeouts: {timeouts_text(database.parameters)}")
     if election is not None:
         when = datetime.fromtimestamp(election.time_s).astimezone().strftime("%Y-%m-%d %H:%M:%S")
         lines.append(f"Last election: {election.node} at {when}, timeline {election.timeline}")
@@ -199,6 +212,7 @@ def describe(name: str, replication: Replication) -> Details:
         "synchronous": is_synchronous,
         "mode": policy.mode.value,
         "max_lag_bytes": policy.lag_bytes_max,
+        "timeouts_s": dict(timeouts_in(database.parameters)),
         "primary": replication.primary or None,
         "standbys_per_commit": policy.standbys_per_commit,
         "voters_needed": policy.synchronous(0).voters_needed if is_synchronous else 1,

@@ -1,35 +1,35 @@
 """`service switchover` and `service rejoin`: change the role of a node of a PostgreSQL service."""
 
-from collections.abc import Callable
 from itertools import dropwhile
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.temporary_change import warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.marks import check_connected, clear_mark, read_marks
+from paceline.commands.service.postgresql.forced_promotion import force_promotion
+from paceline.commands.service.postgresql.permissions import with_permissions
 from paceline.commands.service.postgresql.replication import (
+    PROMOTE_WAIT_MS,
     START_WAIT_MS,
     STREAM_WAIT_MS,
     Member,
     Replication,
     find_stored,
     read_replication,
+    see_show,
     wait_for,
     wait_for_standbys,
 )
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
-from paceline.model.postgresql.attributes import MAY_LOSE, MAY_REJOIN, REPLACE_DATA
+from paceline.model.postgresql.attributes import MAY_DISCARD, MAY_REJOIN, REPLACE_DATA
+from paceline.model.postgresql.report import AT_WORK
 from paceline.model.postgresql.slots import find_left_behind
-from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.rights import Right
-from paceline.model.secrecy.masked_command import masked_command
 
-PROMOTE_WAIT_MS = 900_000
-"""The timeouts of a demotion and a promotion."""
 MONITOR_WAIT_MS = 30_000
 """For the primary's next monitor, which may find a standby that has just connected."""
 
@@ -40,7 +40,7 @@ def switchover(request: Request, ports: Ports) -> Outcome:
     if node and node == replication.primary:
         return Outcome(text=f"{node} is already the primary of {job.name}.")
     if request.has("accept-data-loss"):
-        _force_promotion(job, replication, node)
+        force_promotion(job, replication.database, node)
     else:
         node = _choose_standby(job, replication, node)
         _prepare_switchover(job, read_replication(job), node)
@@ -105,29 +105,10 @@ def _prepare_switchover(job: Job, replication: Replication, node: str) -> None:
             wait_for_standbys(job, [node])
 
 
-def _force_promotion(job: Job, replication: Replication, node: str) -> None:
-    if replication.primary:
-        raise refusal(
-            "has-primary",
-            f"{replication.primary} is the primary, so there is no loss to accept",
-            advice="  Run the command without --accept-data-loss.",
-        )
-    if replication.members[node].role == "offline":
-        raise refusal("offline", f"{node} is offline", advice=see_show(job))
-
-    def promote() -> None:
-        job.steps.run("node", "attribute", node, f"master-{job.name}={FORCED_SCORE}")
-        if not job.steps.is_dry_run:
-            what = f"Waiting for the promotion of {node}."
-            wait_for(job, what, PROMOTE_WAIT_MS, lambda now: bool(now.primary))
-
-    _with_permission(job, node, MAY_LOSE, promote)
-
-
 def rejoin(request: Request, ports: Ports) -> Outcome:
     """Rebuild a node as a standby: `service rejoin NAME NODE`."""
     job, replication, node = _read(request, ports, is_node_needed=True)
-    member, clone = replication.members[node], f"{job.name}-clone"
+    member = replication.members[node]
     if not replication.primary:
         message = f"{job.name} has no primary to copy from"
         raise refusal("no-primary", message, advice=see_show(job))
@@ -137,18 +118,10 @@ def rejoin(request: Request, ports: Ports) -> Outcome:
     if replication.database.is_following(node) and not request.has("base-backup"):
         return Outcome(text=f"{node} already streams from {replication.primary}.")
 
-    def restart() -> None:
-        if not job.steps.is_dry_run:  # A start that has begun does not see the permission.
-            wait_for_resources(request, ports, START_WAIT_MS, [clone], lambda _: True)
-        if read_replication(job).members[node].role == "standby":
-            job.steps.run("resource", "restart", clone, node, _wait(START_WAIT_MS))
-        job.steps.run("resource", "cleanup", job.name, f"node={node}")
-        if not job.steps.is_dry_run:
-            what = f"Waiting for PostgreSQL on {node}."
-            wait_for(job, what, STREAM_WAIT_MS, lambda now: now.members[node].role != "stopped")
-            wait_for_standbys(job, [node])
-
-    _with_permission(job, node, REPLACE_DATA if request.has("base-backup") else MAY_REJOIN, restart)
+    permissions = [REPLACE_DATA if request.has("base-backup") else MAY_REJOIN]
+    if request.has("discard-old-data"):
+        permissions.append(MAY_DISCARD)
+    with_permissions(job, node, permissions, lambda: _rebuild(job, member, permissions[0]))
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     after = read_replication(job)
@@ -157,22 +130,53 @@ def rejoin(request: Request, ports: Ports) -> Outcome:
     return Outcome(text=f"{node} streams from {after.primary}.{rebuilt}")
 
 
-def _with_permission(job: Job, node: str, attribute: str, work: Callable[[], None]) -> None:
-    """Set a permission for the agent during `work`. It must not apply to a later fault."""
-    name = f"{job.name}-{attribute}"
-    unset = ("node", "attribute", node, f"{name}=")
+def _rebuild(job: Job, before: Member, permission: str) -> None:
+    """Have the agent use the permission, and wait until the node streams."""
+    node, clone = before.node, f"{job.name}-clone"
+    is_left_to_agent = before.role == "standby" and before.state not in AT_WORK
+    is_left_to_agent &= permission == REPLACE_DATA
 
-    def undo() -> None:
-        if (node, name) in find_stored(job):  # The agent removes it when it is used.
-            job.steps.run(*unset, "--force")
+    def is_used() -> bool:
+        return (node, f"{job.name}-{permission}") not in find_stored(job)
 
-    change = TemporaryChange(
-        apply=lambda: job.steps.run("node", "attribute", node, f"{name}=yes"),
-        undo=undo,
-        what=f"the attribute {name} of {node}",
-        undo_command=masked_command(unset),
-    )
-    wait_with(change, work, job.ports.interrupts, warning_at_once(job.request))
+    def has_begun(now: Replication) -> bool:
+        return is_used() or now.members[node].state in AT_WORK
+
+    if job.steps.is_dry_run:
+        if not is_left_to_agent:
+            _restart(job, node)
+        return
+    # A start that has begun does not see the permission.
+    wait_for_resources(job.request, job.ports, START_WAIT_MS, [clone], lambda _: True)
+    # The agent stops a working standby only if the copy has room. Older agents need the restart.
+    what = f"Checking the free disk space on {node}."
+    if not (is_left_to_agent and wait_for(job, what, MONITOR_WAIT_MS, has_begun)):
+        _restart(job, node)
+    what = f"Waiting for PostgreSQL on {node}."
+    wait_for(job, what, STREAM_WAIT_MS, lambda now: now.members[node].role != "stopped")
+    wait_for_standbys(job, [node], lambda now: _check_copy(job, now, before))
+    if permission == REPLACE_DATA and not _is_rebuilt(read_replication(job), before):
+        advice = f"  To see why, run on {node}: {job.request.program} agent-log {job.name}"
+        raise refusal("copy-failed", f"{node} was not copied, and has its old data", advice=advice)
+
+
+def _restart(job: Job, node: str) -> None:
+    if read_replication(job).members[node].role == "standby":
+        job.steps.run("resource", "restart", f"{job.name}-clone", node, _wait(START_WAIT_MS))
+    job.steps.run("resource", "cleanup", job.name, f"node={node}")
+
+
+def _is_rebuilt(now: Replication, before: Member) -> bool:
+    return now.members[before.node].last_rejoin != before.last_rejoin
+
+
+def _check_copy(job: Job, now: Replication, before: Member) -> None:
+    """Raise InvalidRequestError if the agent reports that the base backup has failed."""
+    report = now.database.reports.get(before.node)
+    for fault in report.faults if report and not _is_rebuilt(now, before) else ():
+        if fault.code == "copy-failed":
+            advice = f"  {fault.advice}: {fault.command}" if fault.command else see_show(job)
+            raise refusal("copy-failed", fault.text, advice=advice)
 
 
 def find_database_job(request: Request, ports: Ports, name: str) -> Job:
@@ -202,11 +206,6 @@ def _wait(limit_ms: int) -> str:
     return f"--wait={limit_ms // 1000}"
 
 
-def see_show(job: Job) -> str:
-    """Return the advice to look at the service."""
-    return f"  'paceline service show {job.name}' shows the state of each node."
-
-
 COMMANDS = (
     Command(
         words="service switchover",
@@ -214,7 +213,7 @@ COMMANDS = (
         help="Make a standby the primary of a PostgreSQL service, without losing a commit.",
         details="Without a node, the standby with the least lag is chosen. --accept-data-loss is "
         "for a service without a primary: it promotes the node although the nodes that may have "
-        "later commits do not answer.",
+        "later commits do not answer, and first clears the service's failures on that node.",
         needs=Needs.CLUSTER,
         right=Right.WRITE,
         arguments="<service> [<node>]",
@@ -225,10 +224,12 @@ COMMANDS = (
         handler=rejoin,
         help="Rebuild a node of a PostgreSQL service as a standby.",
         details="It uses pg_rewind, or a base backup if that fails or with --base-backup. The old "
-        "data is kept beside the data directory.",
+        "data is kept beside the data directory. If a base backup has no room there, the command "
+        "fails, and a working standby keeps running. With --discard-old-data, the old data is then "
+        "deleted first, together with any commits that only this node has.",
         needs=Needs.CLUSTER,
         right=Right.WRITE,
         arguments="<service> <node>",
-        options=("base-backup", "dry-run"),
+        options=("base-backup", "discard-old-data", "dry-run"),
     ),
 )

@@ -49,6 +49,8 @@ def survey(job: Job) -> Survey:
             job.error("bad-path", f"--{name} may contain only letters, digits and / . _ + -")
     if not job.answers["from"] and (job.answers["config-dir"] or job.answers["replace-data"]):
         job.error("needs-from", "--config-dir and --replace-data apply only together with --from")
+    if job.answers["locale"]:
+        _check_locale(job, job.answers["locale"])
     job.request.findings.stop_if_errors()
     data_dir, version = _find_existing(job, source) if source else ("", "")
     bin_dir, version, family = _find_programs(job, version)
@@ -85,6 +87,23 @@ def survey(job: Job) -> Survey:
         units=tuple(units if family == "debian" else ("postgresql", f"postgresql-{version}")),
         changes=tuple(changes),
     )
+
+
+def _check_locale(job: Job, locale: str) -> None:
+    """A standby without the database's locale does not start."""
+    if job.answers["from"]:
+        job.error("bad-locale", "--locale applies only to a new database, and not with --from")
+        return
+    if not re.fullmatch(r"[\w.@-]+", locale, re.ASCII):
+        job.error("bad-locale", f"--locale: '{locale}' is not a name such as en_US.UTF-8")
+        return
+    # The C library lists en_US.UTF-8 as en_US.utf8.
+    listed = re.sub(r"\.[^@]+", lambda found: re.sub("[-_]", "", found[0]).lower(), locale)
+    for node in job.nodes:
+        installed = job.hosts.query(node, RunProgram(argv=("locale", "-a"))).out.split()
+        if locale not in installed and listed not in installed:
+            advice = "Install it there, or choose one that 'locale -a' lists on every node."
+            job.error("not-installed", f"the locale {locale} is not installed on {node}", advice)
 
 
 def _find_existing(job: Job, node: str) -> tuple[str, str]:

@@ -10,16 +10,19 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.postgresql.replication import (
+    PROMOTE_WAIT_MS,
     STREAM_WAIT_MS,
     Replication,
     own_settings,
     read_replication,
+    see_show,
     wait_for_standbys,
 )
-from paceline.commands.service.postgresql.roles import PROMOTE_WAIT_MS, find_database_job, see_show
+from paceline.commands.service.postgresql.roles import find_database_job
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.identifiers import base_name
+from paceline.model.postgresql.attributes import AGENT
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
 from paceline.model.rights import Right
@@ -112,6 +115,20 @@ def check_release(job: Job, database: Database) -> None:
             f"the agent on {', '.join(older)} is of an older release, or has not reported yet",
             advice=f"  To see the nodes' releases: {job.request.program} upgrade status",
         )
+
+
+def check_agents_know(job: Job, options: Sequence[str]) -> None:
+    """Report each node whose agent lacks the parameter for one of these options."""
+    for node in job.nodes if options else ():
+        text = job.hosts.query(
+            node, RunProgram(argv=("crm_resource", "--show-metadata", AGENT))
+        ).out
+        if unknown := [f"--{x}" for x in options if f'name="{x.replace("-", "_")}"' not in text]:
+            job.error(
+                "old-release",
+                f"the agent on {node} is of an older release, which lacks {', '.join(unknown)}",
+                f"To see the nodes' releases: {job.request.program} upgrade status",
+            )
 
 
 def prepare_reload(job: Job) -> None:

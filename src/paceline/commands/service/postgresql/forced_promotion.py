@@ -1,0 +1,135 @@
+"""`service switchover --accept-data-loss`: give a database without a primary one."""
+
+from paceline.cib.features.databases import Database
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.temporary_change import warning_at_once
+from paceline.commands.service.marks import clear_mark, read_marks
+from paceline.commands.service.postgresql.permissions import with_permissions
+from paceline.commands.service.postgresql.replication import (
+    PROMOTE_WAIT_MS,
+    Replication,
+    see_show,
+    wait_for,
+)
+from paceline.commands.service.recipe import Job
+from paceline.display.services import is_disabled
+from paceline.display.status.view import StatusView, find_resources, primitives
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.postgresql.attributes import MAY_LOSE
+from paceline.model.postgresql.report import REFUSED_PROMOTION, Phase
+from paceline.model.postgresql.standby import FORCED_SCORE
+from paceline.model.service.service_failover import NETWORK_MARKS
+from paceline.model.state import FailedOperation
+from paceline.model.values.scores import MINUS_INFINITY
+
+PROMOTIONS_MAX = 3
+"""One may have begun without the permission, and one before the server was ready."""
+_WITHOUT_DATA = (Phase.REWINDING, Phase.COPYING, Phase.WAITING)
+
+
+def force_promotion(job: Job, database: Database, node: str) -> None:
+    """Promote a node with the data that it has. Raises InvalidRequestError if that cannot work."""
+    view = _read_view(job)
+    _check_service(job, database, view)
+    if why := _find_obstacle(database, view, node):
+        raise _cannot_promote(job, database, node, why)
+
+    def promote() -> None:
+        _clear_the_way(job, database, node)
+        job.steps.run("node", "attribute", node, f"master-{job.name}={FORCED_SCORE}")
+        if not job.steps.is_dry_run:
+            _wait_for_primary(job, node)
+
+    with_permissions(job, node, [MAY_LOSE], promote)
+
+
+def _check_service(job: Job, database: Database, view: StatusView) -> None:
+    program = job.request.program
+    if database.primary:
+        raise refusal(
+            "has-primary",
+            f"{database.primary} is the primary, so there is no loss to accept",
+            advice="  Run the command without --accept-data-loss.",
+        )
+    if not any(each.is_managed for each in primitives(find_resources(view.resources, job.name))):
+        raise refusal(
+            "not-managed",
+            f"{job.name} is unmanaged or in maintenance, so the cluster promotes no node",
+            advice=f"  To see why, and how to end that: {program} why {job.name}",
+        )
+    if is_disabled(view, database.top):
+        advice = f"  Start it first: {program} service start {job.name}"
+        raise refusal("not-running", f"{job.name} is stopped", advice=advice)
+
+
+def _find_obstacle(database: Database, view: StatusView, node: str) -> str:
+    """Return why a node cannot be promoted even with the permission, or ""."""
+    state = next((each for each in view.nodes if each.name == node), None)
+    if state is None or not state.is_online:
+        return "it is offline"
+    if state.is_standby:
+        return f"it is in standby; to end that, run 'pcs node unstandby {node}'"
+    if state.in_maintenance:
+        return f"it is in maintenance; to end that, run 'pcs node unmaintenance {node}'"
+    for ban in view.bans:
+        is_own = ban.node == node and ban.resource in (database.name, database.top)
+        if is_own and ban.score <= MINUS_INFINITY:
+            return f"it is banned; to end that, run 'pcs constraint delete {ban.constraint}'"
+    if report := database.reports.get(node):
+        is_empty = report.phase is Phase.STOPPED and not (report.timeline or report.has_database)
+        has_reported = bool(report.since_s)  # The agent of release 0.3.0 reports no data.
+        if report.phase in _WITHOUT_DATA or (is_empty and has_reported and database.election):
+            return "it has no usable copy of the database"
+    return ""
+
+
+def _cannot_promote(job: Job, database: Database, node: str, why: str) -> InvalidRequestError:
+    """Return the error, with the other node that has reported the most WAL."""
+    view, reports, advice = _read_view(job), database.reports, see_show(job)
+    others = (each for each in database.policy.nodes if each != node and each in reports)
+    if usable := [each for each in others if not _find_obstacle(database, view, each)]:
+        best = max(usable, key=lambda each: (reports[each].timeline, reports[each].lsn))
+        advice = (
+            f"  Of the other available nodes, {best} has reported the latest data. To promote it:\n"
+            f"  {job.request.program} service switchover {job.name} {best} --accept-data-loss"
+        )
+    return refusal("not-promoted", f"{node} cannot be promoted: {why}", advice=advice)
+
+
+def _clear_the_way(job: Job, database: Database, node: str) -> None:
+    """A failure can ban the node, and a mark of the check ranks it last."""
+    if read_marks(job.ports, database.top).get(node) in NETWORK_MARKS:
+        warning_at_once(job.request)(f"{node} cannot reach the network of the clients.")
+    else:
+        clear_mark(job.request, job.ports, job.name, database.top, node)
+    for resource in (job.name, f"{job.name}-ip"):
+        if _failures(job, resource, node):
+            job.steps.run("resource", "cleanup", resource, f"node={node}")
+
+
+def _wait_for_primary(job: Job, node: str) -> None:
+    refused: set[int] = set()
+
+    def is_done(now: Replication) -> bool:
+        if now.primary:
+            return True
+        database = now.database
+        for each in _failures(job, job.name, node):
+            if each.task == "promote":
+                refused.add(each.call_id)
+            if each.task == "start" or len(refused) >= PROMOTIONS_MAX:
+                why = each.exit_reason.removeprefix(REFUSED_PROMOTION)
+                raise _cannot_promote(job, database, node, why or f"its {each.task} has failed")
+        if why := _find_obstacle(database, _read_view(job), node):
+            raise _cannot_promote(job, database, node, why)
+        return False
+
+    wait_for(job, f"Waiting for the promotion of {node}.", PROMOTE_WAIT_MS, is_done)
+
+
+def _failures(job: Job, resource: str, node: str) -> list[FailedOperation]:
+    return [x for x in _read_view(job).failures_by_name.get(resource, ()) if x.node == node]
+
+
+def _read_view(job: Job) -> StatusView:
+    return view_of_snapshot(job.ports.cib.read(), job.ports.now_ms(), has_bans=True)
