@@ -40,6 +40,7 @@ from paceline.model.postgresql.slots import (
     slot_of,
 )
 from paceline.model.postgresql.standby import Cure, Follower, find_obstacle
+from paceline.model.postgresql.succession import Succession, find_reason_to_stay
 from paceline.model.postgresql.votes import Vote, parse_vote
 from paceline.model.postgresql.wal import Position, Server, parse_history
 
@@ -362,3 +363,14 @@ def test_candidate_with_the_last_checkpoint_asks_only_nodes_of_unknown_state() -
     assert needs_other_voters(ballot(server("a", 1, 49), reports=reports), ["b", "c"])
     rogue = [reports[0], replace(reports[1], phase=Phase.PRIMARY)]
     assert needs_other_voters(replace(complete, reports=rogue), ["b", "c"])
+
+
+def test_barred_standby_votes_but_is_no_successor() -> None:
+    standbys = [each for node in "ab" for each in stopped(node, 50, phase=Phase.STANDBY)]
+    known = Succession(
+        policy=STRICT, guarantee=STRICT.synchronous(1), written=None, standbys=standbys,
+        barred={"a"}, is_vote_needed=False,
+    )  # fmt: skip
+    assert not find_reason_to_stay(known, is_recovering=False)
+    for worse in (replace(known, barred={"a", "b"}), replace(known, standbys=standbys[1:])):
+        assert find_reason_to_stay(worse, is_recovering=False) == "no standby could take over"

@@ -288,3 +288,22 @@ def test_value_that_is_posted_just_after_its_holder_left_never_counts():
     link.post("worker2", POSITION, "1")
     cluster.start("worker2")
     assert position(cluster) is None
+
+
+def test_vote_is_needed_only_if_the_others_would_lose_quorum():
+    bus = running(fencing=False).bus
+    assert not Socket(bus).link.read().is_vote_needed
+    bus.regroup(["worker1", "worker2"], ["worker3"])
+    assert Socket(bus).link.read().is_vote_needed
+    pair = started(Bus("worker1", "worker2", is_two_node=True), "worker1", "worker2")
+    assert not Socket(pair).link.read().is_vote_needed
+
+
+def test_nodes_in_maintenance_or_banned_from_the_role_are_barred():
+    cluster = Cluster()
+    cluster.configure(
+        DATABASE,
+        '<rsc_location id="l" rsc="c" role="Promoted" node="worker3" score="-INFINITY"/>',
+        attributes={"worker2": {"maintenance": "on"}},
+    )
+    assert Socket(cluster.bus).link.read().barred == {"worker2", "worker3"}

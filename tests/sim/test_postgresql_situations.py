@@ -6,6 +6,7 @@ import pytest
 
 from paceline.model.postgresql.guarantee import Mode
 from paceline.sim.postgresql.faults import FAULTS, end_all
+from paceline.sim.postgresql.storage_ports import ModelFiles
 from paceline.sim.postgresql.world import World
 
 
@@ -88,3 +89,94 @@ def test_a_node_that_started_alone_can_take_over_after_it_has_followed_a_primary
     world.kernel.sleep(15)
     inject(world, "power-cut", "n1")
     assert next_primary(world, 30) == "n2"
+
+
+def test_a_server_that_hangs_in_its_recovery_is_restarted(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    inject(world, "power-cut", "n2", then_s=10)
+    inject(world, "slow-replay", "n1")
+    inject(world, "kill", "n1", then_s=20)
+    inject(world, "hang", "n1")
+    assert next_primary(world, 600) == "n1"
+
+
+def test_a_standby_that_has_received_all_wal_takes_over_from_a_long_recovery(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    inject(world, "paused-replay", "n2")
+    inject(world, "short-lag", "n2")
+    inject(world, "long-recovery", "n1")
+    assert next_primary(world, 150) == "n2"
+
+
+def start_alone(world, node):
+    world.boot(node)
+    world.kernel.sleep(5)
+    world.membership.confirm_alone(node)
+    assert not world.kernel.wait_for(world.find_primary, 30)
+
+
+def test_no_node_trusts_the_old_records_of_one_that_started_alone(start):
+    world = start(3, Mode.ADAPTIVE)
+    inject(world, "power-cut", "n3", then_s=20)
+    inject(world, "node-standby", "n2", then_s=60)
+    inject(world, "power-cut", "n1")
+    inject(world, "power-cut", "n2", then_s=5)
+    world.placement.banned.clear()
+    start_alone(world, "n3")
+    world.boot("n2")
+    assert not world.kernel.wait_for(world.find_primary, 90)
+    world.boot("n1")
+    assert world.kernel.wait_for(world.find_primary, 90)
+
+
+def test_a_primary_that_started_alone_goes_on_when_the_other_node_shows_its_data(start):
+    world = start(2, Mode.ADAPTIVE)
+    inject(world, "power-cut", "n1")
+    inject(world, "power-cut", "n2", then_s=5)
+    start_alone(world, "n1")
+    world.placement.banned.add("n2")
+    world.boot("n2")
+    assert next_primary(world, 30) == "n1"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "mode", "before", "blow"),
+    [
+        (3, Mode.ASYNCHRONOUS, "power-cut", "long-freeze"),
+        (2, Mode.ADAPTIVE, "slow-replay", "long-freeze"),
+        (2, Mode.SYNCHRONOUS, "boot", "long-recovery"),
+    ],
+)
+def test_a_primary_stays_if_a_failover_would_not_help(start, nodes, mode, before, blow):
+    world = start(nodes, mode)
+    server = world.hosts["n1"].server
+    inject(world, before, "n2", then_s=20)
+    inject(world, blow, "n1", then_s=110)
+    assert world.hosts["n1"].server is server
+
+
+def test_a_primary_stays_if_its_disk_returns_soon_after_all_others(start):
+    world = start(3, Mode.ASYNCHRONOUS)
+    server = world.hosts["n1"].server
+    for node in world.hosts:
+        inject(world, "long-freeze", node)
+    world.kernel.sleep(90)
+    for node in ("n2", "n3", "n1"):
+        world.hosts[node].thaw()
+        world.kernel.sleep(15)
+    assert world.find_primary() is server
+
+
+def test_the_limit_on_lag_holds_while_commits_go_on_beside_a_stalled_disk(start, monkeypatch):
+    world = start(2, Mode.ASYNCHRONOUS)
+    server = world.hosts["n1"].server
+
+    def stall_on_primary(_files):
+        world.kernel.sleep(5000 if world.kernel.current.node == "n1" else 0)
+
+    monkeypatch.setattr(ModelFiles, "try_write", stall_on_primary)
+    world.kernel.sleep(8)
+    inject(world, "stall", "n2")
+    server.commit(30 << 20)
+    world.kernel.sleep(120)
+    assert world.find_primary() is server

@@ -331,7 +331,7 @@ class Answerer:
             return dict.fromkeys(NAMING_INTERNALS, "")
         return {}
 
-    async def _is_managed(self, resource: str) -> bool:
+    async def _read_unmanaged(self) -> Unmanaged:
         await self._driver.wait_for_whole()
         replica, known = self._driver.replica, self._unmanaged
         status = replica.status_for_client(with_private=False, with_history=False)
@@ -339,21 +339,22 @@ class Answerer:
             known = self._unmanaged = await self._run_aside(
                 read_unmanaged, replica.configuration, replica.version, status
             )
-        return resource not in known.resources
+        return known
 
     async def _state(self, ask: AskState, peer: Peer) -> bytes:
         user = find_restricted(ask.user, peer.user, is_trusted=peer.is_trusted)
-        has_conditions = bool(ask.conditions_of) and not user
         # This may wait, so it comes first: all that follows is of one moment.
-        is_managed = has_conditions and await self._is_managed(ask.conditions_of)
+        unmanaged = await self._read_unmanaged() if ask.conditions_of and not user else None
         await self._driver.wait_for_whole()
         replica = self._driver.replica
         parts: Json = {"ok": True, "version": replica.version}
         if Part.CONFIGURATION in ask.parts and replica.internals().get("change-pending"):
             parts["is_pending"] = True
-        if has_conditions:
+        if unmanaged is not None:
             parts["conditions"] = {
-                "is_managed": is_managed,
+                "is_managed": ask.conditions_of not in unmanaged.resources,
+                "barred": unmanaged.barred.get(ask.conditions_of, ()),
+                "is_vote_needed": replica.is_vote_needed(),
                 "has_majority": replica.has_majority(),
                 "is_settled": replica.is_settled(),
             }

@@ -1,10 +1,11 @@
-"""Ask the scheduler's first phases whether a resource is managed on this node.
+"""Ask the scheduler's first phases whether a resource is managed here, and where it is barred.
 
 Only the administrator's settings count: `is-managed`, and maintenance of the resource, the node or
 the cluster. Later phases also mark a resource as unmanaged if it is blocked, as after a failed
 stop. They are left out, because the agent of a running instance must then go on with its work.
 """
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from paceline.cib.parse.document import read_configuration
@@ -12,13 +13,15 @@ from paceline.cib.rule_evaluation import Moment
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.options import read_options
 
 # The scheduler would load these when it needs them, which may be after a package upgrade.
 from paceline.scheduler.state import bundle_shape, bundles, remote  # noqa: F401  # see above
 from paceline.scheduler.state.configured_resources import make_resources
+from paceline.scheduler.state.constraints import read_locations
 from paceline.scheduler.state.nodes import make_nodes, read_wishes
-from paceline.scheduler.work import Work
+from paceline.scheduler.work import Resource, Role, Work
 
 KEPT_MS_MAX = 60_000
 """A rule with a `date_spec` does not say when its result changes."""
@@ -29,6 +32,8 @@ class Unmanaged:
     """The primitives that are unmanaged on this node, and what that result depends on."""
 
     resources: frozenset[str]
+    barred: Mapping[str, tuple[str, ...]]
+    """For each primitive of a clone, the nodes on which it would not be promoted."""
     version: str
     attributes: tuple[tuple[str, str], ...]
     valid_ms: range
@@ -47,8 +52,10 @@ def read_unmanaged(document: bytes, version: str, status: ClusterStatus) -> Unma
     work = Work(snapshot, read_options(configuration, moment), moment)
     make_nodes(work)
     make_resources(work)
-    if node := work.node_by_name.get(status.local_node):
-        read_wishes(node)
+    for each in work.nodes:
+        read_wishes(each)
+    read_locations(work)
+    node = work.node_by_name.get(status.local_node)
     in_maintenance = node is not None and node.in_maintenance
     return Unmanaged(
         resources=frozenset(
@@ -56,10 +63,22 @@ def read_unmanaged(document: bytes, version: str, status: ClusterStatus) -> Unma
             for each in work.primitives()
             if in_maintenance or not each.is_managed
         ),
+        barred={
+            base_name(top.children[0].id): _find_barred(work, top)
+            for top in work.resources
+            if top.clone is not None and top.children
+        },
         version=version,
         attributes=_own_attributes(status),
         valid_ms=range(status.now_ms, moment.recheck_ms),
     )
+
+
+def _find_barred(work: Work, clone: Resource) -> tuple[str, ...]:
+    locations = (each for rsc in clone.walk() for each in rsc.location_list)
+    scores = (x for each in locations if each.role is Role.PROMOTED for x in each.scores.items())
+    banned = {node for node, score in scores if score <= MINUS_INFINITY}
+    return tuple(each.name for each in work.nodes if each.in_maintenance or each.name in banned)
 
 
 def _own_attributes(status: ClusterStatus) -> tuple[tuple[str, str], ...]:

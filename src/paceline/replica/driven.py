@@ -42,6 +42,10 @@ class DrivenReplica(Protocol):
         """Say whether the members hold most of the votes, and have the latest configuration."""
         ...
 
+    def is_vote_needed(self) -> bool:
+        """Say whether the other members would have no quorum without this one."""
+        ...
+
     def is_settled(self) -> bool:
         """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
         ...

@@ -42,6 +42,7 @@ from paceline.replica.log.happenings import Happening
 from paceline.replica.log.journal_records import restore
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
+from paceline.replica.log.views import holds_votes
 from paceline.replica.log.volatile_state import restore_volatile
 from paceline.replica.member.answering import Answering
 from paceline.replica.member.cib_root import EMPTY_CIB
@@ -192,6 +193,13 @@ class Replica:
         return bool(
             view and view.is_quorate and view.proposal.is_majority and not self._log.awaited
         )
+
+    def is_vote_needed(self) -> bool:
+        """Say whether the other members would have no quorum without this one."""
+        if (view := self._log.view) is None:
+            return True
+        others = tuple(x for x in view.proposal.members if x.node_id != self._identity.node_id)
+        return not holds_votes(list(view.proposal.hellos), others)
 
     def is_settled(self) -> bool:
         """Say whether there is quorum, the configuration is durable, and no node is in doubt."""

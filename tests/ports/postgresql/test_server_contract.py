@@ -412,9 +412,10 @@ def test_ending_a_frozen_sender_lets_commits_go_on(one: Node, two: Node) -> None
     one.freeze_sender(two)
     commit = one.commit()
     assert keeps_waiting(one, commit)
-    one.queries.end_sender("two")
+    assert one.queries.end_stopped_sender("two")
     one.wait_until(commit.is_acknowledged, "the acknowledgement")
     one.wait_until(lambda: len(one.queries.observe().senders) == 1, "the end of the old sender")
+    assert not one.queries.end_stopped_sender("two")
 
 
 @on_both

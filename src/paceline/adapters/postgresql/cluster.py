@@ -25,7 +25,7 @@ from paceline.model.postgresql.report import (
 )
 from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.values.json import JsonRecord
-from paceline.ports.daemon import AnswerLostError, ChangeAnswer, StateAnswer
+from paceline.ports.daemon import AnswerLostError, ChangeAnswer
 from paceline.ports.postgresql.node import View
 from paceline.ports.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings
 
@@ -63,7 +63,8 @@ class DaemonLink:
         online = {str(x["name"]): _attributes_of(x) for x in answer.nodes if x.get("is_member")}
         texts = {node: each.get(REPORT_PREFIX + self._resource) for node, each in online.items()}
         locations = {each.get("id") for each in root.iter("rsc_location")}
-        conditions = answer.conditions or _assume_conditions(answer)
+        conditions = answer.conditions or _assume_conditions(root)
+        barred = conditions.get("barred")
         return View(
             attributes={
                 (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
@@ -81,6 +82,8 @@ class DaemonLink:
             has_majority=conditions["has_majority"] is True,
             is_settled=conditions["is_settled"] is True,
             is_managed=conditions["is_managed"] is True,
+            barred=frozenset(map(str, barred if isinstance(barred, list) else ())),
+            is_vote_needed=conditions.get("is_vote_needed") is not False,
             is_being_added=f"{self._resource}-{FIRST_START}" in locations,
         )
 
@@ -154,9 +157,10 @@ def _load(kind: type[_Record], values: JsonRecord) -> _Record:
     return kind(**frozen)  # type: ignore[arg-type]  # The daemon has checked the types.
 
 
-def _assume_conditions(answer: StateAnswer) -> JsonRecord:
+def _assume_conditions(root: ElementTree.Element) -> JsonRecord:
     """Return the cautious answers, with which the agent at worst waits for the new daemon."""
-    may_be_unmanaged = b'name="is-managed"' in answer.configuration
+    pairs = root.iterfind(".//nvpair[@name='is-managed']")
+    may_be_unmanaged = any(each.get("value") != "true" for each in pairs)
     return {"has_majority": False, "is_settled": False, "is_managed": not may_be_unmanaged}
 
 

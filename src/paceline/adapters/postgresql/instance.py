@@ -384,6 +384,13 @@ def _has_segment_open(pid: int) -> bool:
     return False
 
 
+def is_stopped(pid: int) -> bool:
+    """Say whether a signal has stopped a process."""
+    with contextlib.suppress(OSError):
+        return b"\nState:\tT" in Path(f"/proc/{pid}/status").read_bytes()
+    return False
+
+
 def _send(number: signal.Signals, pids: Iterable[int]) -> None:
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from threading import Thread
 
 from paceline.adapters.postgresql import start_obstacles
-from paceline.adapters.postgresql.instance import LIMITS, ROLE, LocalInstance
+from paceline.adapters.postgresql.instance import LIMITS, ROLE, LocalInstance, is_stopped
 from paceline.model.postgresql.report import Slot, Standby
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_history, parse_lsn
@@ -256,11 +256,13 @@ class Psql:
         """End a pause of replay."""
         self.run("select pg_wal_replay_resume()")
 
-    def end_sender(self, node: str) -> None:
-        """End the WAL senders of a standby, whose name needs no quoting."""
+    def end_stopped_sender(self, node: str) -> bool:
+        """End the stopped WAL senders of a standby, whose name needs no quoting."""
         condition = f"usename = '{ROLE}' and application_name = '{node}'"
         pids = self.run(f"select pid from pg_stat_replication where {condition}")
-        self._instance.end(map(int, pids.split()))
+        stopped = [int(pid) for pid in pids.split() if is_stopped(int(pid))]
+        self._instance.end(stopped)
+        return bool(stopped)
 
     def change_slots(self, changes: SlotChanges) -> None:
         """Change the local server's slots, whose names need no quoting. Raises UnansweredError."""

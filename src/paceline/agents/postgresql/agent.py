@@ -167,15 +167,14 @@ class Agent:
 
     def _end_jobs(self) -> None:
         self._jobs.forget(Topic.PARKED)
-        for job in (Job.BRING_UP, Job.ARCHIVE, Job.LISTEN, Job.VOTE):
+        for job in (Job.BRING_UP, Job.ARCHIVE, Job.CHECK, Job.LISTEN, Job.VOTE):
             self._jobs.kill(job)
 
     def _kill_if_stuck(self) -> bool:
         """Kill a server that would not shut down, and say whether its disk completes writes."""
         hang = self._jobs.find_note(Topic.HANG)
         self._jobs.forget(Topic.HANG)
-        limit_s = min(self._settings.timeouts.disk_s, self._settings.timeout_s / 5)
-        is_writable = self._health.completes_write(limit_s)
+        is_writable = self._health.completes_write(self._settings.timeouts.disk_s)
         if not is_writable or (hang is not None and hang.age_s < HANG_KNOWN_S):
             self._ports.log("PostgreSQL hangs, and is killed.")
             self._instance.kill()
@@ -190,7 +189,7 @@ class Agent:
 
     def _shut_down(self, *, is_returning: bool = False) -> None:
         try:
-            self._instance.shut_down(self._settings.timeout_s * 0.6, is_returning=is_returning)
+            self._instance.shut_down(self._settings.timeout_s / 2, is_returning=is_returning)
         except (AgentError, OSError) as error:
             self._ports.log(str(error))
             self._instance.kill()

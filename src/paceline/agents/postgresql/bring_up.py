@@ -26,6 +26,8 @@ WATCH_ROUNDS, WATCH_S = 20, 0.3
 """How long the job watches the new standby. The monitor finds later what it misses."""
 SUCCESSOR_ROUNDS, SUCCESSOR_S = 12, 0.25
 """How long a demoted primary waits for the new one, before it starts as a standby."""
+HANG_TEST_S = 15
+"""How often a recovery without progress is tested for a hang. No monitor does that meanwhile."""
 SHUTDOWN_S_MAX = 300
 STARTS_MAX = 7
 """The WAL can raise each of five limits, and then the timeline may be the wrong one."""
@@ -165,6 +167,7 @@ class _Recovery:
     def __init__(self, node: Node, stall_s: float) -> None:
         self._node, self._ports, self._stall_s = node, node.ports, stall_s
         self._segment, self._since_s = "", node.ports.clock.now_s()
+        self._tested_s = self._since_s
 
     def is_over(self) -> bool:
         """Say whether the server has replayed all its WAL, though it takes no connections."""
@@ -180,5 +183,8 @@ class _Recovery:
             return False
         if self._segment and now_s - self._since_s > self._stall_s:
             raise AgentError(f"PostgreSQL has waited {self._stall_s} s for WAL")
+        if self._segment and now_s - max(self._since_s, self._tested_s) > HANG_TEST_S:
+            self._tested_s = now_s
+            self._ports.instance.responds()
         state = self._ports.wal.find_state()
         return state is not None and state.has_replayed_all

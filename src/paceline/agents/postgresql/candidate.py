@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from paceline.agents.postgresql.node import Node
-from paceline.model.postgresql.attributes import CALL, MAY_LOSE, STARTED_ALONE, VOTE
+from paceline.model.postgresql.attributes import CALL, MAY_LOSE, VOTE
 from paceline.model.postgresql.election import (
     Ballot,
     Verdict,
@@ -130,7 +130,7 @@ class Candidate:
             posted=[each for each in fresh if known and each.server.system == known.system],
             reports=list(cluster.view.reports.values()),
             written=cluster.find_written(),
-            is_informed=cluster.own.is_informed and not cluster.has(STARTED_ALONE),
+            is_informed=cluster.is_informed,
             is_forced=cluster.has(MAY_LOSE),
         )
 

@@ -107,15 +107,28 @@ class Cluster:
                 self.store({SCORE: str(score)})
 
     def note_lone_start(self) -> None:
-        """Keep `STARTED_ALONE` set from a start without a majority until there is a primary.
+        """Cast doubt on the last election's records, from a start without a majority on.
 
-        Any change makes the configuration of a node that was unblocked win over a newer one.
+        Any change makes the configuration of a node that was unblocked win over a newer one. A new
+        election ends the doubt, and so does a running primary.
         """
+        noted = self._stored(STARTED_ALONE).get(self._settings.node, "")
         if self.own.phase is Phase.PRIMARY or self.find_primary_node():
-            if self.has(STARTED_ALONE):
+            if noted:
                 self.store({STARTED_ALONE: None})
-        elif not (self.own.is_informed or self.has(STARTED_ALONE)) and self.last_election():
-            self.store({STARTED_ALONE: "yes"})
+        elif not self.own.is_informed and self._election_id not in ("", noted):
+            self.store({STARTED_ALONE: self._election_id})
+
+    @property
+    def is_informed(self) -> bool:
+        """Whether the records are known to be the latest."""
+        is_doubted = self._election_id in self._stored(STARTED_ALONE).values()
+        return self.own.is_informed and not is_doubted
+
+    @property
+    def _election_id(self) -> str:
+        last = self.last_election()
+        return f"{last.timeline}-{last.time_s}" if last else ""
 
     # ---- private attributes ----
 

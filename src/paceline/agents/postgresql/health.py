@@ -1,14 +1,13 @@
 """Servers that run and answer, and complete no commit: a stalled disk, or a long crash recovery.
 
 A write to a frozen disk cannot be interrupted, so a background job makes it, and actions only wait
-for that job. A primary gives up its role after a timeout, but only if a standby could take over.
+for that job. A primary gives up its role after a timeout, but only if that helps its clients.
 """
 
 import math
 from dataclasses import replace
 
 from paceline.agents.postgresql.node import Job, Node, Topic
-from paceline.model.postgresql.guarantee import is_covered
 from paceline.model.postgresql.report import (
     CRASH_RECOVERY,
     DISK_STALLED,
@@ -16,8 +15,10 @@ from paceline.model.postgresql.report import (
     RECOVERS_TOO_LONG,
     Fault,
     Phase,
+    Report,
 )
 from paceline.model.postgresql.standby import BEHIND_SCORE, NO_SCORE
+from paceline.model.postgresql.succession import Succession, find_reason_to_stay
 from paceline.ports.postgresql.server import HangError, Observation
 
 STALL_S = 15
@@ -39,27 +40,31 @@ class Health:
     # ---- the disk ----
 
     def completes_write(self, limit_s: float) -> bool:
-        """Try a write, unless the last one still waits. Say whether it took less than `limit_s`."""
+        """Try a write, unless the last one still waits. Say whether it took less than `limit_s`.
+
+        This takes at most a third of the action's time.
+        """
         with self._node.logging_failure():
             if not self._jobs.is_running(Job.TRY_WRITE):
                 self._jobs.note(Topic.WRITE_BEGUN)
                 self._node.start_job(Job.TRY_WRITE, lambda node: node.ports.files.try_write())
-        return self._jobs.wait(Job.TRY_WRITE, max(0, limit_s - self._age_s(Topic.WRITE_BEGUN)))
+        left_s = max(0, limit_s - self._age_s(Topic.WRITE_BEGUN))
+        return self._jobs.wait(Job.TRY_WRITE, min(left_s, self._node.settings.timeout_s / 3))
 
     def watch_flush(self, seen: Observation) -> list[Fault]:
-        """Return a fault if the primary's own WAL writes have stalled, whatever ours do."""
+        """Return a fault if the primary's WAL writes have stalled, or ours has."""
         note = self._jobs.find_note(Topic.UNFLUSHED)
         if not seen.is_writing_wal:
             self._jobs.forget(Topic.UNFLUSHED)
         elif note is None or note.text != str(seen.lsn):
             self._jobs.note(Topic.UNFLUSHED, str(seen.lsn))
-        elif note.age_s >= self.stall_s:
-            return [self.stall_fault(is_primary=True)]
-        return []
+        own_s = self._age_s(Topic.WRITE_BEGUN) if self._jobs.is_running(Job.TRY_WRITE) else 0
+        is_stalled = max(own_s, self._age_s(Topic.UNFLUSHED)) >= self.stall_s
+        return [self.stall_fault(is_primary=True)] if is_stalled else []
 
     def check_flush(self) -> None:
         """Raise HangError if that has lasted too long."""
-        if self._is_failover_due(self._age_s(Topic.UNFLUSHED), self._timeouts.disk_s):
+        if self._is_failover_due(Topic.UNFLUSHED):
             raise self._give_up(DISK_STALLS)
 
     def report_stall(self, *, is_primary: bool) -> None:
@@ -70,7 +75,7 @@ class Health:
         if not is_primary:
             if cluster.view.is_managed:
                 cluster.set_score(NO_SCORE)
-        elif self._is_failover_due(self._age_s(Topic.WRITE_BEGUN), self._timeouts.disk_s):
+        elif self._is_failover_due(Topic.WRITE_BEGUN):
             raise self._give_up(DISK_STALLS)
 
     def stall_fault(self, *, is_primary: bool) -> Fault:
@@ -80,23 +85,23 @@ class Health:
         return Fault(
             code=DISK_STALLED,
             text=f"the database's disk on {name} completes no write",
-            advice=f"{advice}. {self._outlook(self._timeouts.disk_s)}" if is_primary else advice,
+            advice=f"{advice}. {self._outlook(is_recovering=False)}" if is_primary else advice,
         )
 
     # ---- recovery ----
 
     def report_crash_recovery(self) -> None:
         """Report that the primary recovers in place. Raises HangError if that takes too long."""
-        cluster, limit_s = self._cluster, self._timeouts.recovery_s
+        cluster = self._cluster
         self._begin_recovery()
         fault = Fault(
             code=CRASH_RECOVERY,
             text=f"PostgreSQL on {self._node.name} recovers from a crash, and takes no connections",
-            advice=f"Wait for the recovery. {self._outlook(limit_s)}",
+            advice=f"Wait for the recovery. {self._outlook(is_recovering=True)}",
         )
         rows = tuple(replace(each, state="") for each in cluster.own.standbys)
         cluster.publish(replace(cluster.own, faults=(fault,), standbys=rows))
-        if self._is_failover_due(self._age_s(Topic.RECOVERING), limit_s):
+        if self._is_failover_due(Topic.RECOVERING):
             self._jobs.note(Topic.RECOVERING, _GIVEN_UP)
             raise self._give_up(RECOVERS_TOO_LONG)
 
@@ -132,21 +137,43 @@ class Health:
         note = self._jobs.find_note(topic)
         return 0 if note is None else note.age_s
 
-    def _has_successor(self) -> bool:
+    def _peers(self) -> list[Report]:
+        return [x for x in self._cluster.view.reports.values() if x.node in self._cluster.peers]
+
+    def _find_reason_to_stay(self, *, is_recovering: bool) -> str:
         cluster = self._cluster
-        reports = (x for x in cluster.view.reports.values() if x.node in cluster.peers)
-        ends = {each.node: each.position for each in reports if each.could_take_over}
-        policy = self._node.settings.policy
-        return is_covered(cluster.guarantee(), policy, ends, cluster.find_written())
+        if not cluster.view.is_managed:
+            return "it is unmanaged"
+        known = Succession(
+            policy=self._node.settings.policy,
+            guarantee=cluster.guarantee(),
+            written=cluster.find_written(),
+            standbys=self._peers(),
+            barred=cluster.view.barred,
+            is_vote_needed=cluster.view.is_vote_needed,
+        )
+        return find_reason_to_stay(known, is_recovering=is_recovering)
 
-    def _is_failover_due(self, lasts_s: float, limit_s: float) -> bool:
-        return lasts_s >= limit_s and self._cluster.view.is_managed and self._has_successor()
+    def _limit_s(self, *, is_recovering: bool) -> float:
+        return self._timeouts.recovery_s if is_recovering else self._timeouts.disk_s
 
-    def _outlook(self, limit_s: float) -> str:
-        if limit_s == math.inf or not self._cluster.view.is_managed:
+    def _is_failover_due(self, since: Topic) -> bool:
+        is_recovering, lasts_s = since is Topic.RECOVERING, self._age_s(since)
+        if not lasts_s:
+            return False
+        if self._find_reason_to_stay(is_recovering=is_recovering):
+            if any(each.has_fault(DISK_STALLED) for each in self._peers()):
+                self._jobs.note(Topic.SHARED_STALL)
+            return False
+        if shared := self._jobs.find_note(Topic.SHARED_STALL):
+            lasts_s = min(lasts_s, shared.age_s)
+        return lasts_s >= self._limit_s(is_recovering=is_recovering)
+
+    def _outlook(self, *, is_recovering: bool) -> str:
+        if (limit_s := self._limit_s(is_recovering=is_recovering)) == math.inf:
             return "The primary does not fail over by itself"
-        if not self._has_successor():
-            return "The primary stays, because no standby could take over"
+        if reason := self._find_reason_to_stay(is_recovering=is_recovering):
+            return f"The primary stays, because {reason}"
         return f"The primary fails over when this has lasted {limit_s:g} s"
 
     def _give_up(self, reason: str) -> HangError:

@@ -32,6 +32,11 @@ def unpark(node: Node) -> None:
     node.ports.jobs.forget(Topic.PARKED)
 
 
+def _check_lag(node: Node) -> None:
+    with node.lock():
+        check(node, may_act=False)
+
+
 class Monitor:
     """One monitor. A probe may come in maintenance mode, so it changes no setting."""
 
@@ -101,6 +106,9 @@ class Monitor:
             self._health.report_stall(is_primary=is_primary)
             if not is_primary and not self._cluster.find_primary_node():
                 node.start_job(Job.VOTE, vote)
+            # Commits may go on beside a stalled tablespace, and outrun the recorded guarantee.
+            if is_primary and not self._cluster.guarantee().is_exact:
+                node.start_job(Job.CHECK, _check_lag)
         return RUNNING_PROMOTED if is_primary else SUCCESS
 
     def _monitor_stopped(self) -> int:

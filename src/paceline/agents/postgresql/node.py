@@ -29,6 +29,7 @@ class Job(StrEnum):
 
     BRING_UP = "bring-up"
     ARCHIVE = "archive"
+    CHECK = "check"
     CHECKPOINT = "checkpoint"
     TRY_WRITE = "try-write"
     TRY_LOGINS = "try-logins"
@@ -48,6 +49,8 @@ class Topic(StrEnum):
     WRITE_BEGUN = "write-begun"
     UNFLUSHED = "unflushed"
     """The position at which processes of the primary wait for their WAL to be written."""
+    SHARED_STALL = "shared-stall"
+    """The standbys' disks have stalled too. The primary's may be back soon after theirs."""
     RECOVERING = "recovering"
     """The server replays WAL while clients have no primary."""
     LOGIN_ERRORS = "login-errors"

@@ -23,7 +23,7 @@ from paceline.ports.postgresql.server import SWITCH_WAL_SQL, Observation, Unansw
 from paceline.ports.postgresql.storage import Wiring
 
 SENDER_STALL_S = 15
-"""A WAL sender that hangs misses its own timeout, and keeps its standby from using the slot."""
+"""A stopped WAL sender misses its own timeout, and keeps its standby from using the slot."""
 
 
 class PrimaryCheck:
@@ -144,9 +144,9 @@ class PrimaryCheck:
         node.store_slots(each.name for each in seen.slots if not is_own(each))
         self._cluster.set_score(PRIMARY_SCORE)
         for row in decision.standbys:
-            if row.state == STALLED and abs(now_s - row.since_s) >= SENDER_STALL_S:
-                self._ports.log(f"Ending the WAL sender of {row.node}, which confirms nothing.")
-                self._ports.queries.end_sender(row.node)
+            is_stalled = row.state == STALLED and abs(now_s - row.since_s) >= SENDER_STALL_S
+            if is_stalled and self._ports.queries.end_stopped_sender(row.node):
+                self._ports.log(f"Ended the WAL sender of {row.node}, which was stopped.")
 
     def _switch_wal(self) -> list[Fault]:
         """Begin a new WAL segment. That needs a superuser, whose login the rules may refuse."""

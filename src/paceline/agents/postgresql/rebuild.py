@@ -31,6 +31,7 @@ LOOK_S = 2
 """Between two looks for a primary to copy from."""
 ROOM_RETRY_S = 30
 """Between two checks of the free space, which cost little."""
+_DISK_FULL = "No space left on device"
 _USED_UP = dict.fromkeys((MAY_REJOIN, REPLACE_DATA, MAY_DISCARD))
 
 
@@ -141,6 +142,10 @@ class Rebuild:
                 self._make_room(primary)
             kept = self._ports.copier.clone(primary, report.wal_folder if report else "", say)
         except EXPECTED as error:
+            # The size of a copy is only an estimate.
+            if _DISK_FULL in str(error) and self._cluster.has(MAY_DISCARD) and self._node.has_data:
+                self._discard(error)
+                return self._try_clone(primary)
             self._note_failure(primary, error)
             return False
         self._kept += filter(None, [kept])
@@ -155,8 +160,11 @@ class Rebuild:
         except UnansweredError:
             raise
         except AgentError as error:
-            self._ports.log(f"Deleting the old data, because {error}")
-            self._ports.copier.discard()
+            self._discard(error)
+
+    def _discard(self, why: Exception) -> None:
+        self._ports.log(f"Deleting the old data, because {why}")
+        self._ports.copier.discard()
 
     def _begin(self, phase: Phase, progress: str) -> None:
         cluster = self._cluster

@@ -6,6 +6,7 @@
     primary     how the primary keeps that record true
     verified    the standbys whose confirmations count
     standby     what a standby needs, and its promotion score
+    succession  whether a primary that completes no commit should give up its role
     slots       which replication slots each node keeps
     wal         positions in the WAL, and what a server says about itself
     report      what each node publishes

@@ -44,8 +44,8 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
    timeline, which has every guaranteed commit. It does not vote until the copy is consistent.
 7. The candidate must know the latest record. One that has not met a majority of the nodes since it
    joined may have missed a change. That may be a change of the mode. And its old configuration wins
-   when the others return, if an administrator has let it go on alone. So until it has seen a
-   primary, it goes on only if all nodes vote, or if nobody else could have been promoted.
+   when the others return, if an administrator has let it go on alone. So until there is a primary
+   again, an election needs the vote of every node that could have been one.
 
 Otherwise nobody is promoted. An administrator can override that, and accept the loss.
 """
@@ -283,11 +283,18 @@ def _find_objection(
             if not best.position.contains(position):
                 return f"{best.node} was promoted outside the cluster, and lacks commits of {node}"
     needs_no_record = policy.is_unlimited or guarantee.nodes == (ballot.candidate,)
-    needs_no_record |= all(node in votes for node in policy.nodes)
+    needs_no_record |= _has_heard_every_writer(ballot, votes)
     if not ballot.is_informed and not needs_no_record:
         missing = _either(node for node in policy.nodes if node not in votes)
         return f"{missing} may have gone on while {ballot.candidate} was down"
     return "" if guarantee.needs_waiting else _find_newer_data(ballot, best, ends)
+
+
+def _has_heard_every_writer(ballot: Ballot, votes: Mapping[str, Position]) -> bool:
+    """Say whether all nodes vote, except standbys whose data shows no later promotion."""
+    reported = reported_positions(ballot.reports).items()
+    standbys = {node for node, each in reported if each.timeline <= ballot.guarantee.timeline}
+    return all(node in votes or node in standbys - {ballot.former} for node in ballot.policy.nodes)
 
 
 def _find_newer_data(ballot: Ballot, best: Server, ends: Mapping[str, Position]) -> str:

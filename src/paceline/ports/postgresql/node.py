@@ -16,7 +16,7 @@ class View:
 
     `attributes` are permanent, and `posted` are the transient ones of the nodes that are online,
     both by node and name. `is_settled` means that the configuration is durable, and that every
-    absent node is known to be off.
+    absent node is known to be off. `barred` and `is_vote_needed` are as for `Succession`.
     """
 
     attributes: dict[tuple[str, str], str]
@@ -26,6 +26,8 @@ class View:
     has_majority: bool
     is_settled: bool
     is_managed: bool
+    barred: frozenset[str]
+    is_vote_needed: bool
     is_being_added: bool
 
 

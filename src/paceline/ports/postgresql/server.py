@@ -168,8 +168,8 @@ class Queries(Protocol):
     def change_slots(self, changes: SlotChanges) -> None:
         """Drop, create and advance replication slots."""
 
-    def end_sender(self, node: str) -> None:
-        """End the WAL senders of a standby, also if they were stopped by a signal."""
+    def end_stopped_sender(self, node: str) -> bool:
+        """End a standby's WAL sender if a signal has stopped it, and say whether it had."""
 
     def is_address_served(self, wait_s: float) -> bool:
         """Say whether a server accepts a TCP connection at the virtual IP. "No" takes `wait_s`."""

@@ -193,7 +193,10 @@ class _History:
         # Adaptive mode may have gone on alone, and then no standby can know what it lacks.
         may_be_alone = judge.mode is Mode.ADAPTIVE and "short-lag" in conditions
         may_be_slow = blow == "switchover" and "slow-replay" in conditions
-        if not (has_moved or may_be_alone or may_be_slow) and self._has_heir(old):
+        # A successor's commits would wait for the same recovery.
+        is_pair = judge.mode is Mode.SYNCHRONOUS and len(world.hosts) == 2
+        should_stay = is_pair and blow in ("long-recovery", "backend-crash")
+        if not (has_moved or may_be_alone or may_be_slow or should_stay) and self._has_heir(old):
             judge.violate("no-failover", f"for {limit_s} s after {', '.join([*conditions, blow])}")
         if blow in ("switchover", "node-standby") and judge.lost_commits > lost:
             judge.violate("lost-commit", f"a {blow} has lost commits")

@@ -63,6 +63,11 @@ class Membership:
         """Say whether more than half of all nodes are members."""
         return 2 * len(partition.nodes) > len(self._hosts)
 
+    def needs_every_vote(self, partition: Partition) -> bool:
+        """Say whether the loss of one member would end quorum."""
+        left = len(partition.nodes) - 1
+        return not left if len(self._hosts) == 2 else 2 * left <= len(self._hosts)
+
     def is_durable(self, partition: Partition) -> bool:
         """Say whether no other partition can overrule this one's configuration."""
         return partition.is_quorate and (self.has_majority(partition) or not partition.unclean)

@@ -37,6 +37,8 @@ class ModelLink:
             has_majority=self._membership.has_majority(partition),
             is_settled=partition.is_quorate and not partition.unclean,
             is_managed=True,
+            barred=frozenset(),
+            is_vote_needed=self._membership.needs_every_vote(partition),
             is_being_added=False,
         )
 

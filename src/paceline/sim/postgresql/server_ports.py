@@ -322,9 +322,11 @@ class ModelQueries(HostPort):
             check_idle(name)
             slots[name] = min(lsn, server.replayed.end)
 
-    def end_sender(self, node: str) -> None:
+    def end_stopped_sender(self, node: str) -> bool:
         server = self._log_in()
-        server.senders = [each for each in server.senders if each.standby.host.name != node]
+        before = server.senders
+        server.senders = [x for x in before if not (x.is_stopped and x.standby.host.name == node)]
+        return len(server.senders) < len(before)
 
     def is_address_served(self, wait_s: float) -> bool:
         host = self._network.find_host(self._host, "")

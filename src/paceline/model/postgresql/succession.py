@@ -1,0 +1,45 @@
+"""Whether clients would be better off if a primary that completes no commit gave up its role."""
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+
+from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
+from paceline.model.postgresql.report import Report
+from paceline.model.postgresql.standby import BACKLOG_BYTES_MIN
+from paceline.model.postgresql.wal import Position
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Succession:
+    """What the primary knows of the others. `written` is as for `is_covered`.
+
+    The cluster would promote none of the `barred` nodes. `is_vote_needed` means that it would lose
+    quorum without the primary's node.
+    """
+
+    policy: Policy
+    guarantee: Guarantee
+    written: Position | None
+    standbys: Collection[Report]
+    barred: Collection[str]
+    is_vote_needed: bool
+
+
+def find_reason_to_stay(known: Succession, *, is_recovering: bool) -> str:
+    """Return why a failover would not help, or "".
+
+    A crash recovery ends by itself, and begins again if it is interrupted. A stalled disk may never
+    come back, and its node will probably be fenced.
+    """
+    fit, policy = [each for each in known.standbys if each.could_take_over], known.policy
+    ends = {x.node: replace(x.position, lsn=max(x.lsn, x.received_lsn)) for x in fit}
+    allowed = [each for each in fit if each.node not in known.barred]
+    if not (allowed and is_covered(known.guarantee, policy, ends, known.written)):
+        return "no standby could take over"
+    if not any(x.is_paused or x.received_lsn - x.lsn <= BACKLOG_BYTES_MIN for x in allowed):
+        return "the standbys are still replaying its WAL"
+    if is_recovering and policy.mode is Mode.SYNCHRONOUS and len(fit) <= policy.standbys_per_commit:
+        return "a successor's commits would wait for this node"
+    if not is_recovering and known.is_vote_needed:
+        return "the cluster would lose quorum if its node were fenced"
+    return ""
