@@ -1,12 +1,21 @@
 """Rare situations that random histories have found, as fixed steps that no seed has to reach."""
 
+from dataclasses import replace
+from itertools import pairwise
 from random import Random
 
 import pytest
 
+from paceline.model.postgresql.attributes import VOTE
 from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.votes import Vote
+from paceline.model.postgresql.wal import Server
+from paceline.ports.postgresql.settings import AgentError
+from paceline.ports.postgresql.storage import STANDBY_SIGNAL
 from paceline.sim.postgresql.faults import FAULTS, end_all
-from paceline.sim.postgresql.storage_ports import ModelFiles
+from paceline.sim.postgresql.node_ports import ModelLink
+from paceline.sim.postgresql.server_ports import ModelInstance
+from paceline.sim.postgresql.storage_ports import ModelCopier, ModelFiles
 from paceline.sim.postgresql.world import World
 
 
@@ -180,3 +189,73 @@ def test_the_limit_on_lag_holds_while_commits_go_on_beside_a_stalled_disk(start,
     server.commit(30 << 20)
     world.kernel.sleep(120)
     assert world.find_primary() is server
+
+
+def test_an_unmanaged_primary_keeps_running_on_a_frozen_disk(start, monkeypatch):
+    world, read = start(3, Mode.SYNCHRONOUS), ModelLink.read
+    server = world.hosts["n1"].server
+    monkeypatch.setattr(ModelLink, "read", lambda self: replace(read(self), is_managed=False))
+    inject(world, "long-freeze", "n1", then_s=150)
+    assert world.hosts["n1"].server is server
+
+
+def test_a_primary_whose_wal_stalls_fails_over_although_other_writes_complete(start, monkeypatch):
+    world = start(3, Mode.SYNCHRONOUS)
+    monkeypatch.setattr(ModelFiles, "try_write", lambda _self: None)
+    inject(world, "long-freeze", "n1")
+    assert next_primary(world, 150) != "n1"
+
+
+def test_a_stopped_primary_would_start_as_a_standby(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    files = world.hosts["n1"].directory.files
+    assert STANDBY_SIGNAL not in files
+    inject(world, "node-standby", "n1", then_s=20)
+    assert STANDBY_SIGNAL in files
+
+
+def test_a_vote_from_before_the_election_does_not_count(start, monkeypatch):
+    world, post = start(3, Mode.SYNCHRONOUS), ModelLink.post
+    directory = world.hosts["n3"].directory
+    end = directory.position(len(directory.wal))
+    old = Vote(server=Server(node="n3", system=directory.system, position=end), calls={"earlier"})
+
+    def post_old_vote(self, node, name, value):
+        post(self, node, name, str(old) if (node, name) == ("n3", f"db-{VOTE}") else value)
+
+    monkeypatch.setattr(ModelLink, "post", post_old_vote)
+    world.hosts["n3"].refuses_logins = True
+    inject(world, "stall", "n2", then_s=3)
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 90) == "n3"
+
+
+def test_a_failed_promotion_leaves_no_standby_that_becomes_a_primary_later(start, monkeypatch):
+    world, promote = start(3, Mode.ASYNCHRONOUS), ModelInstance.promote
+    server = world.hosts["n2"].server
+
+    def fail_once(instance):
+        monkeypatch.setattr(ModelInstance, "promote", promote)
+        promote(instance)
+        server.is_hung = True
+        world.kernel.after(4, lambda: setattr(server, "is_hung", False))
+        raise AgentError("pg_ctl was killed after its signal")
+
+    monkeypatch.setattr(ModelInstance, "promote", fail_once)
+    inject(world, "power-cut", "n1")
+    assert world.kernel.wait_for(world.find_primary, 90)
+    assert world.hosts["n2"].server is not server
+
+
+def test_failed_base_backups_are_repeated_less_and_less_often(start, monkeypatch):
+    world, tries = start(3, Mode.ASYNCHRONOUS), []
+
+    def fail(*_):
+        tries.append(world.kernel.now_s)
+        raise AgentError("pg_basebackup failed")
+
+    monkeypatch.setattr(ModelCopier, "clone", fail)
+    inject(world, "power-cut", "n3", then_s=10)
+    world.hosts["n3"].directory = None
+    inject(world, "boot", "n3", then_s=200)
+    assert [round(later - first, -1) for first, later in pairwise(tries)] == [10, 30, 90]

@@ -23,7 +23,7 @@ SOURCE = re.compile(rf"`((?:{LAYERS})/[\w/]+\.py)")
 """A file by its place in the package: `commands/constraint/order.py`."""
 MODULE = re.compile(rf"`(?:paceline\.)?((?:{LAYERS})(?:\.\w+)+)")
 TEST = re.compile(r"`(test_\w+)`")
-NO_MODULE = re.compile(r"cib\.(xml|older|superseded)|\w+\.(sock|jsonl)$")
+NO_MODULE = re.compile(r"cib\.(xml|older|superseded)|\w+\.(sock|jsonl)$|agents\.log")
 """Files of a running node whose names begin as modules do."""
 
 
