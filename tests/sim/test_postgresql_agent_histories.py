@@ -81,7 +81,7 @@ def trust_an_old_record_that_waits(patch):
 
 
 def forget_a_lone_start(patch):
-    patch(Cluster, "note_lone_start", lambda _self: None)
+    patch(Cluster, "_has_vouched", lambda *_: True)
 
 
 def stop_waiting_before_the_record_is_durable(patch):

@@ -243,7 +243,8 @@ def test_a_failed_promotion_leaves_no_standby_that_becomes_a_primary_later(start
 
     monkeypatch.setattr(ModelInstance, "promote", fail_once)
     inject(world, "power-cut", "n1")
-    assert world.kernel.wait_for(world.find_primary, 90)
+    assert world.kernel.wait_for(lambda: world.instances["n2"].pending == "demote", 60)
+    assert world.kernel.wait_for(lambda: world.instances["n2"].pending != "demote", 60)
     assert world.hosts["n2"].server is not server
 
 

@@ -354,6 +354,7 @@ class Answerer:
             parts["conditions"] = {
                 "is_managed": ask.conditions_of not in unmanaged.resources,
                 "barred": unmanaged.barred.get(ask.conditions_of, ()),
+                "era": replica.era(),
                 "is_vote_needed": replica.is_vote_needed(),
                 "has_majority": replica.has_majority(),
                 "is_settled": replica.is_settled(),

@@ -15,8 +15,8 @@ With `"with_history": false` the nodes' operation history and activation records
 a status, may be left out.
 
 With `"conditions_of": "RESOURCE"`, root and hacluster also get `conditions` for its agent:
-`is_managed` and `barred` (`daemon.managed`); `has_majority`, `is_settled` and `is_vote_needed`
-(`replica.driven`). Daemons up to 0.4.0 leave them out, and refuse store-attributes.
+`is_managed` and `barred` (`daemon.managed`); `has_majority`, `is_settled`, `is_vote_needed` and
+`era` (`replica.driven`). Daemons up to 0.4.0 leave them out, and refuse store-attributes.
 
     {"do": "configure", "configuration": "<cib ...>", "based_on": "VERSION", "user": "",
      "client": "cibadmin", "force": false, "request_id": "", "repeated": false, "durable": false}

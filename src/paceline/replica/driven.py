@@ -46,6 +46,10 @@ class DrivenReplica(Protocol):
         """Say whether the other members would have no quorum without this one."""
         ...
 
+    def era(self) -> int:
+        """Return how often the configuration has skipped epochs to outrank an absent node's."""
+        ...
+
     def is_settled(self) -> bool:
         """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
         ...

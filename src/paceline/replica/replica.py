@@ -38,6 +38,7 @@ from paceline.replica.events import (
 )
 from paceline.replica.identity import Identity, Stored
 from paceline.replica.log import happenings as happened
+from paceline.replica.log.durability import ERA
 from paceline.replica.log.happenings import Happening
 from paceline.replica.log.journal_records import restore
 from paceline.replica.log.log import Log
@@ -200,6 +201,10 @@ class Replica:
             return True
         others = tuple(x for x in view.proposal.members if x.node_id != self._identity.node_id)
         return not holds_votes(list(view.proposal.hellos), others)
+
+    def era(self) -> int:
+        """Return how often the configuration has skipped epochs to outrank an absent node's."""
+        return self._log.state.core.value.lineage.epoch // ERA
 
     def is_settled(self) -> bool:
         """Say whether there is quorum, the configuration is durable, and no node is in doubt."""

@@ -64,7 +64,7 @@ class DaemonLink:
         texts = {node: each.get(REPORT_PREFIX + self._resource) for node, each in online.items()}
         locations = {each.get("id") for each in root.iter("rsc_location")}
         conditions = answer.conditions or _assume_conditions(root)
-        barred = conditions.get("barred")
+        barred, era = conditions.get("barred"), conditions.get("era")
         return View(
             attributes={
                 (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
@@ -84,6 +84,7 @@ class DaemonLink:
             is_managed=conditions["is_managed"] is True,
             barred=frozenset(map(str, barred if isinstance(barred, list) else ())),
             is_vote_needed=conditions.get("is_vote_needed") is not False,
+            era=era if isinstance(era, int) else None,
             is_being_added=f"{self._resource}-{FIRST_START}" in locations,
         )
 

@@ -7,10 +7,10 @@ from dataclasses import replace
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import (
     ELECTION,
+    ERA,
     GUARANTEE,
     MAY_LOSE,
     PRIMARY_POSITION,
-    STARTED_ALONE,
 )
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
@@ -100,35 +100,24 @@ class Cluster:
 
     def set_score(self, score: int) -> None:
         """Set this node's promotion score, unless the user is forcing its promotion."""
-        self.note_lone_start()
         if score != self.score:
             self.refresh()
             if not self.has(MAY_LOSE):
                 self.store({SCORE: str(score)})
 
-    def note_lone_start(self) -> None:
-        """Cast doubt on the last election's records, from a start without a majority on.
+    def era_change(self) -> dict[str, str]:
+        """Return what a primary must store to vouch for the records in this configuration."""
+        era = self.view.era
+        return {} if self._has_vouched(self._settings.node) else {ERA: str(era)}
 
-        Any change makes the configuration of a node that was unblocked win over a newer one. A new
-        election ends the doubt, and so does a running primary.
-        """
-        noted = self._stored(STARTED_ALONE).get(self._settings.node, "")
-        if self.own.phase is Phase.PRIMARY or self.find_primary_node():
-            if noted:
-                self.store({STARTED_ALONE: None})
-        elif not self.own.is_informed and self._election_id not in ("", noted):
-            self.store({STARTED_ALONE: self._election_id})
+    def _has_vouched(self, node: str) -> bool:
+        return self.view.era is None or self._stored(ERA).get(node, "0") == str(self.view.era)
 
     @property
     def is_informed(self) -> bool:
         """Whether the records are known to be the latest."""
-        is_doubted = self._election_id in self._stored(STARTED_ALONE).values()
-        return self.own.is_informed and not is_doubted
-
-    @property
-    def _election_id(self) -> str:
         last = self.last_election()
-        return f"{last.timeline}-{last.time_s}" if last else ""
+        return self.own.is_informed and (last is None or self._has_vouched(last.node))
 
     # ---- private attributes ----
 

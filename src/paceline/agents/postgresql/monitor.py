@@ -123,7 +123,6 @@ class Monitor:
                 is_replaced = last is not None and last.node != node.name and not node.is_standby
                 if is_replaced and self._health.completes_write(self._health.stall_s):
                     forbid_writes(node)
-                self._cluster.note_lone_start()
             elif why := why_not_started(node):
                 node.ports.log(f"ocf-exit-reason:{why}")
         return NOT_RUNNING

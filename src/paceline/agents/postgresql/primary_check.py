@@ -131,6 +131,8 @@ class PrimaryCheck:
             self._ports.log(f"Guarantee: {guarantee}")
             cluster.store({GUARANTEE: str(guarantee)})
             self._has_changed = True
+        if change := cluster.era_change():
+            cluster.store(change)
         if decision.verified != around.verified:
             self._ports.log(f"Verified: {decision.verified}")
             self._node.store_verified(decision.verified)

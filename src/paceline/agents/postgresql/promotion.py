@@ -129,6 +129,7 @@ class Promotion:
             values[GUARANTEE] = str(alone(election.node, election.timeline))
         # A former primary still has this score, and would take the role back when it returns.
         values |= {ELECTION: str(election), MAY_LOSE: None, SCORE: str(PRIMARY_SCORE)}
+        values |= self._cluster.era_change()
         self._ports.log(f"Election: {election}")
         self._cluster.store(values)
         self._node.store_election(election)

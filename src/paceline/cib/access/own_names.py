@@ -120,7 +120,7 @@ FEATURES = (
     ),
     Feature(
         write="change a database's node attribute `NAME-election`, `-guarantee`, `-rejoined`, "
-        "`-started-alone`, `-election-call`, `-election-vote`, `-primary-position`, `-standbys` "
+        "`-election-era`, `-election-call`, `-election-vote`, `-primary-position`, `-standbys` "
         "or `-problem`",
         effect="decides which copy of the data counts as the newest, and what is reported of it",
         need=Need.ITS_RESOURCE,
@@ -129,7 +129,7 @@ FEATURES = (
             OwnName(Place.NODE, f"*-{postgresql.ELECTION}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.GUARANTEE}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.REJOINED}", LINE),
-            OwnName(Place.NODE, f"*-{postgresql.STARTED_ALONE}", WORD),
+            OwnName(Place.NODE, f"*-{postgresql.ERA}", WORD),
             OwnName(Place.NODE, f"*-{postgresql.STANDBYS}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.PROBLEM}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.CALL}", LINE),

@@ -12,8 +12,8 @@ GUARANTEE = "guarantee"
 """The last `Guarantee` that this node gave as the primary."""
 REJOINED = "rejoined"
 """How this node was last rebuilt, and where its old data is."""
-STARTED_ALONE = "started-alone"
-"""The election that this node knew when it ran without a majority. There may have been more."""
+ERA = "election-era"
+"""The era of the configuration in which this node was last the primary, unless that is 0."""
 MAY_REJOIN = "may-rejoin"
 """Set by the user: this node may be rebuilt if it cannot catch up, once."""
 REPLACE_DATA = "replace-data"
@@ -23,7 +23,7 @@ MAY_LOSE = "accept-data-loss"
 MAY_DISCARD = "discard-old-data"
 """Set by the user: a base backup that has no room beside the old data may delete that, once."""
 PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE, MAY_DISCARD)
-PERMANENT = (ELECTION, GUARANTEE, REJOINED, STARTED_ALONE, *PERMISSIONS)
+PERMANENT = (ELECTION, GUARANTEE, REJOINED, ERA, *PERMISSIONS)
 
 FIRST_START = "first-start"
 """Not an attribute, but the constraint that exists while `service add` starts the first primary."""

@@ -43,9 +43,9 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
 6. A node gives up WAL (pg_rewind, base backup) only for that of the primary of the latest
    timeline, which has every guaranteed commit. It does not vote until the copy is consistent.
 7. The candidate must know the latest record. One that has not met a majority of the nodes since it
-   joined may have missed a change. That may be a change of the mode. And its old configuration wins
-   when the others return, if an administrator has let it go on alone. So until there is a primary
-   again, an election needs the vote of every node that could have been one.
+   joined may have missed a change, also of the mode. And a node that an administrator has let go on
+   alone begins a new era of the configuration, in which its old records replace newer ones. In both
+   cases, an election needs the vote of every node that could have been the primary.
 
 Otherwise nobody is promoted. An administrator can override that, and accept the loss.
 """

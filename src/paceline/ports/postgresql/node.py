@@ -16,7 +16,8 @@ class View:
 
     `attributes` are permanent, and `posted` are the transient ones of the nodes that are online,
     both by node and name. `is_settled` means that the configuration is durable, and that every
-    absent node is known to be off. `barred` and `is_vote_needed` are as for `Succession`.
+    absent node is known to be off. `barred` and `is_vote_needed` are as for `Succession`. The
+    `era` grows when a configuration may have replaced a newer one; an older daemon does not say it.
     """
 
     attributes: dict[tuple[str, str], str]
@@ -28,6 +29,7 @@ class View:
     is_managed: bool
     barred: frozenset[str]
     is_vote_needed: bool
+    era: int | None
     is_being_added: bool
 
 

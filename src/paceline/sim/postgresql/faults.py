@@ -30,7 +30,7 @@ def _slow_replay(world: World, host: Host) -> None:
 
 
 def _pause_replay(_world: World, host: Host) -> None:
-    if host.server is not None and host.server.role is Role.STANDBY:
+    if host.server is not None and host.server.role is Role.STANDBY and host.server.is_open:
         host.server.is_paused = True
 
 

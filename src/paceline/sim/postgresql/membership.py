@@ -10,6 +10,7 @@ from functools import partial
 
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import Report
+from paceline.replica.log.durability import ERA
 from paceline.sim.postgresql.network import Network, reaches
 from paceline.sim.postgresql.processes import Process
 
@@ -19,7 +20,6 @@ TOKEN_S = 3
 """How long a change of the membership takes. No message is delivered meanwhile."""
 DEADTIME_S = 20
 """How long a cold start waits before it fences a node that it has not seen."""
-_SKIPPED_EPOCHS = 1_000_000
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -86,7 +86,7 @@ class Membership:
     def configure(self, partition: Partition, wanted: Configuration) -> None:
         """Make a new version of the configuration."""
         old = partition.configuration
-        epoch = old.epoch + (_SKIPPED_EPOCHS if partition.is_confirmed_alone else 0)
+        epoch = old.epoch + (ERA if partition.is_confirmed_alone else 0)
         partition.is_confirmed_alone = False
         self._write(partition, replace(wanted, epoch=epoch, number=old.number + 1))
 

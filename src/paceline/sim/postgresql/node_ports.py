@@ -8,6 +8,7 @@ from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.report import Report
 from paceline.ports.postgresql.node import Note, View
 from paceline.ports.postgresql.settings import AgentError
+from paceline.replica.log.durability import ERA
 from paceline.sim.postgresql.membership import Membership, Partition
 from paceline.sim.postgresql.processes import Kernel, Process
 
@@ -39,6 +40,7 @@ class ModelLink:
             is_managed=True,
             barred=frozenset(),
             is_vote_needed=self._membership.needs_every_vote(partition),
+            era=partition.configuration.epoch // ERA,
             is_being_added=False,
         )
 
