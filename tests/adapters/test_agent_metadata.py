@@ -8,8 +8,8 @@ import pytest
 
 from paceline.adapters.agents import metadata as agent_metadata
 from paceline.adapters.agents.metadata import InstalledAgents
-from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.run_command import run_bounded
+from paceline.adapters.process.user_ids import UserIds
 from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError
 

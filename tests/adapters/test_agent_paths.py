@@ -7,7 +7,7 @@ import pytest
 
 from paceline.adapters.agents.manual_run import AgentsByHand
 from paceline.adapters.agents.metadata import InstalledAgents
-from paceline.adapters.process.as_user import UserIds
+from paceline.adapters.process.user_ids import UserIds
 from paceline.model.values.agent_name import AgentName, parse_agent_name
 from paceline.ports.agents import AgentMetadataError, AgentRun
 

@@ -8,13 +8,8 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from paceline.adapters.host.report_files import LocalReportFiles
-from paceline.adapters.process.as_user import (
-    SETPRIV,
-    UserFiles,
-    UserIds,
-    UserReportFiles,
-    words_as_user,
-)
+from paceline.adapters.process.as_user import SETPRIV, UserFiles, UserReportFiles, words_as_user
+from paceline.adapters.process.user_ids import UserIds
 from paceline.adapters.storage.local_files import LocalFiles
 
 ANN = UserIds(uid=64_998, gid=64_997, groups=(64_996,))

@@ -15,7 +15,8 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can become 
 
 USER = """
 import os
-from paceline.adapters.process.as_user import UserFiles, UserIds, rights_of
+from paceline.adapters.process.as_user import UserFiles
+from paceline.adapters.process.user_ids import UserIds, rights_of
 ann = UserIds(uid=64998, gid=64997, groups=())
 """
 READ = f"""{USER}

@@ -27,7 +27,7 @@ from paceline.adapters.auth.acl_lookup import ClusterRights
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.peer_https import client_context
 from paceline.adapters.node_paths import node_paths
-from paceline.adapters.process.as_user import UserIds, rights_of
+from paceline.adapters.process.user_ids import UserIds, rights_of
 from paceline.cli.tools import run_once
 from paceline.daemon.notes import NoteLog
 from paceline.ports.node import LoginAnswer, LoginVerdict, Node

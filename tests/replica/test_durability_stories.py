@@ -513,8 +513,10 @@ def test_waiting_node_goes_on_when_a_person_vouches_for_the_other() -> None:
     bus.settle()
     assert bus["worker2"].replies[asked].outcome is Outcome.ACKNOWLEDGED
     assert bus.replica("worker2").status().is_quorate
+    assert bus.replica("worker2").era() == 0
     again = ask(bus, "worker2", "older")
     bus.settle()
+    assert bus.replica("worker2").era() == 1
     assert bus["worker2"].replies[again].outcome is Outcome.ACKNOWLEDGED
 
 

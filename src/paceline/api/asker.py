@@ -8,7 +8,7 @@ import struct
 from dataclasses import dataclass
 
 from paceline.adapters.auth.accounts import CLUSTER_GROUP
-from paceline.adapters.process.as_user import ids_of
+from paceline.adapters.process.user_ids import ids_of
 
 _CREDENTIALS = struct.Struct("3i")
 

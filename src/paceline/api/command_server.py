@@ -30,8 +30,8 @@ from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_GROUP
 from paceline.adapters.clients.command_socket import ALIVE_EVERY_S, PING, PONG
-from paceline.adapters.process.as_user import UserIds
 from paceline.adapters.process.interrupts import SignalInterrupts
+from paceline.adapters.process.user_ids import UserIds
 from paceline.api.asker import find_asker, read_asker, read_credentials
 from paceline.api.client_environment import (
     command_environment,

@@ -4,7 +4,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from paceline.adapters.agents.metadata import InstalledAgents
-from paceline.adapters.process.as_user import UserFiles, UserIds, UserReportFiles
+from paceline.adapters.process.as_user import UserFiles, UserReportFiles
+from paceline.adapters.process.user_ids import UserIds
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
 from paceline.model.errors import refusal

@@ -21,7 +21,7 @@ from paceline.adapters.postgresql.files import DataDirectory
 from paceline.adapters.postgresql.instance import SOCKETS, LocalInstance
 from paceline.adapters.postgresql.queries import Psql
 from paceline.adapters.postgresql.wal_reader import LocalWalReader
-from paceline.adapters.process.as_user import ids_of
+from paceline.adapters.process.user_ids import ids_of
 from paceline.ports.postgresql.settings import read_settings
 
 BINDIR_VARIABLE = "PACELINE_TEST_POSTGRESQL_BINDIR"

@@ -21,8 +21,9 @@ from paceline.adapters.executor.service import (
     unit_name,
 )
 from paceline.adapters.own_agents import OWN_AGENTS, command_for_any_user, locate_agent
-from paceline.adapters.process.as_user import UserIds, words_as_user
+from paceline.adapters.process.as_user import words_as_user
 from paceline.adapters.process.run_command import run_bounded
+from paceline.adapters.process.user_ids import UserIds
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
 from paceline.adapters.storage.local_files import read_bytes, replace_file
 from paceline.model.values.agent_name import AgentName, is_fence_plugin

@@ -14,8 +14,9 @@ from itertools import count
 from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_USER
-from paceline.adapters.process.as_user import ids_of, run_as_user
+from paceline.adapters.process.as_user import run_as_user
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed
+from paceline.adapters.process.user_ids import ids_of
 from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK, is_enabled
 from paceline.cib.nvsets import pairs_of
 from paceline.cib.parse.attributes import Element, References, ranked_sets

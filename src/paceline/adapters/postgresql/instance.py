@@ -13,7 +13,7 @@ from typing import IO
 
 from paceline.adapters.postgresql import start_obstacles
 from paceline.adapters.postgresql.jobs import KILL_WAIT_S, log
-from paceline.adapters.process.as_user import ids_of, rights_of
+from paceline.adapters.process.user_ids import ids_of, rights_of
 from paceline.model.postgresql.report import HANGS
 from paceline.model.postgresql.wal import Position, parse_lsn
 from paceline.ports.postgresql.server import Control, HangError

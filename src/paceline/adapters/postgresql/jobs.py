@@ -77,11 +77,12 @@ class ForkedJobs:
 
     def wait(self, name: str, limit_s: float) -> bool:
         """Wait for the end of a job, and say whether it came in time."""
-        deadline = time.monotonic() + limit_s
+        deadline, pause_s = time.monotonic() + limit_s, _LOOK_S / 10
         while self.is_running(name):
             if time.monotonic() > deadline:
                 return False
-            time.sleep(_LOOK_S)
+            time.sleep(pause_s)
+            pause_s = min(2 * pause_s, 2 * _LOOK_S)
         return True
 
     def start(self, name: str, work: Callable[[], None]) -> None:

@@ -1,13 +1,10 @@
 """Files touched and programs run with a user's rights, not with ours (which are root's)."""
 
-import contextlib
 import os
-import pwd
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
 
-from paceline.adapters.process.import_rights import keep_rights_for_imports
 from paceline.adapters.process.run_command import Completed, run_bounded
+from paceline.adapters.process.user_ids import UserIds, rights_of
 from paceline.ports.report_files import ReportFiles
 from paceline.ports.text_files import TextFiles
 
@@ -15,15 +12,6 @@ SETPRIV = "/usr/bin/setpriv"
 """Of util-linux, which every system has."""
 ENV = "/usr/bin/env"
 """Of coreutils; `-S` is there since 8.30."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UserIds:
-    """A user's numbers."""
-
-    uid: int
-    gid: int
-    groups: tuple[int, ...]
 
 
 def words_as_user(words: Sequence[str], ids: UserIds) -> tuple[str, ...]:
@@ -56,16 +44,6 @@ def run_as_user(
     # `env` would take a path with "=" for one more variable; this `setpriv` only executes it.
     program = (SETPRIV, "--", *words) if "=" in words[0] else words
     return run_bounded(words_as_user((ENV, "-S", unpacking, *program), ids), packed, timeout_ms)
-
-
-def ids_of(user: str) -> UserIds | None:
-    """Return a user's numbers; None where there is no such user."""
-    try:
-        account = pwd.getpwnam(user)
-    except KeyError:
-        return None
-    groups = tuple(os.getgrouplist(user, account.pw_gid))
-    return UserIds(uid=account.pw_uid, gid=account.pw_gid, groups=groups)
 
 
 class UserFiles:
@@ -126,23 +104,3 @@ class UserReportFiles:
         """Return a file that he may read."""
         with rights_of(self._ids):
             return self._files.read(path, bytes_max=bytes_max)
-
-
-@contextlib.contextmanager
-def rights_of(ids: UserIds) -> Iterator[None]:
-    """Change the effective user of the whole process, until the block ends.
-
-    Imports in the block keep our rights, because the user may be unable to read the installation.
-    Blocks cannot be nested, and no other thread may open files or import meanwhile.
-    """
-    groups, gid, uid = os.getgroups(), os.getegid(), os.geteuid()
-    with keep_rights_for_imports():
-        os.setgroups(ids.groups)
-        try:
-            os.setegid(ids.gid)
-            os.seteuid(ids.uid)
-            yield
-        finally:
-            os.seteuid(uid)
-            os.setegid(gid)
-            os.setgroups(groups)

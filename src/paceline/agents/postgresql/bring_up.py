@@ -24,7 +24,7 @@ STALL_S = 45
 """How long a rewound server may wait for WAL, which the primary may no longer have."""
 WATCH_ROUNDS, WATCH_S = 20, 0.3
 """How long the job watches the new standby. The monitor finds later what it misses."""
-SUCCESSOR_ROUNDS, SUCCESSOR_S = 12, 0.25
+SUCCESSOR_ROUNDS, SUCCESSOR_S = 6, 0.5
 """How long a demoted primary waits for the new one, before it starts as a standby."""
 HANG_TEST_S = 15
 """How often a recovery without progress is tested for a hang. No monitor does that meanwhile."""

@@ -66,8 +66,8 @@ def hand_over(node: Node) -> None:
             _connect(node)
             return
         if may_move and not primary:
-            may_move = False
             _stream_from(node, successor)
+            return
         clock.sleep(HAND_OVER_S)
 
 
@@ -75,7 +75,8 @@ def _stream_from(node: Node, source: str) -> None:
     ports = node.ports
     with node.lock():
         if node.is_standby and not ports.jobs.is_running(Job.BRING_UP):
-            ports.files.configure(replace(standby_wiring(node), source=node.settings.nodes[source]))
+            wiring = standby_wiring(node, successor=source)
+            ports.files.configure(replace(wiring, source=node.settings.nodes[source]))
             ports.instance.reload()
 
 

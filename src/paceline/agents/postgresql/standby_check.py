@@ -17,11 +17,11 @@ from paceline.ports.postgresql.server import Observation, UnansweredError
 from paceline.ports.postgresql.storage import Wiring
 
 
-def standby_wiring(node: Node, running_slot: str = "") -> Wiring:
-    """Return a standby's settings. It uses its slot only if the primary has it."""
+def standby_wiring(node: Node, running_slot: str = "", *, successor: str = "") -> Wiring:
+    """Return a standby's settings. It uses its slot only if the primary or `successor` has it."""
     cluster, slot = node.cluster, slot_of(node.name)
     names = node.settings.policy.standby_names(cluster.guarantee())
-    report = cluster.view.reports.get(primary := cluster.find_primary_node())
+    report = cluster.view.reports.get(primary := successor or cluster.find_primary_node())
     if report is None:
         return Wiring(standby_names=names, slot="" if primary else running_slot)
     if not any(each.name == slot and not each.is_lost for each in report.slots):
