@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -18,7 +19,7 @@ FULL_MONITOR = ERR_ARGS
 def run(tmp_path):
     def run_script(action, **meta):
         environment = {
-            "PATH": os.environ["PATH"],
+            "PATH": f"{Path(sys.executable).parent}:{os.defpath}",
             "HA_RSCTMP": str(tmp_path),
             "OCF_RESOURCE_INSTANCE": "db:0",
             "OCF_RESKEY_pgdata": str(tmp_path),

@@ -9,6 +9,7 @@ from tests.ports.postgresql.real_nodes import RealNode
 from paceline.adapters.postgresql.archive import SKIPPED_HISTORY, LocalArchive
 from paceline.adapters.postgresql.instance import LocalInstance
 from paceline.ports.postgresql.settings import AgentError
+from paceline.ports.postgresql.storage import Wiring
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
@@ -58,3 +59,12 @@ def test_placeholder_fills_a_gap_and_leaves_a_real_history_alone(
     assert (folder / "00000002.history").read_text() == SKIPPED_HISTORY
     assert (folder / "00000003.history").read_text() == "# real"
     assert not archive.has_work()
+
+
+def test_directory_that_was_deleted_during_a_check_counts_as_empty(one: RealNode) -> None:
+    assert not one.files.is_empty()
+    shutil.rmtree(one.path)
+    one.files.configure(Wiring(standby_names=""))
+    assert one.files.is_empty()
+    one.files.write("notes.txt", "")
+    assert not one.files.is_empty()

@@ -94,9 +94,14 @@ class DataDirectory:
             sync_folder(self._path)
 
     def is_empty(self) -> bool:
-        """Say whether the directory is empty or missing."""
+        """Say whether the directory is empty or missing.
+
+        A check that ran while it was deleted has put the agent's files back.
+        """
         with self._instance.as_owner():
-            return not self._path.exists() or not any(self._path.iterdir())
+            names = os.listdir(self._path) if self._path.exists() else []
+        own = (_MAIN, _AUTO, HBA, STANDBY_SIGNAL)
+        return all(name in own or name.startswith("paceline.") for name in names)
 
     def wal_folder(self) -> str:
         """Return where `pg_wal` leads if it is a link, or ""."""
