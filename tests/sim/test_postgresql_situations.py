@@ -260,3 +260,24 @@ def test_failed_base_backups_are_repeated_less_and_less_often(start, monkeypatch
     world.hosts["n3"].directory = None
     inject(world, "boot", "n3", then_s=200)
     assert [round(later - first, -1) for first, later in pairwise(tries)] == [10, 30, 90]
+
+
+def test_a_slow_candidate_with_all_wal_gives_way_after_a_clean_stop(start):
+    world = start(3, Mode.ASYNCHRONOUS)
+    inject(world, "catalog-lock", "n1", then_s=10)
+    inject(world, "slow-replay", "n2", then_s=3)
+    inject(world, "node-standby", "n1", then_s=20)
+    assert next_primary(world, 90) == "n3"
+
+
+def test_background_work_does_not_undo_a_change_of_the_mode(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    inject(world, "stall", "n2", then_s=15)
+    nobody = dict.fromkeys(("stop", "demote", "promote"), frozenset())
+    world.instances["n1"].notify("post-start", nobody, 0)
+    world.kernel.sleep(0.5)
+    world.change_mode(Mode.SYNCHRONOUS)
+    world.kernel.sleep(2)
+    changed_s = world.kernel.now_s
+    world.kernel.sleep(10)
+    assert not world.judge.has_served_since(changed_s)

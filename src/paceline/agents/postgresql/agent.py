@@ -115,6 +115,7 @@ class Agent:
         if jobs.is_running(Job.BRING_UP) or instance.is_running():
             return SUCCESS
         instance.kill()
+        node.note_parameters()
         self._health.restart()
         jobs.forget(Topic.COPY_FAILED)
         jobs.forget(Topic.LOGIN_ERRORS)

@@ -124,7 +124,7 @@ class BringUp:
         for _ in range(WATCH_ROUNDS):
             try:
                 with self._node.lock():
-                    found = check(self._node, may_act=True)
+                    found = check(self._node, may_act=not self._node.is_outdated)
             except (UnansweredError, HangError):
                 self._cluster.publish_phase(Phase.STANDBY)
                 raise

@@ -34,7 +34,8 @@ def unpark(node: Node) -> None:
 
 def _check_lag(node: Node) -> None:
     with node.lock():
-        check(node, may_act=False)
+        if not node.is_outdated:
+            check(node, may_act=False)
 
 
 class Monitor:
@@ -49,6 +50,7 @@ class Monitor:
     def run(self) -> int:
         """Return the role as an OCF exit status. Raises AgentError if the server has failed."""
         self._jobs.forget(Topic.HANG)
+        self._node.note_parameters()
         try:
             return self._find_role()
         except HangError:

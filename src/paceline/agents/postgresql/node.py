@@ -1,6 +1,7 @@
 """This node: its jobs, its notes, and the records in its data directory."""
 
 import contextlib
+import zlib
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 
@@ -53,6 +54,8 @@ class Topic(StrEnum):
     """The standbys' disks have stalled too. The primary's may be back soon after theirs."""
     RECOVERING = "recovering"
     """The server replays WAL while clients have no primary."""
+    PARAMETERS = "parameters"
+    """A checksum of the parameters that can change while the server runs."""
     LOGIN_ERRORS = "login-errors"
     COPY_FAILED = "copy-failed"
 
@@ -90,6 +93,23 @@ class Node:
     def is_parked(self) -> bool:
         """Whether it has the note `PARKED`."""
         return self.ports.jobs.find_note(Topic.PARKED) is not None
+
+    def note_parameters(self) -> None:
+        """Declare this action's parameters the current ones."""
+        with self.logging_failure():
+            self.ports.jobs.note(Topic.PARAMETERS, self._parameters)
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether the parameters have changed since this work began. It would undo the change."""
+        note = self.ports.jobs.find_note(Topic.PARAMETERS)
+        return note is not None and note.text != self._parameters
+
+    @property
+    def _parameters(self) -> str:
+        own = self.settings
+        values = (own.policy, own.nodes, own.address, own.clients, own.own_settings, own.hba_rules)
+        return str(zlib.crc32(ascii((*values, own.rejoins_automatically)).encode()))
 
     # ---- the servers ----
 

@@ -74,7 +74,7 @@ def hand_over(node: Node) -> None:
 def _stream_from(node: Node, source: str) -> None:
     ports = node.ports
     with node.lock():
-        if node.is_standby and not ports.jobs.is_running(Job.BRING_UP):
+        if node.is_standby and not (node.is_outdated or ports.jobs.is_running(Job.BRING_UP)):
             wiring = standby_wiring(node, successor=source)
             ports.files.configure(replace(wiring, source=node.settings.nodes[source]))
             ports.instance.reload()
@@ -98,7 +98,9 @@ def settle(node: Node) -> None:
     """Check the server until the change has had its effect."""
     for _ in range(SETTLE_ROUNDS):
         with node.lock():
-            if node.ports.jobs.is_running(Job.BRING_UP) or check(node, may_act=True).is_steady:
+            if node.is_outdated or node.ports.jobs.is_running(Job.BRING_UP):
+                return
+            if check(node, may_act=True).is_steady:
                 return
         node.ports.clock.sleep(SETTLE_S)
 

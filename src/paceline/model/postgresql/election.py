@@ -207,8 +207,9 @@ def _count(ballot: Ballot, ready: Mapping[str, Server], best: Server) -> Verdict
 
 
 def _is_complete(ballot: Ballot, server: Server) -> bool:
+    """Say whether it has replayed all WAL. The position of a closed server does not show that."""
     end = _find_end(ballot)
-    return end is not None and server.position.contains(end)
+    return end is not None and server.is_open and server.position.contains(end)
 
 
 def _is_follower(ballot: Ballot, report: Report) -> bool:
