@@ -1,1 +1,1 @@
-"""Paceline's own resource agents. They reach the outside only through ports."""
+"""Paceline's own resource agent, `postgresql`. It reaches the outside only through ports."""
