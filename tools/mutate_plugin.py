@@ -14,7 +14,7 @@ import pytest
 LOG_VARIABLE = "PACELINE_MUTATE_LOG"
 WITHOUT_CLOCK = tuple(
     f"tests/{name}/"
-    for name in ("cib", "display", "foresight", "model", "replica", "scheduler", "sim")
+    for name in ("cib", "display", "foresight", "model", "replica", "scheduler", "services", "sim")
 )
 """Tests whose result does not depend on the load of the machine. Only processor time ends them."""
 HANG_SECONDS = 15

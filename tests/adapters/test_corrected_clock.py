@@ -9,9 +9,10 @@ from tests.history.kept_cluster import KeptCluster
 
 from paceline.adapters.auth.certificates import NodeCertificates
 from paceline.adapters.node_paths import node_paths
-from paceline.model.service.service_checks import Observer, ServiceCheck
+from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.status import last_real_fencings
 from paceline.replica.requests import SetAttributes
+from paceline.services.checks.results import Observer
 
 DAY_MS = 86_400_000
 YEAR_MS = 365 * DAY_MS

@@ -5,7 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 from paceline.api import service_checks
-from paceline.model.service.service_checks import Observer, ServiceCheck
+from paceline.model.service.check_settings import ServiceCheck
+from paceline.services.checks.results import Observer
 
 CHECK = ServiceCheck(resource="web", url="http://127.0.0.1/", interval_ms=1)
 

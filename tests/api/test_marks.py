@@ -8,7 +8,7 @@ import pytest
 from paceline.adapters.interfaces import InterfaceMemory
 from paceline.api.service_failover import Marks
 from paceline.model.health.node_report import DeadInterface
-from paceline.model.service.service_failover import Evidence
+from paceline.services.failover.per_node import Evidence
 
 DEAD = (DeadInterface(name="eth0", networks=("192.0.2.0/24",)),)
 STOPPING = Evidence(

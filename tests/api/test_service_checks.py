@@ -13,12 +13,8 @@ from tests.commands.examples.example_cluster import ExampleCluster
 
 from paceline.adapters.clients.service_probe import probe
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
-from paceline.model.service.service_checks import (
-    Observer,
-    ServiceCheck,
-    choose_checkers,
-    parse_target,
-)
+from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.services.checks.results import Observer, choose_checkers
 
 URL = "http://192.0.2.10/"
 NODES = ("a", "b", "c")

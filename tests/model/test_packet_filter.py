@@ -3,7 +3,8 @@
 import pytest
 
 from paceline.commands.service.packet_filter import read_stance
-from paceline.model.service.readiness import Firewall, Readiness, find_obstacles
+from paceline.model.service.readiness import Firewall, Readiness
+from paceline.services.readiness import find_obstacles
 
 CHAIN = "table t {{\n\tchain c {{\n\t\ttype filter hook {} priority 0; policy {};\n\t\t{}\n\t}}\n}}"
 

@@ -12,7 +12,6 @@ from replica_stories import started
 
 from paceline.adapters.clock import SystemClock
 from paceline.adapters.postgresql import cluster as adapter
-from paceline.cib.features.databases import read_databases
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.answers import Answerer, Peer
 from paceline.daemon.checking import check_configuration
@@ -21,6 +20,7 @@ from paceline.ports.daemon import AnswerLostError, Daemon
 from paceline.ports.daemon_protocol import parse_request
 from paceline.ports.postgresql.settings import AgentError
 from paceline.replica.requests import ConfirmOff, SetAttributes
+from paceline.services.databases import read_databases
 
 ROOT = Peer(uid=0, pid=1, is_trusted=True)
 POSITION = "db-primary-position"

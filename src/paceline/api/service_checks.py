@@ -24,8 +24,6 @@ from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.service_failover import PUBLISH_MS_MAX, Holders, Marks, evidence_of
-from paceline.cib.features.databases import read_databases
-from paceline.cib.features.services import Checked, read_checked
 from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
@@ -33,20 +31,16 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
-from paceline.model.service.service_checks import (
-    Observer,
-    ServiceCheck,
-    Target,
-    choose_checkers,
-    parse_target,
-    results_of,
-    verdict_of,
-)
-from paceline.model.service.service_failover import Mark, find_unplugged, marks_of
+from paceline.model.service.check_settings import ServiceCheck, Target, parse_target
 from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.ports.daemon import Daemon
+from paceline.services.checks.configured import Checked, read_checked
+from paceline.services.checks.results import Observer, choose_checkers, results_of, verdict_of
+from paceline.services.databases import read_databases
+from paceline.services.failover.marks import Mark, marks_of
+from paceline.services.failover.per_node import find_unplugged
 
 LOG = logging.getLogger("paceline.api")
 

@@ -9,28 +9,23 @@ from ipaddress import ip_address
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
-from paceline.cib.features.databases import Database, find_database, outlasts_restart
-from paceline.cib.features.services import Checked, virtual_ips
 from paceline.cib.parse.attributes import score_or
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import base_name
-from paceline.model.service.handover import Failures
-from paceline.model.service.readiness import find_avoided
-from paceline.model.service.service_checks import parse_target, results_of, verdict_of
-from paceline.model.service.service_failover import (
-    AVOID_PREFIX,
-    FAILED_MARKS,
-    NETWORK_MARKS,
-    Evidence,
-    Memory,
-    decide,
-    find_dead_addresses,
-    marks_of,
-)
+from paceline.model.resource_tree import virtual_ips
+from paceline.model.service.check_settings import parse_target
+from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind, OperationOutcome
 from paceline.ports.daemon import Daemon
+from paceline.services.checks.configured import Checked
+from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.databases import Database, find_database, outlasts_restart
+from paceline.services.failover.handover import Failures
+from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, marks_of
+from paceline.services.failover.per_node import Evidence, Memory, decide, find_dead_addresses
+from paceline.services.readiness import find_avoided
 
 PUBLISH_MS_MAX = 5_000
 

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Mapping
 
 from msgspec import to_builtins
 
-from paceline.cib.features.services import primitives_in, with_inner
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
@@ -14,6 +13,7 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.history import time_text
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.identifiers import base_name
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.rights import Right
 from paceline.model.values.json import JsonRecord
 from paceline.model.values.node_name import find_name

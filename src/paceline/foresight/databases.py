@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from paceline.cib.features.databases import Database, read_databases
 from paceline.foresight.outage import ExpectedOutage
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.snapshot import Snapshot
+from paceline.services.databases import Database, read_databases
 
 
 def find_waiting_commits(now: Snapshot, then: Snapshot) -> Iterator[ExpectedOutage]:

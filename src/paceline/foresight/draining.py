@@ -4,18 +4,18 @@ from collections.abc import Collection, Iterator
 from shlex import quote
 from typing import NamedTuple
 
-from paceline.cib.features.services import read_services
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, places, primitives, view_of
 from paceline.foresight.databases import find_lagging
 from paceline.foresight.dry_run import forecast
 from paceline.model.plan import ActionKind
-from paceline.model.service.readiness import find_obstacles
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import NodeState
 from paceline.model.values.booleans import is_true
 from paceline.scheduler import schedule
+from paceline.services.readiness import find_obstacles
+from paceline.services.records import read_services
 
 
 class Objection(NamedTuple):

@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from paceline.cib.features.services import primitives_in, with_inner
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
@@ -14,10 +13,11 @@ from paceline.foresight.known_failures import RC_ERROR
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
-from paceline.model.service.readiness import find_obstacles, find_result
-from paceline.model.service.service_failover import FAILED_MARKS, NETWORK_MARKS, marks_of
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
+from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, marks_of
+from paceline.services.readiness import find_obstacles, find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
 

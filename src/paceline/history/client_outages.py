@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.model.service.check_result import CheckResult
-from paceline.model.service.service_checks import verdict_of
+from paceline.services.checks.results import verdict_of
 
 UNCHECKED_MS_MAX = 60_000
 """A failing check may change hands. Without any result for longer, its end cannot be known."""

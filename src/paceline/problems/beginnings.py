@@ -10,10 +10,10 @@ from paceline.model.health.problem import Problem, problem_id
 from paceline.model.health.problem_kinds import PROBLEM_KINDS
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
-from paceline.model.service.service_checks import verdict_of
 from paceline.model.state import ResourceState
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
+from paceline.services.checks.results import verdict_of
 
 RECOVERY_MS = 60_000
 """A start that follows a failure or a fencing within this time is taken to be its recovery."""

@@ -3,15 +3,6 @@
 from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 
-from paceline.cib.features.databases import find_database
-from paceline.cib.features.services import (
-    asks_former_address,
-    database_in,
-    read_checked,
-    read_checks,
-    read_services,
-    why_check_cannot_move,
-)
 from paceline.display.services import check_text, serving_nodes
 from paceline.display.status.view import find_resources, primitives
 from paceline.model.health.problem import (
@@ -24,20 +15,24 @@ from paceline.model.health.problem import (
     resource,
 )
 from paceline.model.service.check_result import NO_ANSWER, CheckResult
-from paceline.model.service.readiness import find_obstacles
-from paceline.model.service.service_checks import (
+from paceline.model.service.check_settings import (
     HTTP_STATUS,
     PAGE_MISSING,
     ServiceCheck,
     parse_target,
-    results_of,
-    verdict_of,
 )
-from paceline.model.service.service_failover import FAILED_MARKS, WORTH_TRYING, marks_of
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
 from paceline.problems.readiness import remedies_after_failure
+from paceline.services.checks.configured import asks_former_address, read_checked, read_checks
+from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.databases import database_in, find_database
+from paceline.services.failover.marks import FAILED_MARKS, marks_of
+from paceline.services.failover.per_node import WORTH_TRYING
+from paceline.services.failover.rule import why_check_cannot_move
+from paceline.services.readiness import find_obstacles
+from paceline.services.records import read_services
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""

@@ -2,8 +2,6 @@
 
 from collections.abc import Iterator, Mapping
 
-from paceline.cib.features.databases import CONNECT_S, Database, read_databases
-from paceline.cib.features.services import virtual_ips
 from paceline.display.databases import activity_text, size_text
 from paceline.display.problems import names_text
 from paceline.model.health.problem import (
@@ -17,10 +15,12 @@ from paceline.model.health.problem import (
 )
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import AT_WORK, STALLED
+from paceline.model.resource_tree import virtual_ips
 from paceline.problems.checks import find_causes_of_unreachable
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards
 from paceline.problems.nodes import ids_of
+from paceline.services.databases import CONNECT_S, Database, read_databases
 
 PROMOTION_S = CONNECT_S // 2
 """For so long after a promotion, the standbys may still be connecting."""

@@ -7,8 +7,6 @@ from itertools import combinations
 from shlex import join
 from typing import NamedTuple
 
-from paceline.cib.features.databases import read_databases
-from paceline.cib.features.services import find_failover_rules
 from paceline.display.problems import names_text
 from paceline.display.status.view import places, primitives
 from paceline.foresight.design.members import members_of
@@ -26,6 +24,8 @@ from paceline.model.health.problem import (
 )
 from paceline.model.identifiers import base_name
 from paceline.problems.known import Known
+from paceline.services.databases import read_databases
+from paceline.services.failover.rule import find_failover_rules
 
 _ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 
-from paceline.cib.features.services import read_services
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text
 from paceline.display.services import is_disabled, serving_nodes
@@ -16,16 +15,12 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.readiness import (
-    Obstacle,
-    Readiness,
-    find_differences,
-    find_expiring,
-    find_obstacles,
-)
+from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
+from paceline.services.readiness import find_differences, find_expiring, find_obstacles
+from paceline.services.records import read_services
 
 FIRST_RESULT_MS = 60_000
 """How long a node that has joined may take to examine itself."""

@@ -6,7 +6,6 @@ from dataclasses import asdict
 
 from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
 
-from paceline.cib.features.databases import node_values
 from paceline.cib.parse.document import read_configuration
 from paceline.model.operation import Operation
 from paceline.model.postgresql.report import Phase, Report, Standby
@@ -14,6 +13,7 @@ from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.values.agent_name import AgentName
 from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.replica.requests import SetAttributes
+from paceline.services.databases import node_values
 
 INITDB = "/usr/lib/postgresql/15/bin/initdb"
 

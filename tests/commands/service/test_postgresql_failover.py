@@ -10,17 +10,17 @@ from tests.commands.service.test_postgresql import ADD, Cluster
 
 from paceline.adapters.clients.live_cib import LiveCib
 from paceline.api.service_failover import evidence_of
-from paceline.cib.features.services import read_checked
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.view import view_of
 from paceline.model.health.node_report import DeadInterface, NodeReport
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.service.check_result import REFUSED, CheckResult
-from paceline.model.service.handover import Failures
-from paceline.model.service.service_failover import Memory, decide
 from paceline.model.snapshot import Snapshot
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.network import network_problems
+from paceline.services.checks.configured import read_checked
+from paceline.services.failover.handover import Failures
+from paceline.services.failover.per_node import Memory, decide
 
 MARK, TIMEOUT = "paceline-avoid-pg-clone", "the connection timed out"
 DEAD = (DeadInterface(name="eth0", networks=("192.168.222.0/24",)),)

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 from tests.commands.service.hosts_with_servers import DISK, RUNNING
 from tests.commands.service.test_add import NFS, NODES, STATUS_PAGE, WEB, Cluster
 
+from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX
-from paceline.model.service.service_failover import AVOID_PREFIX
 from paceline.ports.host_calls import HostChanged, Listener, PathKind, PathState
 
 SITE = "/etc/apache2/sites-enabled/site.conf"

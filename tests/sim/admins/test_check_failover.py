@@ -9,13 +9,14 @@ from calm_cluster import calm_cluster
 from msgspec.structs import replace
 
 from paceline.api.service_failover import evidence_of
-from paceline.cib.features.services import read_checked
 from paceline.model.health.node_report import DeadInterface
 from paceline.model.identifiers import RequestId
 from paceline.model.service.check_result import CheckResult
-from paceline.model.service.service_failover import AVOID_PREFIX, Memory, decide
+from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.replica.requests import SetAttributes
+from paceline.services.checks.configured import read_checked
+from paceline.services.failover.per_node import Memory, decide
 
 URL = "http://192.0.2.10/"
 DEAD = (DeadInterface(name="eth0", networks=("192.0.2.0/24",)),)

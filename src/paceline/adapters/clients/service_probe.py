@@ -13,7 +13,7 @@ import struct
 import time
 from functools import cache
 
-from paceline.model.service.service_checks import HTTP_STATUS, PAGE_MISSING, Target
+from paceline.model.service.check_settings import HTTP_STATUS, PAGE_MISSING, Target
 
 CONNECT_S_MAX = 1.2
 """Room for one lost SYN. Longer waits would only delay noticing that the address is back."""

@@ -227,7 +227,7 @@ def _expiry_ms(path: str) -> int:
 
 def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
     from paceline.adapters.clients.service_probe import probe  # TLS is slow to load
-    from paceline.model.service.service_checks import parse_target
+    from paceline.model.service.check_settings import parse_target
 
     if len(sites) > SITES_MAX:
         raise refusal("too-many", f"more than {SITES_MAX} sites in one request")

@@ -23,8 +23,8 @@ from paceline.cib.tree import Element, iterate_ids
 from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.service.check_result import RESULT_PREFIX
+from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX
-from paceline.model.service.service_failover import AVOID_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 from paceline.model.text.plain_text import as_plain_record
 

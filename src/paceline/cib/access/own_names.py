@@ -26,10 +26,10 @@ from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql
 from paceline.model.postgresql.report import Report
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
+from paceline.model.service.check_settings import parse_host_name, parse_target
 from paceline.model.service.databases import REPORT_PREFIX
+from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
-from paceline.model.service.service_checks import parse_host_name, parse_target
-from paceline.model.service.service_failover import AVOID_PREFIX
 from paceline.model.values.stored_json import parse_stored
 
 PREFIX = "paceline-"

@@ -4,9 +4,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from paceline.cib.access.own_names import FEATURES, PREFIX, Feature, OwnName, Place
-from paceline.cib.features.services import find_ambiguous, primitives_in, with_inner
+from paceline.cib.features.services import find_ambiguous
 from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import AttributeSet, Configuration
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.status import NodeStatus
 
 _SUFFIXES = tuple(x.name[1:] for each in FEATURES for x in each.names if x.name.startswith("*"))

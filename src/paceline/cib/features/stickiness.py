@@ -5,8 +5,8 @@ Without one, a running resource moves whenever that evens out the nodes' resourc
 
 from collections.abc import Iterable
 
-from paceline.cib.features.services import with_inner
 from paceline.model.configuration import AttributeSet, Configuration, ConfiguredResource
+from paceline.model.resource_tree import with_inner
 
 STICKINESS = "resource-stickiness"
 

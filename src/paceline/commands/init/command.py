@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from paceline.cib.features.services import read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.init import network, quorum_device
 from paceline.commands.init.access import Access
@@ -35,6 +34,7 @@ from paceline.model.secrecy.masked_command import masked_command
 from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import DestroyCluster, Done, Service
 from paceline.replica.member.settings import read_settings
+from paceline.services.records import read_services
 
 START_S_MAX = 180
 NAME_LENGTH_MAX = 32

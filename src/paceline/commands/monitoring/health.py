@@ -2,7 +2,6 @@
 
 from msgspec import to_builtins
 
-from paceline.cib.features.databases import read_databases
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import (
     Command,
@@ -19,6 +18,7 @@ from paceline.display.status.health import NO_DAEMON, Health, health_of
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
 from paceline.problems.finder import find_problems
+from paceline.services.databases import read_databases
 
 
 def health(request: Request, ports: Ports) -> Outcome:

@@ -8,7 +8,6 @@ from enum import IntEnum
 from msgspec import structs
 
 from paceline.cib.features.acknowledgements import read_acknowledgements
-from paceline.cib.features.services import read_services
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.peers.members import read_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
@@ -32,6 +31,7 @@ from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.known import CorosyncFacts, Known
 from paceline.problems.past_fencing import recent_fencings
 from paceline.replica.member.settings import read_settings
+from paceline.services.records import read_services
 
 EPISODES_MAX = 100
 """How far back the beginning of a problem is looked for."""

@@ -8,15 +8,16 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from paceline.cib.features.services import primitives_in, read_services, with_inner
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.steps import Steps
 from paceline.model.identifiers import base_name
-from paceline.model.service.readiness import find_obstacles
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
+from paceline.services.readiness import find_obstacles
+from paceline.services.records import read_services
 
 
 def restore_files(request: Request, ports: Ports, before: bytes | None, after: bytes) -> None:

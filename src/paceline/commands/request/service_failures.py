@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from paceline.display.status.view import StatusView, find_resources, primitives, view_of
 from paceline.model.identifiers import base_name
-from paceline.model.service.readiness import READINESS_PREFIX, Readiness, find_result
-from paceline.model.service.service_failover import AVOID_PREFIX, FAILED_MARKS, marks_of
+from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.serving import is_serving
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
@@ -20,6 +20,8 @@ from paceline.model.status import ClusterStatus
 from paceline.model.values.scores import INFINITY
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
+from paceline.services.failover.marks import FAILED_MARKS, marks_of
+from paceline.services.readiness import find_result
 
 
 def with_failure(result: Readiness, now: Snapshot) -> Readiness:

@@ -44,9 +44,9 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
-from paceline.model.service.readiness import find_obstacles
 from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
+from paceline.services.readiness import find_obstacles
 
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState

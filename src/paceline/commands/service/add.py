@@ -3,11 +3,6 @@
 from dataclasses import replace
 from functools import partial
 
-from paceline.cib.features.services import (
-    check_unambiguous,
-    present_answers,
-    read_services,
-)
 from paceline.cib.names import check_id_form
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
@@ -42,6 +37,7 @@ from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
+from paceline.services.records import check_unambiguous, present_answers, read_services
 
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:

@@ -28,12 +28,12 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.history import Span
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
-from paceline.model.service.service_checks import verdict_of
 from paceline.model.serving import serving_in
 from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.history import RECORDS_MAX
 from paceline.problems.services import services
+from paceline.services.checks.results import verdict_of
 
 WINDOW_MS = 30 * 24 * 3600 * 1000
 INCIDENT_MS_MAX = 3600 * 1000

@@ -2,17 +2,6 @@
 
 from itertools import zip_longest
 
-from paceline.cib.features.services import (
-    check_unambiguous,
-    database_in,
-    failover_rule,
-    find_failover_rules,
-    make_check,
-    read_checks,
-    read_services,
-    why_check_cannot_move,
-    with_inner,
-)
 from paceline.cib.options.service_meta import (
     CHECK,
     CHECK_HOST,
@@ -36,7 +25,16 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.recipe import Words
 from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
+from paceline.model.resource_tree import with_inner
 from paceline.model.rights import Right
+from paceline.services.checks.configured import make_check, read_checks
+from paceline.services.databases import database_in
+from paceline.services.failover.rule import (
+    failover_rule,
+    find_failover_rules,
+    why_check_cannot_move,
+)
+from paceline.services.records import check_unambiguous, read_services
 
 _SETTINGS = (CHECK, CHECK_INTERVAL, CHECK_TIMEOUT, CHECK_HOST, CHECK_STRICT)
 

@@ -4,12 +4,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import dropwhile
 
-from paceline.cib.features.services import (
-    check_unambiguous,
-    find_failover_rules,
-    read_checks,
-    read_services,
-)
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -25,9 +19,13 @@ from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.readiness import SERVER_SILENT, Obstacle, find_obstacles
-from paceline.model.service.service_failover import BONUS
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle
 from paceline.model.service.services import Service
+from paceline.services.checks.configured import read_checks
+from paceline.services.failover.marks import BONUS
+from paceline.services.failover.rule import find_failover_rules
+from paceline.services.readiness import find_obstacles
+from paceline.services.records import check_unambiguous, read_services
 
 _FIX_OR_FORCE = "  Correct that, and repeat this command. To restart it anyway, add --force."
 

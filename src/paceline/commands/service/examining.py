@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from paceline.cib.features.services import primitives_in, with_inner
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.addresses import find_interface, find_network_problem
@@ -23,6 +22,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.health.node_report import interface_of
 from paceline.model.reports import Report, Severity
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.readiness import FILE_MISSING, Firewall, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram

@@ -2,12 +2,6 @@
 
 from collections.abc import Mapping
 
-from paceline.cib.features.services import (
-    check_unambiguous,
-    present_answers,
-    primitives_in,
-    read_services,
-)
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.peers.members import cluster_names
@@ -17,7 +11,9 @@ from paceline.commands.request.steps import Steps
 from paceline.commands.service.recipe import Job
 from paceline.model.configuration import Primitive
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.resource_tree import primitives_in
 from paceline.model.service.services import Service
+from paceline.services.records import check_unambiguous, present_answers, read_services
 
 
 class _Answers(dict[str, str]):

@@ -5,12 +5,8 @@ from collections.abc import Mapping
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import status_of
 from paceline.model.errors import refusal
-from paceline.model.service.service_failover import (
-    AVOID_PREFIX,
-    FAILED_MARKS,
-    NETWORK_MARKS,
-    marks_of,
-)
+from paceline.model.service.decision import AVOID_PREFIX
+from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, marks_of
 
 
 def read_marks(ports: Ports, resource: str) -> dict[str, str]:

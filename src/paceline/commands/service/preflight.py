@@ -2,7 +2,6 @@
 
 from collections.abc import Collection
 
-from paceline.cib.features.services import read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.edit import read_cib
@@ -12,6 +11,7 @@ from paceline.display.problems import advice_text
 from paceline.model.health.problem import flattened
 from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.problems.finder import find_problems
+from paceline.services.records import read_services
 
 AGENT_FOLDER = "/usr/lib/ocf/resource.d"
 _STARTS_NOTHING = ("no-quorum", "no-fence-device", "maintenance-mode", "stop-all-resources")

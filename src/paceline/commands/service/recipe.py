@@ -13,8 +13,8 @@ from typing import NamedTuple
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
+from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
-from paceline.model.service.service_checks import PAGE_MISSING
 from paceline.model.service.services import Service
 from paceline.model.values.json import Json
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost

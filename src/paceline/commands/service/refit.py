@@ -3,7 +3,6 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from paceline.cib.features.services import check_unambiguous, present_answers, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
@@ -17,6 +16,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.reports import Severity
 from paceline.model.service.services import Service
+from paceline.services.records import check_unambiguous, present_answers, read_services
 
 
 def refit_services(request: Request, ports: Ports, node: str) -> None:

@@ -1,12 +1,6 @@
 """What every service gets beside its recipe's resources: bans, stickiness, its record and check."""
 
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
-from paceline.cib.features.services import (
-    failover_rule,
-    read_checks,
-    record_of,
-    why_check_cannot_move,
-)
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
 from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_STRICT, CHECK_TIMEOUT
 from paceline.cib.parse.document import read_configuration
@@ -18,6 +12,9 @@ from paceline.commands.service.answers import NODES
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, Words, ban, ban_id
 from paceline.display.services import serving_nodes
 from paceline.model.service.services import Service
+from paceline.services.checks.configured import read_checks
+from paceline.services.failover.rule import failover_rule, why_check_cannot_move
+from paceline.services.records import record_of
 
 GROUP_STICKINESS = 100
 """The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""

@@ -3,13 +3,6 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass, replace
 
-from paceline.cib.features.services import (
-    present_answers,
-    primitives_in,
-    read_checks,
-    read_services,
-    with_inner,
-)
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import (
     Alias,
@@ -31,13 +24,17 @@ from paceline.display.services import check_text, is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
 from paceline.model.plan import Agent
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.rights import Right
 from paceline.model.service.check_result import CheckResult
-from paceline.model.service.service_checks import ServiceCheck, results_of, verdict_of
+from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
 from paceline.model.values.json import Json
+from paceline.services.checks.configured import read_checks
+from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.records import present_answers, read_services
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

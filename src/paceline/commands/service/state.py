@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 
-from paceline.cib.features.services import read_checks
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Ports
@@ -16,8 +15,9 @@ from paceline.display.status.view import find_resources, primitives
 from paceline.model.errors import refusal
 from paceline.model.health.problem import ServiceState
 from paceline.model.identifiers import base_name
-from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.problems.finder import find_problems
+from paceline.services.checks.configured import read_checks
+from paceline.services.checks.results import results_of, verdict_of
 
 CHECK_WAIT_MS_MAX = 15_000
 """The API services notice a new check within two seconds; the rest is for a loaded machine."""

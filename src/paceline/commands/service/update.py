@@ -11,7 +11,6 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from paceline.cib.features.services import make_check, read_checks
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -45,9 +44,10 @@ from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.service_checks import parse_target
+from paceline.model.service.check_settings import parse_target
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
+from paceline.services.checks.configured import make_check, read_checks
 
 _OPTIONS = {
     declared.partition("=")[0]: declared

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from paceline.cib.features.services import find_failover_rules, present_answers, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -20,17 +19,18 @@ from paceline.commands.service.recipe import Job
 from paceline.display.dates import date_text
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
-from paceline.model.service.readiness import (
-    READINESS_PREFIX,
-    Readiness,
+from paceline.model.service.readiness import READINESS_PREFIX, Readiness
+from paceline.model.service.services import Service
+from paceline.model.status import ClusterStatus
+from paceline.services.failover.marks import Mark, marks_of
+from paceline.services.failover.rule import find_failover_rules
+from paceline.services.readiness import (
     find_avoided,
     find_differences,
     find_expiring,
     find_obstacles,
 )
-from paceline.model.service.service_failover import Mark, marks_of
-from paceline.model.service.services import Service
-from paceline.model.status import ClusterStatus
+from paceline.services.records import present_answers, read_services
 
 MARKS_MS_MAX, LOOK_MS = 2_000, 100
 """How long the nodes get to steer a service by a new result. They take half a second."""

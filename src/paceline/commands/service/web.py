@@ -50,8 +50,8 @@ from paceline.commands.service.web_status_page import (
     status_page,
     status_port,
 )
+from paceline.model.service.check_settings import HTTP_STATUS
 from paceline.model.service.readiness import Setup
-from paceline.model.service.service_checks import HTTP_STATUS
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 CHECK_TIMEOUT = "4s"

@@ -9,7 +9,6 @@ from collections.abc import Mapping, Sequence
 from ipaddress import ip_interface
 from urllib.parse import urlsplit
 
-from paceline.cib.features.services import read_checks
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.edit import read_cib
@@ -22,6 +21,7 @@ from paceline.display.services import serving_nodes
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.ports.host_calls import HostInspected
+from paceline.services.checks.configured import read_checks
 
 _QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
 _ONE_WAY = ("kind=Optional", "symmetrical=false")

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
-from paceline.cib.features.services import read_checked
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.history import Episode
-from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.model.snapshot import Snapshot
+from paceline.services.checks.configured import read_checked
+from paceline.services.checks.results import results_of, verdict_of
 
 
 def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[Family]:

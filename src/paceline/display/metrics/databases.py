@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from paceline.cib.features.databases import read_databases
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.snapshot import Snapshot
+from paceline.services.databases import read_databases
 
 
 def database_families(cluster: Snapshot) -> Iterator[Family]:

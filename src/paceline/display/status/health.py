@@ -4,12 +4,12 @@ from collections.abc import Iterator, Sequence, Set
 
 from msgspec import Struct
 
-from paceline.cib.features.databases import Database
 from paceline.display.status.view import StatusView, places, primitives
 from paceline.model.health.problem import Problem, flattened
 from paceline.model.identifiers import base_name
 from paceline.model.serving import is_serving
 from paceline.model.state import ResourceState
+from paceline.services.databases import Database
 
 NO_DAEMON = "the Paceline daemon on this node is not responding"
 _UNHEALTHY = {

@@ -1,4 +1,4 @@
-"""The services of `paceline service`: their records, checks, readiness and failover.
+"""The values that are stored or published about services. The layer `services` has their logic.
 
 Begin with `services`.
 """

@@ -1,7 +1,7 @@
 """The reports of database agents, as the cluster carries them without knowing their content.
 
 A report is a JSON object in a private node attribute. Of its fields, only `resource` and `node` are
-known here. `cib.features.databases` reads the rest. Agents load this module, and lack msgspec.
+known here. `services.databases` reads the rest. Agents load this module, and lack msgspec.
 """
 
 from collections.abc import Mapping

@@ -9,7 +9,6 @@ from functools import partial
 from paceline.agents.postgresql.agent import run_action
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import FAILOVER_REASONS
-from paceline.model.service.handover import CRASHES_MAX
 from paceline.ports.postgresql.node import Ports
 from paceline.ports.postgresql.settings import (
     ERR_GENERIC,
@@ -18,6 +17,7 @@ from paceline.ports.postgresql.settings import (
     SUCCESS,
     Settings,
 )
+from paceline.services.failover.handover import CRASHES_MAX
 from paceline.sim.postgresql.judge import Judge
 from paceline.sim.postgresql.membership import Membership
 from paceline.sim.postgresql.network import Network

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from paceline.cib.features.services import read_checks, read_services
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, has_id, parse_cib
 from paceline.commands.cluster.patch.holding import holding_commands, releasing_commands
@@ -31,11 +30,13 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.health.problem import ServiceState, Severity
 from paceline.model.secrecy.masked_command import masked_program
-from paceline.model.service.service_checks import results_of, verdict_of
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram
 from paceline.problems.finder import find_problems
+from paceline.services.checks.configured import read_checks
+from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.records import read_services
 
 FORCE_HINT = " (use --force to go on anyway)"
 FAILING_MS_MAX = 8_000

@@ -3,9 +3,9 @@
 Otherwise the cluster would spread them again each time that a node leaves or returns.
 """
 
-from paceline.cib.features.services import primitives_in
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness, has_own_stickiness
 from paceline.model.configuration import Configuration, Group, Primitive
+from paceline.model.resource_tree import primitives_in
 
 SET_ID = "paceline-patch-defaults"
 _VALUE = "1"

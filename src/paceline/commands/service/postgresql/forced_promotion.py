@@ -1,6 +1,5 @@
 """`service switchover --accept-data-loss`: give a database without a primary one."""
 
-from paceline.cib.features.databases import Database
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import warning_at_once
 from paceline.commands.service.marks import clear_mark, read_marks
@@ -18,9 +17,10 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.postgresql.attributes import MAY_LOSE
 from paceline.model.postgresql.report import REFUSED_PROMOTION, Phase
 from paceline.model.postgresql.standby import FORCED_SCORE
-from paceline.model.service.service_failover import NETWORK_MARKS
 from paceline.model.state import FailedOperation
 from paceline.model.values.scores import MINUS_INFINITY
+from paceline.services.databases import Database
+from paceline.services.failover.marks import NETWORK_MARKS
 
 PROMOTIONS_MAX = 3
 """One may have begun without the permission, and one before the server was ready."""

@@ -4,7 +4,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 
-from paceline.cib.features.databases import Database, node_values, read_databases
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.waiting import wait_for_resources
@@ -18,6 +17,7 @@ from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 from paceline.model.postgresql.report import AT_WORK, Fault, Report, parse_standbys
 from paceline.model.values.json import Json
+from paceline.services.databases import Database, node_values, read_databases
 
 LOOK_MS = 300
 START_WAIT_MS = 3_600_000

@@ -3,7 +3,6 @@
 import json
 from collections.abc import Mapping, Sequence
 
-from paceline.cib.features.databases import Database
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
@@ -28,6 +27,7 @@ from paceline.model.postgresql.own_settings import find_conflict, parse_rules, p
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command
 from paceline.ports.host_calls import RunProgram
+from paceline.services.databases import Database
 
 
 def set_settings(request: Request, ports: Ports) -> Outcome:

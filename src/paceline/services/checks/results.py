@@ -1,92 +1,20 @@
-"""End-to-end checks: what they ask, which nodes run them, and what their results add up to.
+"""Choose the nodes that run an end-to-end check, and add up their results.
 
 One node that does not run the resource checks it. While anyone reports a failure, all such nodes
 do, so that one node's broken network is not taken for an outage.
 """
 
-import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
-from urllib.parse import urlsplit
 
 from paceline.model.health.node_report import CLOCK_APART_MS
-from paceline.model.secrecy.secret_names import masked_url
 from paceline.model.service.check_result import CheckResult
+from paceline.model.service.check_settings import (
+    ServiceCheck,
+)
 from paceline.model.status import ClusterStatus
 
-DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
-INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
 RETRY_MS, RETRYING_MS_MAX = 250, 120_000
 """A failing service is asked more often, for as long as a slow failover takes."""
-DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
-HTTP_STATUS = "HTTP status"
-PAGE_MISSING = (f"{HTTP_STATUS} 403", f"{HTTP_STATUS} 404")
-"""What missing or unreadable content causes. Some healthy sites answer so too, as an API does."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Target:
-    """A parsed URL. `path` includes the query. `name` is the site that is asked for there."""
-
-    scheme: str
-    host: str
-    port: int
-    path: str = "/"
-    name: str = ""
-
-
-def parse_host_name(name: str) -> str:
-    """Return the name of a web site. Raises ValueError."""
-    if not re.fullmatch(r"[\w-]{1,63}(\.[\w-]{1,63}){0,126}", name, re.ASCII):
-        raise ValueError(f"'{name}' is not a host name such as www.example.com")
-    return name
-
-
-def parse_target(url: str, name: str = "") -> Target:
-    """Read the URL of a check, and the name of its site. Raises ValueError with the reason."""
-    if not url.isascii() or not url.isprintable() or " " in url:
-        raise ValueError("the URL must be printable ASCII without spaces")
-    parts = urlsplit(url)
-    if parts.scheme not in DEFAULT_PORTS or not parts.hostname:
-        raise ValueError(
-            "use http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or postgresql://ADDRESS[:PORT]"
-        )
-    if not re.fullmatch(r"[\w.:-]+", parts.hostname):
-        raise ValueError("the URL has no valid address or host name")
-    if "@" in parts.netloc:
-        raise ValueError("a check does not log in: remove the user and password from the URL")
-    port = DEFAULT_PORTS[parts.scheme] if parts.port is None else parts.port
-    if not port:
-        raise ValueError(f"a port from 1 to 65535 is required: {parts.scheme}://ADDRESS:PORT")
-    path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
-    if path != "/" and not parts.scheme.startswith("http"):
-        raise ValueError(f"a {parts.scheme} check has no path")
-    if name and not parts.scheme.startswith("http"):
-        raise ValueError(f"a {parts.scheme} check sends no host name")
-    name = name and parse_host_name(name)
-    return Target(scheme=parts.scheme, host=parts.hostname, port=port, path=path, name=name)
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ServiceCheck:
-    """The check of one resource. One with a `fault` in its settings is not run."""
-
-    resource: str
-    url: str
-    host: str = ""
-    """The site's name, for the Host header and TLS. By default it is the URL's address."""
-    is_strict: bool = False
-    """The page must exist: `PAGE_MISSING` is a failure."""
-    interval_ms: int = INTERVAL_MS
-    timeout_ms: int = TIMEOUT_MS
-    fault: str = ""
-    moves_service: bool = False
-    """The service goes to another node if that can serve its clients (`service_failover`)."""
-
-    @property
-    def shown_url(self) -> str:
-        """The URL without its secrets, for results and all output."""
-        return masked_url(self.url)
 
 
 def results_of(status: ClusterStatus, check: ServiceCheck) -> list[CheckResult]:

@@ -17,19 +17,14 @@ For a database the bonus counts for the promoted role, and the holder is the pri
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from enum import StrEnum
 from ipaddress import ip_address, ip_network
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, DeadInterface, NodeReport
 from paceline.model.service.check_result import NO_ANSWER, REFUSED, CheckResult
-from paceline.model.service.handover import Failures, Handover
 from paceline.model.status import NodeStatus
 from paceline.model.values.stored_json import parse_stored
-
-AVOID_PREFIX = "paceline-avoid-"
-"""Followed by the resource's id, this is the attribute's name. Its value is a `Mark`."""
-BONUS = 100_000
-"""It outweighs any usual stickiness or preference, but not INFINITY."""
+from paceline.services.failover.handover import Failures, Handover
+from paceline.services.failover.marks import Mark
 
 CARRIER_MS = 400
 """A carrier must be lost at two looks."""
@@ -49,27 +44,8 @@ AVOID_MS = 600_000
 """How long a node is avoided after the service has recovered elsewhere."""
 MOVES_MAX, MOVES_WINDOW_MS = 3, 300_000
 """How often one node gives a service away."""
-
-
-class Mark(StrEnum):
-    """Why a service avoids a node."""
-
-    NO_CARRIER = "no-carrier"
-    CUT_OFF = "cut-off"
-    FAILED = "failed"
-    FAILED_EARLIER = "failed-earlier"
-    NOT_READY = "not-ready"
-
-
-FAILED_MARKS = (Mark.FAILED, Mark.FAILED_EARLIER)
-NETWORK_MARKS = (Mark.NO_CARRIER, Mark.CUT_OFF)
 WORTH_TRYING = ("", Mark.FAILED_EARLIER, Mark.NOT_READY)
 """When clients are not served, such a node is better than none, and gives up its mark."""
-
-
-def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
-    """Return the mark of each of these nodes; "" for none."""
-    return {node.name: dict(node.attributes).get(AVOID_PREFIX + resource, "") for node in nodes}
 
 
 def is_unplugged(interfaces: Iterable[DeadInterface], host: str) -> bool:

@@ -6,10 +6,9 @@ from dataclasses import dataclass
 
 from msgspec import ValidationError, convert
 
-from paceline.cib.features.services import is_database, primitives_in
-from paceline.model.configuration import Configuration
+from paceline.model.configuration import Clone, Configuration, Primitive
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql.attributes import ELECTION, GUARANTEE
+from paceline.model.postgresql.attributes import AGENTS, ELECTION, GUARANTEE
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import (
     Guarantee,
@@ -31,9 +30,10 @@ from paceline.model.postgresql.report import (
     Report,
     Standby,
 )
-from paceline.model.service.handover import Handover
+from paceline.model.resource_tree import primitives_in
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
+from paceline.services.failover.handover import Handover
 
 CONNECT_S = 20
 """How long a standby may take to connect after its own start or the primary's."""
@@ -147,6 +147,19 @@ class Database:
             is_streaming=any(map(self.is_streaming, successors)),
             has_all_commits=has_commits and can_commit,
         )
+
+
+def is_database(resource: Primitive) -> bool:
+    """Say whether a resource has our agent for PostgreSQL."""
+    return f"ocf:{resource.agent.provider}:{resource.agent.agent_type}" in AGENTS
+
+
+def database_in(configuration: Configuration, clone: str) -> str:
+    """Return the id of the database that a resource is the clone of, or ""."""
+    found = (x.child for x in configuration.resources if isinstance(x, Clone) and x.id == clone)
+    return next(
+        (each.id for each in found if isinstance(each, Primitive) and is_database(each)), ""
+    )
 
 
 def read_databases(configuration: Configuration, status: ClusterStatus) -> list[Database]:

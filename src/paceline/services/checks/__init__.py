@@ -1,0 +1,1 @@
+"""End-to-end checks: `configured` reads them, and `results` adds up what the nodes found."""

@@ -1,0 +1,33 @@
+"""Marks: the node attributes by which a service avoids a node.
+
+A location rule gives every node without a mark the same bonus. So the scheduler moves the service
+to such a node if there is one, and never stops it: no score gets lower.
+"""
+
+from collections.abc import Iterable
+from enum import StrEnum
+
+from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.status import NodeStatus
+
+BONUS = 100_000
+"""It outweighs any usual stickiness or preference, but not INFINITY."""
+
+
+class Mark(StrEnum):
+    """Why a service avoids a node."""
+
+    NO_CARRIER = "no-carrier"
+    CUT_OFF = "cut-off"
+    FAILED = "failed"
+    FAILED_EARLIER = "failed-earlier"
+    NOT_READY = "not-ready"
+
+
+FAILED_MARKS = (Mark.FAILED, Mark.FAILED_EARLIER)
+NETWORK_MARKS = (Mark.NO_CARRIER, Mark.CUT_OFF)
+
+
+def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
+    """Return the mark of each of these nodes; "" for none."""
+    return {node.name: dict(node.attributes).get(AVOID_PREFIX + resource, "") for node in nodes}

@@ -1,0 +1,74 @@
+"""Read and write the record of a service, which is in meta attributes of its main resource."""
+
+import shlex
+
+from paceline.cib.features.services import (
+    find_ambiguous,
+    parse_answers,
+)
+from paceline.cib.options.service_meta import (
+    KIND,
+    OPTIONS,
+    RESOURCES,
+    SERVICE,
+)
+from paceline.model.configuration import (
+    Configuration,
+)
+from paceline.model.errors import refusal
+from paceline.model.resource_tree import own_meta, primitives_in, with_inner
+from paceline.model.service.services import Service
+
+
+def record_of(service: Service) -> tuple[str, ...]:
+    """Return the `NAME=VALUE` arguments that record a service on its main resource."""
+    options = shlex.join(f"{name}={value}" for name, value in service.answers.items() if value)
+    return (
+        f"{SERVICE}={service.name}",
+        f"{KIND}={service.kind}",
+        *((f"{RESOURCES}={','.join(service.resources[1:])}",) if service.resources[1:] else ()),
+        *((f"{OPTIONS}={options}",) if options else ()),
+    )
+
+
+def read_services(configuration: Configuration) -> dict[str, Service]:
+    """Return the services by name. Resources that were deleted by hand are left out."""
+    resources = {str(each.id): each for each in with_inner(configuration.resources)}
+    found = {}
+    for resource_id, resource in resources.items():
+        meta = own_meta(resource)
+        if name := meta.get(SERVICE):
+            others = (each for each in meta.get(RESOURCES, "").split(",") if each in resources)
+            found[name] = Service(
+                name=name,
+                kind=meta.get(KIND, ""),
+                resources=(resource_id, *others),
+                answers=_read_answers(meta.get(OPTIONS, "")),
+            )
+    return found
+
+
+def check_unambiguous(configuration: Configuration, name: str) -> None:
+    """Raise InvalidRequestError if it is unclear which record of a service to act on."""
+    if message := find_ambiguous(configuration).get(name):
+        advice = f"  to remove the wrong record:  pcs resource meta RESOURCE {SERVICE}="
+        raise refusal("service-ambiguous", message, advice=advice)
+
+
+def _read_answers(text: str) -> dict[str, str]:
+    try:
+        return parse_answers(text)
+    except ValueError:
+        return {}
+
+
+def present_answers(configuration: Configuration, service: Service) -> dict[str, str]:
+    """Return a service's options, with the address that it has now: `pcs` may have changed it."""
+    answers = dict(service.answers)
+    for each in primitives_in(configuration.resources):
+        values = {name: value for one in each.parameters for name, value in one.pairs}
+        address = values.get("ip", "") if each.id == f"{service.name}-ip" else ""
+        if address and address.lower() != answers.get("address", "").partition("/")[0].lower():
+            prefix = values.get("cidr_netmask", "")
+            answers["address"] = f"{address}/{prefix}" if prefix.isdecimal() else address
+    return answers
