@@ -55,7 +55,7 @@ TESTS = tuple(
     for name in (
         "adapters", "api", "history", "cib", "cli", "commands", "daemon", "display", "foresight",
         "model", "replica", "scheduler", "released/test_stored.py", "sim/test_remote_world.py",
-        "sim/test_simulated_world.py", "sim/test_fence_devices_world.py",
+        "sim/test_simulated_world.py", "sim/test_fence_devices_world.py", "services",
     )
 )  # fmt: skip
 """Not the simulator's injected bugs: any change of a seed's course may hide one, and fail."""

@@ -163,6 +163,11 @@ class InterfaceMemory:
             if (networks := tuple(net for net in each.networks if net not in served))
         )
 
+    def addresses(self) -> tuple[str, ...]:
+        """Return the addresses, each with its prefix length."""
+        found = (pair for each in self._known.values() for pair in each.addresses)
+        return tuple(f"{ip_address(x)}/{int.from_bytes(m).bit_count()}" for x, m in sorted(found))
+
     def find(self, address: str) -> tuple[str, tuple[str, ...]]:
         """Return the name and the networks of the interface that has this address, if any."""
         packed = ip_address(address).packed

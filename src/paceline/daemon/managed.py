@@ -9,18 +9,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.rule_evaluation import Moment
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.model.values.scores import MINUS_INFINITY
-from paceline.scheduler.options import read_options
 
 # The scheduler would load these when it needs them, which may be after a package upgrade.
 from paceline.scheduler.state import bundle_shape, bundles, remote  # noqa: F401  # see above
-from paceline.scheduler.state.configured_resources import make_resources
 from paceline.scheduler.state.constraints import read_locations
-from paceline.scheduler.state.nodes import make_nodes, read_wishes
+from paceline.scheduler.state.intentions import read_intentions
 from paceline.scheduler.work import Resource, Role, Work
 
 KEPT_MS_MAX = 60_000
@@ -46,14 +43,8 @@ class Unmanaged:
 
 def read_unmanaged(document: bytes, version: str, status: ClusterStatus) -> Unmanaged:
     """Parse the configuration, so run this in a thread. `status` has no private attributes."""
-    configuration, moment = read_configuration(document), Moment(status.now_ms)
-    moment.note_change_at(status.now_ms + KEPT_MS_MAX)
-    snapshot = Snapshot(configuration=configuration, status=status)
-    work = Work(snapshot, read_options(configuration, moment), moment)
-    make_nodes(work)
-    make_resources(work)
-    for each in work.nodes:
-        read_wishes(each)
+    work = read_intentions(Snapshot(configuration=read_configuration(document), status=status))
+    work.moment.note_change_at(status.now_ms + KEPT_MS_MAX)
     read_locations(work)
     node = work.node_by_name.get(status.local_node)
     in_maintenance = node is not None and node.in_maintenance
@@ -70,7 +61,7 @@ def read_unmanaged(document: bytes, version: str, status: ClusterStatus) -> Unma
         },
         version=version,
         attributes=_own_attributes(status),
-        valid_ms=range(status.now_ms, moment.recheck_ms),
+        valid_ms=range(status.now_ms, work.moment.recheck_ms),
     )
 
 

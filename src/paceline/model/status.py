@@ -18,6 +18,7 @@ from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.plan import NotifiedOperation
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.databases import DatabaseReport
+from paceline.model.service.decision import Decision
 from paceline.model.service.readiness import Readiness
 
 UNFENCED_ATTRIBUTE = "#node-unfenced"
@@ -291,6 +292,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """The members' results of end-to-end checks. No plan depends on them."""
     readiness: tuple[Readiness, ...] = ()
     """Whether the members could run the services. No plan depends on it."""
+    decisions: tuple[Decision, ...] = ()
+    """Why services stay or move. Plans depend only on the marks that come with them."""
     databases: tuple[DatabaseReport, ...] = ()
     """What the agents of databases have observed. No plan depends on it."""
     reports: tuple[NodeReport, ...] = ()

@@ -29,7 +29,6 @@ from paceline.services.checks.configured import asks_former_address, read_checke
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.databases import database_in, find_database
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
-from paceline.services.failover.per_node import WORTH_TRYING
 from paceline.services.failover.rule import why_check_cannot_move
 from paceline.services.readiness import find_obstacles
 from paceline.services.records import read_services
@@ -111,7 +110,7 @@ def _what_follows(
     if marks.get(place):
         why = Remedy(text="If it stays, see what keeps it there", command=f"paceline why {name}")
         return "The cluster moves it as soon as another node may run it.", (why,)
-    if any(mark in WORTH_TRYING for mark in others.values()):
+    if any(not mark for mark in others.values()):
         condition = _HANDOVER if database else "if this lasts"
         return f"The cluster moves it {condition}, unless it has just moved several times.", ()
     if tried := ", ".join(_failed_on(others)):

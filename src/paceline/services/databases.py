@@ -142,7 +142,6 @@ class Database:
         can_commit = self.policy.mode is Mode.ADAPTIVE or len(successors) >= guarantee.copies
         has_commits = guarantee.needs_waiting and guarantee.is_met_by(successors)
         return Handover(
-            primary_host=self.hosts.get(self.primary, ""),
             can_fetch=not successors.isdisjoint(reaching),
             is_streaming=any(map(self.is_streaming, successors)),
             has_all_commits=has_commits and can_commit,

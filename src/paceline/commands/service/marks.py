@@ -1,4 +1,4 @@
-"""Let a service go to a node that its check has marked (`model.service.service_failover`)."""
+"""Let a service go to a node that its check has marked (`services.failover`)."""
 
 from collections.abc import Mapping
 

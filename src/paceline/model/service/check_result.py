@@ -10,6 +10,8 @@ import msgspec
 
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.secrecy.secret_names import masked_url
+from paceline.model.service.decision import Condition
+from paceline.model.service.observation import Outcome
 from paceline.model.values.stored_json import parse_stored
 
 RESULT_PREFIX = "paceline-check-"
@@ -23,8 +25,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
 
     `problem` is empty while the service answers. `is_local` means that this node runs the
     resource, so the request may have crossed no network. `is_cut_off` means that no host answers
-    this node on the service's network. `reaches_node` means that a database that fails the check
-    answers at the address of its primary's node. Secrets in `url` are masked.
+    this node on the service's network. `url` is that of the service's first check, with its secrets
+    masked.
     """
 
     resource: str
@@ -35,6 +37,20 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     is_local: bool = False
     is_cut_off: bool = False
     reaches_node: bool = False
+    """A database that fails the check answers at its primary's own address. 0.4.0 acts on it."""
+    check: str = ""
+    """The name of the check that does worst, which the other fields describe."""
+    outcome: Outcome | None = None
+    """A node of 0.4.0 does not say."""
+    caveat: str = ""
+    """What a check got that passes without reaching the application."""
+    doubt: Condition | None = None
+    """Why the problem does not show that clients are not served."""
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether clients are not served."""
+        return bool(self.problem) and self.doubt is None
 
 
 def results_in(attributes: Iterable[tuple[str, str]]) -> list[CheckResult]:

@@ -1,7 +1,9 @@
 """The settings of an end-to-end check, and the target that its URL names."""
 
 import re
+import zlib
 from dataclasses import dataclass
+from functools import lru_cache
 from urllib.parse import urlsplit
 
 from paceline.model.secrecy.secret_names import masked_url
@@ -23,6 +25,8 @@ class Target:
     port: int
     path: str = "/"
     name: str = ""
+    via: str = ""
+    """Connect to this address instead of `host`, with the same request."""
 
 
 def parse_host_name(name: str) -> str:
@@ -32,6 +36,7 @@ def parse_host_name(name: str) -> str:
     return name
 
 
+@lru_cache(maxsize=1024)
 def parse_target(url: str, name: str = "") -> Target:
     """Read the URL of a check, and the name of its site. Raises ValueError with the reason."""
     if not url.isascii() or not url.isprintable() or " " in url:
@@ -67,11 +72,21 @@ class ServiceCheck:
     """The site's name, for the Host header and TLS. By default it is the URL's address."""
     is_strict: bool = False
     """The page must exist: `PAGE_MISSING` is a failure."""
+    becomes_strict: bool = False
+    """It is strict once it has seen a page."""
+    name: str = ""
+    """It tells a resource's further checks from its first, which has none."""
     interval_ms: int = INTERVAL_MS
     timeout_ms: int = TIMEOUT_MS
     fault: str = ""
     moves_service: bool = False
-    """The service goes to another node if that can serve its clients (`service_failover`)."""
+    """The service goes to another node if that can serve its clients (`services.failover`)."""
+
+    @property
+    def key(self) -> str:
+        """A short name that changes with what is asked, and does not spell out the URL."""
+        asked = f"{self.resource} {self.name} {self.url} {self.host} {self.is_strict}"
+        return f"{zlib.crc32(asked.encode()):08x}"
 
     @property
     def shown_url(self) -> str:

@@ -13,6 +13,7 @@ from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import ActionKind
 from paceline.model.service.check_result import results_in, runs_checks
 from paceline.model.service.databases import REPORT_PREFIX, DatabaseReport
+from paceline.model.service.decision import decisions_in
 from paceline.model.service.readiness import readiness_in
 from paceline.model.status import (
     ClusterStatus,
@@ -121,6 +122,7 @@ def read_status(
         repetitions=repetitions,
         checks=tuple(x for node in members for x in _published(state, node, results_in)),
         readiness=tuple(x for node in members for x in _published(state, node, readiness_in)),
+        decisions=tuple(x for node in members for x in _published(state, node, decisions_in)),
         databases=tuple(x for node in members if node.is_online for x in _databases(state, node)),
     )
 

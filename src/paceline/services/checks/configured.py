@@ -15,7 +15,7 @@ from paceline.model.configuration import (
     Configuration,
 )
 from paceline.model.identifiers import ResourceId
-from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, with_inner
+from paceline.model.resource_tree import own_meta, virtual_ips, with_inner
 from paceline.model.service.check_settings import (
     INTERVAL_MS,
     TIMEOUT_MS,
@@ -74,12 +74,15 @@ def make_check(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Checked:
-    """A check that is to be run, with its resource's primitives and virtual IPs."""
+    """The checks of one resource that are to be run."""
 
-    check: ServiceCheck
-    parts: tuple[str, ...]
-    addresses: tuple[str, ...]
+    checks: tuple[ServiceCheck, ...]
     is_promotable: bool
+
+    @property
+    def check(self) -> ServiceCheck:
+        """The first check, under whose URL the results of all are published."""
+        return self.checks[0]
 
 
 def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
@@ -103,11 +106,5 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
                 is_promotable = isinstance(top, Clone) and (
                     top.is_master_element or is_true(own_meta(top).get("promotable"))
                 )
-                checked = Checked(
-                    check=check,
-                    parts=tuple(each.id for each in primitives_in((resource,))),
-                    addresses=tuple(virtual_ips((resource,)).values()),
-                    is_promotable=is_promotable,
-                )
-                found.append(checked)
+                found.append(Checked(checks=(check,), is_promotable=is_promotable))
     return tuple(found)

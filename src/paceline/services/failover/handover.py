@@ -7,7 +7,7 @@ or can get them.
 
 from dataclasses import dataclass
 
-from paceline.model.service.check_result import DATABASE_SAYS, NO_ANSWER, REFUSED
+from paceline.model.service.decision import Condition
 
 MONITOR_MS = 10_000
 """By then the monitor has found a server that has crashed, which is restarted in place."""
@@ -39,10 +39,8 @@ class Failures:
 class Handover:
     """What is known about the standbys that could serve the clients. The default is for none."""
 
-    primary_host: str = ""
-    """The address of the primary's node, from which they would fetch the last WAL."""
     can_fetch: bool = False
-    """One of them reaches the server there, while the virtual IP does not answer."""
+    """One of them reaches the server at its node's address, and can fetch the last WAL."""
     is_streaming: bool = False
     has_all_commits: bool = False
     """Commits wait for standbys, and enough of them are left to go on without the primary."""
@@ -51,11 +49,13 @@ class Handover:
         """Say whether a demotion that has lasted so long should still wait for the standbys."""
         return not self.can_fetch and (not self.has_all_commits or lasts_ms < LAST_WAL_MS)
 
-    def is_possible_after(self, problem: str, lasts_ms: int) -> bool:
-        """Say whether the role may move when the check has failed in this way for so long."""
-        if problem.startswith((DATABASE_SAYS, NO_ANSWER)):
+    def is_possible_after(self, trouble: Condition, lasts_ms: int) -> bool:
+        """Say whether the role may move when a trouble has lasted so long."""
+        if trouble is Condition.HUNG:
             return False  # Too much load would follow the role, and the monitor finds a hang.
-        may_have_crashed = problem == REFUSED and lasts_ms < MONITOR_MS
+        if trouble is Condition.NO_ROUTE:
+            return self.is_streaming
+        may_have_crashed = trouble is Condition.REFUSING and lasts_ms < MONITOR_MS
         return (
             self.can_fetch
             or (self.has_all_commits and not may_have_crashed)

@@ -1,0 +1,130 @@
+"""What one node has observed of a service, as it publishes that in a private attribute.
+
+Times are by the node's own monotonic clock. They mean something to another node only as ages,
+counted back from `Observation.sent_ms`. Later releases may add fields; unknown ones are ignored.
+"""
+
+from enum import StrEnum
+
+from msgspec import Struct
+
+OBSERVATION_PREFIX = "paceline-observed-"
+"""Followed by the resource's id, this is the attribute's name."""
+AT_SERVICE = ""
+"""The place of a request that goes to the check's own URL."""
+
+
+class Outcome(StrEnum):
+    """How one request of a check has ended."""
+
+    SERVED = "served"
+    """The application has answered: with a page, or in its own protocol."""
+    SHALLOW = "shallow"
+    """It passes without reaching the application, as with a 401 or a TCP handshake."""
+    MISSING = "missing"
+    """403 or 404. Some healthy sites answer so, and only a strict check fails."""
+    ERROR = "error"
+    """A status from 500, or an answer that breaks the protocol."""
+    REFUSED = "refused"
+    UNREACHABLE = "unreachable"
+    NO_ANSWER = "no-answer"
+    """The connection was accepted, and the answer did not come in time."""
+    MAINTENANCE = "maintenance"
+    """503 with `Retry-After`."""
+    UNAVAILABLE = "unavailable"
+    """A database says that it is starting, stopping or out of connections."""
+    CHECKER = "checker"
+    """The checking node is at fault: a name does not resolve, or it has met a rate limit."""
+
+    @property
+    def passes(self) -> bool:
+        """Whether the check passes with this outcome."""
+        return self in (Outcome.SERVED, Outcome.SHALLOW)
+
+
+class Answer(Struct, frozen=True, kw_only=True):
+    """The result of one request. Unless it was served, `text` says what came instead."""
+
+    outcome: Outcome
+    text: str = ""
+
+
+class Streak(Struct, frozen=True, kw_only=True):
+    """When the first and the last of a run of equal results were asked for, and the last came."""
+
+    first_ms: int
+    last_ms: int
+    ended_ms: int
+
+
+class Sighting(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A run of requests that all passed or all failed, with the outcome of the last.
+
+    `check` is a `ServiceCheck.key`. `place` is `AT_SERVICE`, or the node at whose own address the
+    server was asked. With `has_passed`, such a request has passed at some time.
+    """
+
+    check: str
+    place: str = AT_SERVICE
+    outcome: Outcome
+    streak: Streak
+    has_passed: bool = False
+
+
+class Hearing(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Who answers a node's ARP or neighbor discovery in the network of an address."""
+
+    gateway: bool | None = None
+    """None if no gateway is known there."""
+    others: bool = False
+    """A gateway or another host answers. Guests on the node's own bridge do not count."""
+    address: bool = False
+    """Another machine answers for the address itself."""
+
+
+class Link(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A node's connection to the network of one address. `hearing` is None unless that is local."""
+
+    address: str
+    has_carrier: bool = True
+    carrier_changed_ms: int | None = None
+    hearing: Hearing | None = None
+    streak: Streak | None = None
+    """Of `hearing`; None until the network has been asked."""
+
+
+class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What the kernel knows of a server's connections. Those from cluster nodes do not count."""
+
+    reply_age_ms: int | None = None
+    """How long ago the server last answered a request; None if that is unknown."""
+    new_client_age_ms: int | None = None
+    """How long ago, at most, the newest connection began that has got an answer."""
+    working: int = 0
+    """Requests that the server has read and not yet answered."""
+    queued: int = 0
+    """Connections from anywhere that the server has not yet accepted."""
+
+
+class Passes(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The keys of the checks that have passed at some time, and of those that were `SERVED`."""
+
+    passed: tuple[str, ...] = ()
+    served: tuple[str, ...] = ()
+
+
+class Observation(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """All that a node knows at first hand. Only the active node has `traffic`, of `traffic_ms`."""
+
+    sent_ms: int
+    holder: str = ""
+    """Where all of the service ran while it was asked; "" if nowhere."""
+    address: str = ""
+    """The node's own address in the service's network."""
+    sightings: tuple[Sighting, ...] = ()
+    links: tuple[Link, ...] = ()
+    traffic: Traffic | None = None
+    traffic_ms: int = 0
+    passes: Passes = Passes()
+    has_election_link: bool = False
+    """Of a database's primary: the address at which standbys ask it has a carrier."""

@@ -1,0 +1,74 @@
+"""Turn one node's requests into the result that the status, the history and alerts show."""
+
+from collections.abc import Callable, Sequence
+
+from paceline.model.health.node_report import CLOCK_APART_MS
+from paceline.model.service.check_result import CheckResult
+from paceline.model.service.check_settings import ServiceCheck
+from paceline.model.service.decision import DOUBTS, Condition
+from paceline.model.service.observation import Answer, Outcome
+
+
+class Reporter:
+    """One result for all checks of a service. Only two failures in a row are a failure.
+
+    Times are by the wall clock.
+    """
+
+    def __init__(
+        self, node: str, checks: Sequence[ServiceCheck], before: CheckResult | None
+    ) -> None:
+        """`before` is what another node has seen so far: the same result keeps its time."""
+        self._node, self._checks, self._last = node, checks, before
+        self._answers: dict[str, Answer] = {}
+        self._failing_since_ms: dict[str, int] = {}
+
+    def see(self, check: str, answer: Answer, began_ms: int) -> None:
+        """Take the answer to a request of the check with this key."""
+        if answer.outcome.passes:
+            self._failing_since_ms.pop(check, None)
+        elif check not in self._failing_since_ms:
+            self._failing_since_ms[check] = began_ms
+            return
+        self._answers[check] = answer
+
+    def result(
+        self,
+        condition_of: Callable[[ServiceCheck], Condition],
+        *,
+        is_local: bool,
+        is_cut_off: bool,
+        reaches_node: bool,
+        now_ms: int,
+    ) -> CheckResult | None:
+        """Return the result of the check that does worst; None before the first one is known."""
+        answered = [each for each in self._checks if each.key in self._answers]
+        if not answered:
+            return None
+        failing = [each for each in answered if not self._answers[each.key].outcome.passes]
+        doubts = {x.key: found for x in failing if (found := condition_of(x)) in DOUBTS}
+        shallow = (x for x in answered if self._answers[x.key].outcome is Outcome.SHALLOW)
+        check, *_ = *sorted(failing, key=lambda x: x.key in doubts), *shallow, *answered
+        answer, last = self._answers[check.key], self._last
+        since_ms = self._failing_since_ms[check.key] if failing else now_ms
+        doubt, is_cut_off = doubts.get(check.key), is_cut_off and bool(failing)
+        if last is not None and bool(last.problem) == bool(failing):
+            # Until now, this node did not know that the service was down.
+            is_news = (last.is_cut_off or last.doubt) and not (is_cut_off or doubt)
+            is_ahead = last.since_ms > now_ms + CLOCK_APART_MS  # The clock was corrected.
+            since_ms = now_ms if is_news or is_ahead else last.since_ms
+        self._last = CheckResult(
+            node=self._node,
+            resource=check.resource,
+            url=self._checks[0].shown_url,
+            since_ms=since_ms,
+            check=check.name,
+            outcome=answer.outcome,
+            problem=answer.text if failing else "",
+            caveat="" if failing else answer.text,
+            doubt=doubt,
+            is_local=is_local,
+            is_cut_off=is_cut_off,
+            reaches_node=reaches_node and bool(failing),
+        )
+        return self._last

@@ -1,0 +1,170 @@
+"""Say how a service is doing on its active node, by comparing what the nodes have observed.
+
+Three views are compared. The standbys are witnesses: they ask through the network, as clients do.
+The active node asks itself, which tells a failing server from a failing path or checker. And its
+kernel shows whether real clients get answers, which tells a busy server from a dead one.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.decision import TROUBLES, Condition
+from paceline.model.service.observation import Outcome, Sighting, Streak, Traffic
+from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
+
+REPLY_MS_MAX = 15_000
+"""A server that has answered no client for this long no longer counts as completing requests."""
+CROWD = 10
+"""With this many requests in progress, load may be the cause of a failing check."""
+
+_NOT_CONNECTED = (Outcome.REFUSED, Outcome.UNREACHABLE)
+_TIMED_OUT = (Outcome.NO_ANSWER, Outcome.UNREACHABLE)
+_PRECEDENCE = (
+    Condition.MAINTENANCE,
+    Condition.OVERLOADED,
+    *TROUBLES,
+    Condition.UNCONFIRMED,
+    Condition.NEVER_PASSED,
+    Condition.CHECKER_FAILS,
+    Condition.SERVING,
+)
+"""Which of several checks speaks for the service. A move would take all of its sites along."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Finding:
+    """A condition, and for a trouble the time for which it is proved."""
+
+    condition: Condition
+    streak: Streak | None = None
+    failing: frozenset[str] = frozenset()
+    """The keys of the checks that show the trouble; none for the network."""
+    is_partial: bool = False
+    """Some clients are still served, so a move to a worse node would harm them."""
+    is_crowded: bool = False
+
+
+def diagnose_network(evidence: Evidence, now_ms: int) -> Iterator[Finding]:
+    """Yield a finding for each address at which the active node cannot be reached."""
+    holder, addresses = evidence.holder, evidence.watched.addresses
+    is_partial = len(evidence.lost_addresses(holder)) < len(addresses)
+    for address in addresses:
+        link = evidence.link(holder, address)
+        if not link.has_carrier:
+            lost_ms = now_ms if link.carrier_changed_ms is None else link.carrier_changed_ms
+            streak = Streak(first_ms=lost_ms, last_ms=now_ms, ended_ms=now_ms)
+            yield Finding(condition=Condition.NO_CARRIER, streak=streak, is_partial=is_partial)
+            continue
+        for other in evidence.better_links(holder, address):
+            if link.streak and other.streak and overlap(link.streak, other.streak):
+                yield Finding(
+                    condition=Condition.CUT_OFF,
+                    streak=_not_before(link.streak, other.streak.first_ms),
+                    is_partial=is_partial or bool(other.hearing and other.hearing.address),
+                )
+
+
+def diagnose_server(evidence: Evidence) -> Finding:
+    """Return what all checks of a service say together."""
+    found = {each.key: diagnose_check(evidence, each) for each in evidence.watched.checks}
+    if not found:
+        is_up = evidence.standing.is_up
+        return Finding(condition=Condition.SERVING if is_up else Condition.UNCONFIRMED)
+    traffic = _traffic(evidence)
+    return replace(
+        min(found.values(), key=lambda each: _PRECEDENCE.index(each.condition)),
+        failing=frozenset(key for key, each in found.items() if each.condition in TROUBLES),
+        is_partial=any(each.condition is Condition.SERVING for each in found.values()),
+        is_crowded=traffic.working >= CROWD,
+    )
+
+
+def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
+    """Return what one check says."""
+    own, address = evidence.find_sighting(evidence.holder, check.key), address_of(evidence, check)
+    witnesses = {
+        node: sighting
+        for node in evidence.standbys
+        if (sighting := evidence.find_sighting(node, check.key))
+        if sighting.outcome.passes or address not in evidence.lost_addresses(node)
+    }
+    able = {node: each for node, each in witnesses.items() if each.outcome is not Outcome.CHECKER}
+    if not able and own and (not witnesses or not own.outcome.passes):
+        able = {evidence.holder: own}
+    if not evidence.standing.is_up or not (able or witnesses):
+        return Finding(condition=Condition.UNCONFIRMED)
+    outcomes = {each.outcome for each in able.values()}
+    if any(each.passes for each in outcomes):
+        return Finding(condition=Condition.SERVING)
+    if outcomes <= {Outcome.CHECKER}:
+        return Finding(condition=Condition.CHECKER_FAILS)
+    if Outcome.MAINTENANCE in outcomes or (own and own.outcome is Outcome.MAINTENANCE):
+        return Finding(condition=Condition.MAINTENANCE)
+    if not evidence.has_ever_passed(check.key):
+        return Finding(condition=Condition.NEVER_PASSED)
+    witness = min(able, key=lambda node: able[node].streak.first_ms)
+    seen = able[witness]
+    condition = _compare(evidence, seen, own)
+    if condition is Condition.BLOCKED and address and witness != evidence.holder:
+        return _confirm_block(evidence, witness, address, seen.streak)
+    return Finding(condition=condition, streak=seen.streak)
+
+
+def address_of(evidence: Evidence, check: ServiceCheck) -> str:
+    """Return the address in whose network a check's requests arrive; "" if that is unknown."""
+    host, addresses = parse_target(check.url).host, evidence.watched.addresses
+    return host if host in addresses else next(iter(addresses), "")
+
+
+def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None) -> Condition:
+    """Explain a witness's failure with the active node's own request and its traffic."""
+    traffic, began_ms = _traffic(evidence), seen.streak.first_ms
+    is_replying = _is_since(evidence, traffic.reply_age_ms, began_ms)
+    # A full queue drops new connections as a firewall does.
+    is_waiting = seen.outcome is Outcome.NO_ANSWER or (
+        seen.outcome is Outcome.UNREACHABLE and traffic.queued > 0
+    )
+    if is_waiting and is_replying:
+        return Condition.OVERLOADED
+    if own is None or own.outcome is Outcome.CHECKER or seen.outcome is Outcome.UNAVAILABLE:
+        return Condition.UNCONFIRMED
+    if own.outcome.passes and not overlap(own.streak, seen.streak):
+        return Condition.UNCONFIRMED
+    if is_waiting and own.outcome in _TIMED_OUT:
+        return Condition.HUNG
+    if own.outcome is Outcome.REFUSED and seen.outcome in _NOT_CONNECTED:
+        return Condition.REFUSING
+    if seen.outcome in _NOT_CONNECTED:
+        has_new_clients = _is_since(evidence, traffic.new_client_age_ms, began_ms)
+        return Condition.CHECKER_FAILS if has_new_clients else Condition.BLOCKED
+    if own.outcome is Outcome.SERVED:
+        return Condition.OVERLOADED if is_waiting else Condition.CHECKER_FAILS
+    return Condition.HUNG if is_waiting else Condition.ERRORS
+
+
+def _confirm_block(evidence: Evidence, witness: str, address: str, failing: Streak) -> Finding:
+    """Blame the active node only for the time in which the witness is known to be connected."""
+    link = evidence.link(witness, address)
+    is_connected = link.hearing is None or link.hearing.address or link.hearing.gateway
+    if not is_connected or link.streak is None or not overlap(link.streak, failing):
+        return Finding(condition=Condition.UNCONFIRMED)
+    return Finding(condition=Condition.BLOCKED, streak=_not_before(failing, link.streak.first_ms))
+
+
+def _traffic(evidence: Evidence) -> Traffic:
+    seen = evidence.observations.get(evidence.holder)
+    return seen.traffic if seen and seen.traffic else Traffic()
+
+
+def _is_since(evidence: Evidence, age_ms: int | None, began_ms: int) -> bool:
+    """Say whether an event of the traffic is recent, and came clearly after a failure began."""
+    if age_ms is None or age_ms > REPLY_MS_MAX:
+        return False
+    return evidence.observations[evidence.holder].traffic_ms - age_ms > began_ms + TRANSIT_MS
+
+
+def _not_before(streak: Streak, first_ms: int) -> Streak:
+    return Streak(
+        first_ms=max(streak.first_ms, first_ms), last_ms=streak.last_ms, ended_ms=streak.ended_ms
+    )

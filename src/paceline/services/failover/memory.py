@@ -1,0 +1,133 @@
+"""What the decision remembers. Times are by the deciding node's monotonic clock."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from paceline.model.service.decision import NETWORK_TROUBLES, TROUBLES, Condition, Decision
+from paceline.services.failover.evidence import Evidence
+from paceline.services.failover.handover import Handover
+
+RETRY_MS_MIN, RETRY_MS_MAX = 30_000, 480_000
+"""The pause after moves that did not help. It doubles with each round."""
+SETTLED_MS = 60_000
+"""Load takes some time to follow an address. A move has helped once it has held for this long."""
+AVOID_MS_MIN, AVOID_MS_MAX = 120_000, 1_920_000
+"""How long a failed node is avoided if it cannot be asked. It doubles if a return there fails."""
+
+
+def doubled_ms(first_ms: int, times: int, ms_max: int) -> int:
+    """Return a duration that has been doubled so many times, up to a limit."""
+    return min(first_ms << min(times, ms_max.bit_length()), ms_max)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Stay:
+    """How the service has done since it came to its node."""
+
+    holder: str = ""
+    condition: Condition = Condition.UNCONFIRMED
+    condition_ms: int = 0
+    has_served: bool = False
+    """Since its last start."""
+    excused_ms: int = 0
+    """Until then a failure was not the node's fault, as during a start or in maintenance."""
+    overloaded_ms: int | None = None
+    recovered_ms: int | None = None
+    """When a trouble last ended by itself."""
+    routed_ms: int | None = None
+    """When no node last had a better route; None unless this one has had a default route."""
+
+    def follow(self, evidence: Evidence, condition: Condition, now_ms: int) -> "Stay":
+        """Return the stay with the present condition of the server."""
+        stay = self
+        if evidence.holder != self.holder:
+            stay = Stay(holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms)
+        if not evidence.standing.is_up:
+            # The cluster counts the restarts that it makes by itself.
+            stay = replace(stay, condition=condition, has_served=False, excused_ms=now_ms)
+        elif condition not in (stay.condition, Condition.UNCONFIRMED):
+            if stay.has_served and stay.condition in TROUBLES and condition is Condition.SERVING:
+                stay = replace(stay, recovered_ms=now_ms)
+            stay = replace(stay, condition=condition, condition_ms=now_ms)
+        is_excused = condition not in (*TROUBLES, Condition.UNCONFIRMED, Condition.SERVING)
+        return replace(
+            stay,
+            has_served=stay.has_served or condition is Condition.SERVING,
+            excused_ms=now_ms if is_excused or not evidence.is_managed else stay.excused_ms,
+            overloaded_ms=now_ms if condition is Condition.OVERLOADED else stay.overloaded_ms,
+            routed_ms=stay.follow_route(evidence.standing.routes, now_ms),
+        )
+
+    def follow_route(self, routes: Mapping[str, bool | None], now_ms: int) -> int | None:
+        """Return the new `routed_ms`. A service that came without a route may not need one."""
+        has_route = routes.get(self.holder)
+        if self.routed_ms is None and not has_route:
+            return None
+        return self.routed_ms if has_route is False and any(routes.values()) else now_ms
+
+    def served_ms(self, now_ms: int) -> int:
+        """Return for how long the service has been serving without a break."""
+        return now_ms - self.condition_ms if self.condition is Condition.SERVING else 0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Search:
+    """The moves since a trouble began on `home`. In each round, each node is tried once."""
+
+    home: str
+    trouble: Condition
+    tried: frozenset[str] = frozenset()
+    tried_ms: int = 0
+    rounds: int = 0
+
+    @property
+    def pause_ms(self) -> int:
+        """How long after the last failed move the next round begins."""
+        return doubled_ms(RETRY_MS_MIN, self.rounds, RETRY_MS_MAX)
+
+    def is_about(self, trouble: Condition, stay: Stay) -> bool:
+        """Say whether a trouble shows that the moves have not helped, and is no new one."""
+        return trouble is self.trouble or not (stay.has_served or trouble in NETWORK_TROUBLES)
+
+    def with_tried(self, *nodes: str, now_ms: int) -> "Search":
+        """Return the search after the service has failed on these nodes."""
+        return replace(self, tried=self.tried.union(nodes), tried_ms=now_ms)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """The service has left a node on which its server failed."""
+
+    left_ms: int
+    trouble: Condition | None = None
+    repeats: int = 0
+    is_open: bool = True
+    """The node is still avoided."""
+    is_cleared: bool = False
+    """It became eligible again by itself, before the service was sent there."""
+    was_marked: bool = False
+    was_not_ready: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Move:
+    """A move that has been decided, with the marks that cause it."""
+
+    decision: Decision
+    marks: Mapping[str, str]
+    decided_ms: int
+    active_ms: int
+    """When the cluster was last seen working on it."""
+    handover: Handover | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Memory:
+    """All that is kept between two decisions. Losing it costs time, and no safety."""
+
+    stay: Stay = field(default_factory=Stay)
+    search: Search | None = None
+    move: Move | None = None
+    failures: Mapping[str, Failure] = field(default_factory=dict)
+    crashes: Mapping[str, int] = field(default_factory=dict)
+    """The failed monitors of a database that have been dealt with, by node."""

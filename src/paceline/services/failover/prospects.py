@@ -1,0 +1,107 @@
+"""Say whether a standby would serve the clients better than the active node does."""
+
+from paceline.model.service.decision import NETWORK_TROUBLES, Condition, Prospect
+from paceline.model.service.observation import Outcome, Sighting, Streak
+from paceline.services.failover.diagnosis import Finding
+from paceline.services.failover.evidence import Evidence, overlap
+from paceline.services.failover.marks import NETWORK_MARKS, Mark
+
+ANSWER_MS_MAX = 4_000
+"""How old a standby's answer may be when the service is sent there."""
+CARRIER_BACK_MS = 3_000
+"""After a switch has restarted, its ports come up one after another."""
+
+_TELLING = (Outcome.ERROR, Outcome.MAINTENANCE)
+"""These come from the application. Other failures may only mean that it needs the virtual IP."""
+
+
+def assess(
+    evidence: Evidence, finding: Finding, node: str, *, has_failed: bool, now_ms: int
+) -> Prospect:
+    """Return a standby's prospect. With `has_failed`, the service has recently had to leave it."""
+    if not _has_network(evidence, finding, node, now_ms):
+        return Prospect.NO_NETWORK
+    if evidence.is_older_release(node) and evidence.standing.marks[node] == Mark.FAILED:
+        return Prospect.FAILS
+    prospect = _ask_warm(evidence, finding, node, now_ms)
+    is_dead = finding.condition is Condition.NO_CARRIER and not finding.is_partial
+    if is_dead and prospect in (Prospect.UNASKED, Prospect.FAILS):
+        # No node can be worse than one without a carrier, so no answer is waited for.
+        prospect = Prospect.READY if prospect is Prospect.UNASKED else Prospect.DOUBTFUL
+    if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
+        return Prospect.DOUBTFUL
+    return Prospect.DOUBTFUL if prospect is Prospect.READY and has_failed else prospect
+
+
+def own_sightings(evidence: Evidence, node: str) -> list[Sighting]:
+    """Return what a warm server has answered at its node's address: to itself and to the holder."""
+    found = (
+        evidence.find_sighting(asker, check, node)
+        for check in _proven_checks(evidence)
+        for asker in (node, evidence.holder)
+    )
+    return [each for each in found if each is not None]
+
+
+def is_telling(evidence: Evidence, sighting: Sighting) -> bool:
+    """Say whether a request to a node's own address shows a fault of that node."""
+    if sighting.outcome.passes or sighting.outcome is Outcome.CHECKER:
+        return False
+    if sighting.outcome in _TELLING or sighting.has_passed:
+        return True
+    alike = evidence.find_sighting(evidence.holder, sighting.check, evidence.holder)
+    # A firewall may allow only the virtual IP, and nothing filters the holder's request to itself.
+    is_filtered = sighting.outcome in (Outcome.UNREACHABLE, Outcome.REFUSED)
+    return alike is not None and alike.has_passed and not is_filtered
+
+
+def _has_network(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> bool:
+    if evidence.is_older_release(node) and evidence.standing.marks[node] in NETWORK_MARKS:
+        return False
+    if finding.condition is Condition.NO_ROUTE and not evidence.standing.routes.get(node):
+        return False
+    changes = (evidence.link(node, each).carrier_changed_ms for each in evidence.watched.addresses)
+    if any(each is not None and now_ms - each < CARRIER_BACK_MS for each in changes):
+        return False
+    lost, lost_now = evidence.lost_addresses(node), evidence.lost_addresses(evidence.holder)
+    if finding.condition in (Condition.NO_CARRIER, Condition.CUT_OFF):
+        return lost < lost_now
+    return not lost or (lost <= lost_now and len(lost) < len(evidence.watched.addresses))
+
+
+def _proven_checks(evidence: Evidence) -> list[str]:
+    keys = (each.key for each in evidence.watched.checks if evidence.watched.is_warm)
+    return [key for key in keys if evidence.has_ever_passed(key)]
+
+
+def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Prospect:
+    """A standby is better if it passes a check that fails now, and no other check would suffer."""
+    checks, seen = _proven_checks(evidence), evidence.observations.get(node)
+    if not checks or finding.streak is None or (seen is not None and not seen.address):
+        return Prospect.READY
+    if seen is None:
+        # It cannot be asked. Only an application's errors are likely to be the same there.
+        return Prospect.UNASKED if finding.condition is Condition.ERRORS else Prospect.DOUBTFUL
+    found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
+    order = list(Prospect)
+    gained = (each for key, each in found.items() if key in (finding.failing or checks))
+    kept = (each for key, each in found.items() if key not in (finding.failing or checks))
+    return max((min(gained, key=order.index), *kept), key=order.index)
+
+
+def _ask_check(
+    evidence: Evidence, finding: Finding, trouble: Streak, node: str, check: str, now_ms: int
+) -> Prospect:
+    own = evidence.find_sighting(node, check, node)
+    if own is None:
+        return Prospect.UNASKED
+    if not own.outcome.passes:
+        return Prospect.FAILS if is_telling(evidence, own) else Prospect.DOUBTFUL
+    if now_ms - own.streak.ended_ms > ANSWER_MS_MAX or not overlap(own.streak, trouble):
+        return Prospect.UNASKED
+    remote = evidence.find_sighting(evidence.holder, check, node)
+    if remote is None or remote.outcome.passes or finding.condition in NETWORK_TROUBLES:
+        return Prospect.ANSWERS
+    # The firewall that blocks the active node's clients may block its own requests too.
+    is_certain = remote.has_passed and finding.condition is not Condition.BLOCKED
+    return Prospect.FAILS if is_certain and is_telling(evidence, remote) else Prospect.READY

@@ -1,0 +1,275 @@
+"""Choose what one node asks about one service and when, and keep the answers.
+
+While all is well, one standby runs the checks, and the other questions are rare. As soon as any
+node reports a failure, every node asks everything: often at first, and then less and less.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from ipaddress import ip_address, ip_interface, ip_network
+
+from msgspec import structs
+
+from paceline.model.health.node_report import DeadInterface
+from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.decision import Condition
+from paceline.model.service.observation import (
+    AT_SERVICE,
+    Answer,
+    Hearing,
+    Link,
+    Observation,
+    Outcome,
+    Passes,
+    Sighting,
+    Streak,
+    Traffic,
+)
+from paceline.services.failover.evidence import Evidence
+from paceline.services.failover.marks import FAILED_MARKS
+from paceline.services.questions import AskKernel, AskNetwork, AskServer, Question, Reply, Resolve
+from paceline.services.survey import Watched
+
+RETRY_MS = 250
+"""After a first failure, and while no connection is made, which costs a server nothing."""
+PAUSES_MS = ((3_000, 1_000), (120_000, 2_000))
+"""The pause between two questions, until an alarm has lasted so long. Later it is the check's
+interval. That makes 8 requests in the first 10 seconds, well below the usual rate limits."""
+TURNED_AWAY_MS = 12_000
+"""The pause of a node that the server turns away. Rate limits often count over 10 seconds."""
+NETWORK_MS, ROUTINE_MS = 5_000, 30_000
+"""How often the network and the warm servers are asked while all is well."""
+WEB_PORTS = (80, 443)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Interfaces:
+    """A node's interfaces without a carrier, and its addresses with their prefix lengths."""
+
+    dead: tuple[DeadInterface, ...] = ()
+    addresses: tuple[str, ...] = ()
+
+    def has_carrier_for(self, address: str) -> bool:
+        """Say whether the way to an address is not known to be dead."""
+        networks = (ip_network(net) for each in self.dead for net in each.networks)
+        return not any(ip_address(address) in each for each in networks)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Attention:
+    """How closely a node looks. `alarm_ms` is when the alarm began; None while all is well."""
+
+    is_checker: bool
+    alarm_ms: int | None
+    condition: Condition
+
+
+class Observer:
+    """One node's questions about one service. At most one of each is open at a time."""
+
+    def __init__(self, node: str, watched: Watched, passes: Passes) -> None:
+        """`passes` may have those of other services too."""
+        self._node, self._watched = node, watched
+        self._checks = {each.key: each for each in watched.checks}
+        self.passes = Passes()
+        self.learn(passes)
+        self._asked_ms: dict[Question, int] = {}
+        self._answered_ms: dict[Question, int] = {}
+        self._sightings: dict[tuple[str, str], Sighting] = {}
+        self._passed: set[tuple[str, str]] = set()
+        self._links = {each: Link(address=each) for each in watched.addresses}
+        self._with_gateway: set[str] = set()
+        self._traffic: tuple[Traffic | None, int] = None, 0
+        self._holder, self._holder_ms = "", 0
+        self._interfaces, self._address, self._election_address = Interfaces(), "", ""
+
+    def learn(self, more: Passes) -> None:
+        """Take over what another node, or an earlier process, knows of passed checks."""
+        self.passes = Passes(
+            passed=tuple(x for x in self._checks if x in (*self.passes.passed, *more.passed)),
+            served=tuple(x for x in self._checks if x in (*self.passes.served, *more.served)),
+        )
+
+    def follow_holder(self, holder: str, now_ms: int) -> None:
+        """Take the node that runs all of the service, or "". After a change, ask all again."""
+        if holder != self._holder:
+            self._holder, self._holder_ms = holder, now_ms
+            self._sightings = {x: seen for x, seen in self._sightings.items() if seen.place}
+            self._answered_ms.clear()
+
+    def follow_interfaces(self, interfaces: Interfaces, now_ms: int) -> None:
+        """Take this node's interfaces. Their addresses must not include virtual IPs."""
+        self._interfaces = interfaces
+        for address, link in self._links.items():
+            if (has_carrier := interfaces.has_carrier_for(address)) != link.has_carrier:
+                self._links[address] = Link(
+                    address=address, has_carrier=has_carrier, carrier_changed_ms=now_ms
+                )
+                self._answered_ms.clear()
+        own = map(ip_interface, interfaces.addresses if self._links else ())
+        near = (each.ip for each in own if ip_address(self._watched.addresses[0]) in each.network)
+        self._address = str(next(near, ""))
+
+    def observation(self, now_ms: int) -> Observation:
+        """Return all that this node has found."""
+        election = self._election_address
+        return Observation(
+            sent_ms=now_ms,
+            holder=self._holder,
+            address=self._address,
+            sightings=tuple(self._sightings[each] for each in sorted(self._sightings)),
+            links=tuple(self._links.values()),
+            traffic=self._traffic[0],
+            traffic_ms=self._traffic[1],
+            passes=self.passes,
+            has_election_link=bool(election) and self._interfaces.has_carrier_for(election),
+        )
+
+    def ask(
+        self, evidence: Evidence, attention: Attention, now_ms: int
+    ) -> tuple[list[Question], int]:
+        """Return the questions that are due, and when the next one will be."""
+        pauses_ms = dict(self._questions(evidence, attention, now_ms))
+        wanted = {(each.check, each.place) for each in pauses_ms if isinstance(each, AskServer)}
+        self._sightings = {key: each for key, each in self._sightings.items() if key in wanted}
+        self._answered_ms = {x: at for x, at in self._answered_ms.items() if x in pauses_ms}
+        if not any(isinstance(each, AskKernel) for each in pauses_ms):
+            self._traffic = None, 0
+        due_ms = {
+            each: self._answered_ms[each] + pause_ms if each in self._answered_ms else now_ms
+            for each, pause_ms in pauses_ms.items()
+            if each not in self._asked_ms
+        }
+        questions = [each for each, at_ms in due_ms.items() if at_ms <= now_ms]
+        self._asked_ms.update(dict.fromkeys(questions, now_ms))
+        later = (each for each in due_ms.values() if each > now_ms)
+        return questions, min(later, default=now_ms + ROUTINE_MS)
+
+    def _questions(
+        self, evidence: Evidence, attention: Attention, now_ms: int
+    ) -> Iterator[tuple[Question, int]]:
+        """Yield each question that this node has to ask now and then, with the pause after it."""
+        watched, name, standing = self._watched, self._watched.resource, evidence.standing
+        is_alarm, is_holder = attention.alarm_ms is not None, self._node == evidence.holder
+        lasts_ms = 0 if attention.alarm_ms is None else now_ms - attention.alarm_ms
+        urgent_ms = [ms for until_ms, ms in PAUSES_MS if is_alarm and lasts_ms < until_ms]
+        for link in self._links.values():
+            if link.has_carrier and (is_alarm or (watched.may_move and standing.holders)):
+                yield AskNetwork(resource=name, address=link.address), min([NETWORK_MS, *urgent_ms])
+        for check in watched.checks:
+            pause_ms = min([check.interval_ms, *urgent_ms])
+            if attention.is_checker or (is_alarm and standing.is_up):
+                retry_ms = self._find_retry_ms(check, attention, now_ms)
+                yield self._request(check, AT_SERVICE, ""), retry_ms or pause_ms
+            for place, host in self._other_places(evidence, is_alarm=is_alarm):
+                is_needed = is_alarm or standing.marks.get(place) in FAILED_MARKS
+                is_routine = not is_needed or (is_holder and place == self._node)
+                own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
+                yield self._request(check, place, host), own_ms
+        if is_holder and is_alarm and watched.checks:
+            question = AskKernel(
+                resource=name,
+                addresses=watched.addresses,
+                ports=_ports_of(watched.checks),
+                ignored=tuple(x.address for x in evidence.observations.values() if x.address),
+            )
+            yield question, PAUSES_MS[0][1]
+        # Ahead of time: without a carrier, DNS may not work.
+        if standing.database and (host := standing.database.hosts.get(self._node, "")):
+            yield Resolve(resource=name, name=host), ROUTINE_MS
+
+    def _other_places(self, evidence: Evidence, *, is_alarm: bool) -> list[tuple[str, str]]:
+        """Return the nodes whose server is asked at their own address, each with that address."""
+        holder, database = evidence.holder, evidence.standing.database
+        if not self._watched.may_move:
+            return []
+        if database and is_alarm and holder != self._node and holder in database.hosts:
+            return [(holder, database.hosts[holder])]
+        return [
+            (node, seen.address)
+            for node, seen in evidence.observations.items()
+            if self._watched.is_warm and seen.address and self._node in (node, holder)
+        ]
+
+    def _request(self, check: ServiceCheck, place: str, host: str) -> AskServer:
+        return AskServer(
+            resource=check.resource,
+            check=check.key,
+            place=place,
+            target=replace(parse_target(check.url, check.host), via=host),
+            timeout_ms=check.timeout_ms,
+        )
+
+    def _find_retry_ms(self, check: ServiceCheck, attention: Attention, now_ms: int) -> int | None:
+        seen = self._sightings.get((check.key, AT_SERVICE))
+        if seen is None or seen.outcome.passes:
+            return None
+        lasts_ms = now_ms - seen.streak.first_ms
+        if attention.condition is Condition.CHECKER_FAILS and lasts_ms >= PAUSES_MS[0][0]:
+            return max(TURNED_AWAY_MS, check.interval_ms)
+        is_free = seen.outcome in (Outcome.REFUSED, Outcome.UNREACHABLE)
+        if seen.streak.first_ms == seen.streak.last_ms or (is_free and lasts_ms < PAUSES_MS[-1][0]):
+            return min(RETRY_MS, check.interval_ms)
+        return None
+
+    def as_judged(self, check: str, answer: Answer) -> Answer:
+        """Return an answer in which a missing page passes, unless the check is strict."""
+        own = self._checks[check]
+        is_strict = own.is_strict or (own.becomes_strict and check in self.passes.served)
+        if answer.outcome is Outcome.MISSING and not is_strict:
+            return structs.replace(answer, outcome=Outcome.SHALLOW)
+        return answer
+
+    def take(self, question: Question, reply: Reply, now_ms: int) -> int | None:
+        """Take a reply. Return when the question was asked, or None if it is not open."""
+        if (asked_ms := self._asked_ms.pop(question, None)) is None:
+            return None
+        if asked_ms < self._holder_ms:
+            return asked_ms
+        self._answered_ms[question] = now_ms
+        streak = Streak(first_ms=asked_ms, last_ms=asked_ms, ended_ms=now_ms)
+        if isinstance(question, AskServer) and isinstance(reply, Answer):
+            self._take_answer(question, self.as_judged(question.check, reply).outcome, streak)
+        elif isinstance(question, AskNetwork):
+            hearing = reply if isinstance(reply, Hearing) else None
+            self._take_hearing(self._links[question.address], hearing, streak)
+        elif isinstance(question, AskKernel):
+            self._traffic = reply if isinstance(reply, Traffic) else None, now_ms
+        elif isinstance(reply, str):
+            self._election_address = reply
+        return asked_ms
+
+    def _take_answer(self, question: AskServer, outcome: Outcome, streak: Streak) -> None:
+        key = question.check, question.place
+        if outcome.passes:
+            self._passed.add(key)
+        if outcome.passes and question.place == AT_SERVICE:
+            served = (question.check,) if outcome is Outcome.SERVED else ()
+            self.learn(Passes(passed=(question.check,), served=served))
+        if (before := self._sightings.get(key)) and before.outcome.passes == outcome.passes:
+            streak = structs.replace(streak, first_ms=before.streak.first_ms)
+        self._sightings[key] = Sighting(
+            check=question.check,
+            place=question.place,
+            outcome=outcome,
+            streak=streak,
+            has_passed=key in self._passed,
+        )
+
+    def _take_hearing(self, link: Link, hearing: Hearing | None, streak: Streak) -> None:
+        if link.carrier_changed_ms is not None and streak.first_ms < link.carrier_changed_ms:
+            return
+        if hearing and hearing.gateway:
+            self._with_gateway.add(link.address)
+        elif hearing and link.address not in self._with_gateway:
+            # Only a loss counts: a gateway that has never answered may not exist.
+            hearing = structs.replace(hearing, gateway=None)
+        if link.streak and link.hearing == hearing:
+            streak = structs.replace(streak, first_ms=link.streak.first_ms)
+        self._links[link.address] = structs.replace(link, hearing=hearing, streak=streak)
+
+
+def _ports_of(checks: Sequence[ServiceCheck]) -> tuple[int, ...]:
+    """A site's clients may be redirected from the port that is checked."""
+    ports = {parse_target(each.url).port for each in checks}
+    return tuple(sorted(ports if ports.isdisjoint(WEB_PORTS) else ports.union(WEB_PORTS)))

@@ -1,0 +1,191 @@
+"""Read from the cluster's state which services are watched, and how each of them stands."""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from ipaddress import ip_address
+
+from paceline.cib.parse.attributes import score_or
+from paceline.model.configuration import Configuration
+from paceline.model.identifiers import base_name
+from paceline.model.resource_tree import primitives_in, virtual_ips, with_inner
+from paceline.model.service.check_result import CheckResult, runs_checks
+from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.decision import AVOID_PREFIX, Decision, find_decision
+from paceline.model.service.observation import OBSERVATION_PREFIX
+from paceline.model.serving import CHANGING_TASKS, serving_in
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import NodeKind, NodeStatus, OperationOutcome
+from paceline.services.checks.configured import read_checked
+from paceline.services.checks.results import results_of
+from paceline.services.databases import Database, database_in, outlasts_restart, read_databases
+from paceline.services.failover.handover import Failures
+from paceline.services.failover.rule import find_failover_rules
+from paceline.services.readiness import find_avoided
+from paceline.services.records import read_services
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Watched:
+    """A resource that has checks to run, or addresses that are to follow their network."""
+
+    resource: str
+    parts: tuple[str, ...]
+    checks: tuple[ServiceCheck, ...]
+    addresses: tuple[str, ...]
+    """Its virtual IPs. Without any, the addresses that its checks ask."""
+    has_own_addresses: bool
+    is_promotable: bool
+    is_warm: bool
+    may_move: bool
+
+
+def read_watched(configuration: Configuration) -> list[Watched]:
+    """Return the resources with a check that runs, or with the rule that lets marks move them."""
+    checked = {each.check.resource: each for each in read_checked(configuration)}
+    rules = find_failover_rules(configuration)
+    services = {each.resources[0]: each for each in read_services(configuration).values()}
+    resources = {str(each.id): each for each in with_inner(configuration.resources)}
+    found = []
+    for name in sorted(resources.keys() & {*checked, *rules}):
+        service, checks = services.get(name), checked[name].checks if name in checked else ()
+        members = service.resources if service else (name,)
+        own = _keep_addresses(*virtual_ips(resources[each] for each in members).values())
+        watched = Watched(
+            resource=name,
+            parts=tuple(each.id for each in primitives_in((resources[name],))),
+            checks=checks,
+            addresses=own or _keep_addresses(*(parse_target(each.url).host for each in checks)),
+            has_own_addresses=bool(own),
+            is_promotable=(
+                checked[name].is_promotable if checks else bool(database_in(configuration, name))
+            ),
+            is_warm=bool(service and service.answers.get("warm")),
+            may_move=name in rules,
+        )
+        found.append(watched)
+    return found
+
+
+def _keep_addresses(*hosts: str) -> tuple[str, ...]:
+    found = []
+    for host in hosts:
+        with suppress(ValueError):  # A host name says nothing about the network.
+            found.append(str(ip_address(host)))
+    return tuple(dict.fromkeys(found))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Standing:
+    """What the cluster's state says about one service."""
+
+    marks: Mapping[str, str]
+    """Of every member that has joined; "" for none."""
+    published: Mapping[str, str]
+    """The observation of every member whose API service is up; "" for none."""
+    holders: frozenset[str]
+    """The nodes on which any part serves. For a database, that is the primary."""
+    is_up: bool
+    """All parts serve, according to their agents."""
+    is_changing: bool
+    stopping: frozenset[str]
+    not_ready: frozenset[str]
+    routes: Mapping[str, bool | None]
+    """Whether each examined node has a default route. The check passes without one."""
+    results: tuple[CheckResult, ...]
+    decision: Decision | None
+    database: Database | None = None
+    failures: Mapping[str, Failures] = field(default_factory=dict)
+
+    @property
+    def holder(self) -> str:
+        """The active node; "" if there is none."""
+        return min(self.holders, default="")
+
+
+class Survey:
+    """One state of the cluster, indexed once for all services. It has the private attributes."""
+
+    def __init__(self, snapshot: Snapshot) -> None:
+        """Index the status."""
+        self._snapshot, status = snapshot, snapshot.status
+        self.node = status.local_node
+        self._members = [x for x in status.nodes if x.kind is NodeKind.MEMBER and x.has_joined]
+        self.attributes = {str(each.name): dict(each.attributes) for each in self._members}
+        self._watching = [
+            each.name
+            for each in self._members
+            if each.name == self.node or runs_checks(each.attributes)
+        ]
+        self._serving: dict[tuple[str, bool], set[str]] = {}
+        for service, nodes in serving_in(status).items():
+            key = base_name(service.resource), service.is_promotion
+            self._serving.setdefault(key, set()).update(nodes)
+        self._pending: dict[str, list[tuple[str, str]]] = {}
+        for node, row in ((each, one) for each in self._members for one in each.history):
+            if row.outcome is OperationOutcome.PENDING and row.task in CHANGING_TASKS:
+                self._pending.setdefault(base_name(row.resource), []).append((node.name, row.task))
+        self._databases = {x.top: x for x in read_databases(snapshot.configuration, status)}
+
+    def standing_of(self, watched: Watched) -> Standing:
+        """Return how a service stands."""
+        name, status = watched.resource, self._snapshot.status
+        places = [self._serving.get((x, watched.is_promotable), set()) for x in watched.parts]
+        pending = [each for part in watched.parts for each in self._pending.get(part, ())]
+        examined = [each for each in status.readiness if each.resource == name]
+        standing = Standing(
+            marks={node: own.get(AVOID_PREFIX + name, "") for node, own in self.attributes.items()},
+            published={
+                node: self.attributes[node].get(OBSERVATION_PREFIX + name, "")
+                for node in self._watching
+            },
+            holders=frozenset[str]().union(*places),
+            is_up=all(places),
+            is_changing=bool(pending),
+            stopping=frozenset(node for node, task in pending if task in ("stop", "demote")),
+            not_ready=frozenset(find_avoided(examined, name)),
+            routes={each.node: each.has_default_route for each in examined},
+            results=tuple(results_of(status, watched.checks[0])) if watched.checks else (),
+            decision=find_decision(status.decisions, name),
+        )
+        if (database := self._databases.get(name)) is None:
+            return standing
+        return replace(
+            standing,
+            is_up=standing.is_up and self._has_address(database),
+            database=database,
+            failures={each.name: _read_failures(each, database) for each in self._members},
+        )
+
+    def _has_address(self, database: Database) -> bool:
+        """A database's virtual IP is no part of its clone, and can be stopped by itself."""
+        addresses = virtual_ips(self._snapshot.configuration.resources)
+        own = (name for name, address in addresses.items() if address == database.address)
+        return all(database.primary in self._serving.get((name, False), ()) for name in own)
+
+    def is_managed(self, watched: Watched, node: str) -> bool:
+        """Say whether the cluster may stop a service on a node. The first call is slow."""
+        resources, nodes = self._unmanaged
+        return node not in nodes and resources.isdisjoint(watched.parts)
+
+    @cached_property
+    def _unmanaged(self) -> tuple[set[str], set[str]]:
+        # The scheduler takes memory, and is needed only in an outage.
+        from paceline.scheduler.state.intentions import read_intentions
+
+        work = read_intentions(self._snapshot)
+        return (
+            {base_name(each.id) for each in work.primitives() if not each.is_managed},
+            {each.name for each in work.nodes if each.in_maintenance},
+        )
+
+
+def _read_failures(node: NodeStatus, database: Database) -> Failures:
+    prefix = f"fail-count-{database.name}#monitor_"
+    rows = (row for row in node.history if base_name(row.resource) == database.name)
+    return Failures(
+        count=sum(score_or(value, 0) for name, value in node.attributes if name.startswith(prefix)),
+        is_hang=any(outlasts_restart(row.exit_reason) for row in rows),
+        is_last_primary=database.election is not None and database.election.node == node.name,
+    )
