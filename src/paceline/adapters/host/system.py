@@ -235,7 +235,8 @@ def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
         targets = [parse_target(url, name) for url, name in sites]
     except ValueError as error:
         raise refusal("bad-request", str(error)) from error
-    return tuple(probe(each, SITE_MS_MAX, is_strict=True) for each in targets)
+    answers = (probe(each, SITE_MS_MAX) for each in targets)
+    return tuple("" if each.outcome.passes else each.text for each in answers)
 
 
 def _family() -> str:

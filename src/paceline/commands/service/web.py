@@ -4,11 +4,8 @@ The server runs as its systemd unit, so that log rotation and reloads keep worki
 its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`).
 """
 
-import re
 from collections.abc import Mapping, Sequence
-from functools import partial
 from glob import escape
-from ipaddress import ip_interface
 
 from msgspec.structs import replace
 
@@ -21,7 +18,6 @@ from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
     UNIT_MONITOR,
-    Check,
     Job,
     Option,
     OptionType,
@@ -30,7 +26,6 @@ from paceline.commands.service.recipe import (
     Recipe,
     address_of,
     create_addresses,
-    endpoint,
     report_missing,
 )
 from paceline.commands.service.setups import (
@@ -42,6 +37,7 @@ from paceline.commands.service.setups import (
     read_unit,
     without_comments,
 )
+from paceline.commands.service.web_check import choose_check
 from paceline.commands.service.web_running import find_listening, read_served_certificates
 from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
 from paceline.commands.service.web_status_page import (
@@ -50,14 +46,13 @@ from paceline.commands.service.web_status_page import (
     status_page,
     status_port,
 )
-from paceline.model.service.check_settings import HTTP_STATUS
 from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 CHECK_TIMEOUT = "4s"
 """Two of these, a stop and a start must fit into the 20 s that a hung server may cost."""
 NAMES_MAX = 3
-"""How many of the sites' names are tried for the check."""
+"""How many of the sites' names are asked for their certificates."""
 TLS_PORTS_MAX = 2
 """Each costs one handshake for each of those names, at every examination."""
 _PACKAGES = {
@@ -108,15 +103,7 @@ def plan(job: Job) -> Plan:
         own_port, path = status_port(port, is_tls=is_tls), f"{layout.folder}/{STATUS_FILE}"
         agent = agent_of(layout, own_port)
         files = [OwnFile(x, path, status_page(layout, own_port, listens[x])) for x in hosts]
-    is_tcp = layout.server == "haproxy" and (
-        re.search(r"mode\s+tcp", text) or not re.search(r"mode\s+http", text)
-    )
-    guess = Check(endpoint(job, "tcp", port))
-    if not is_tcp:
-        guess = Check(f"{endpoint(job, 'https' if is_tls else 'http', port)}/")
-    ask = partial(_ask_server, job, port, servers.read_site_names(text)[:NAMES_MAX])
-    running = None if job.is_configured or is_tcp else _find_running(job, layout, hosts, port)
-    check = (ask(*running) if running else None) or guess
+    check, find_check = choose_check(job, layout, hosts, text, port)
     group, is_warm = ("group", job.name), warm.choose(job, whole, listens, port)
 
     def examine(node: str) -> Setup | None:
@@ -136,7 +123,7 @@ def plan(job: Job) -> Plan:
         check_host=check.host,
         is_check_strict=check.is_strict,
         check_timeout=CHECK_TIMEOUT,
-        find_check=None if is_tcp else lambda node: ask(node, address_of(job)),
+        find_check=find_check,
         detected={
             "server": layout.server,
             "port": str(port),
@@ -278,43 +265,6 @@ def _choose_port(
             advice = f"Add that to {layout.config}, or name the port with --port."
             job.error("not-listening", message, advice)
     return port
-
-
-def _find_running(
-    job: Job, layout: Layout, hosts: Mapping[str, HostInspected], port: int
-) -> tuple[str, str] | None:
-    """Return a node on which the server is running, and its own address beside the virtual IP."""
-    wanted = ip_interface(job.answers["address"]).ip
-    return next(
-        (
-            (node, str(own.ip))
-            for node, host in hosts.items()
-            for own in map(ip_interface, host.addresses)
-            for each in host.listeners
-            if wanted in own.network and each.port == port and each.program in layout.processes
-        ),
-        None,
-    )
-
-
-def _ask_server(job: Job, port: int, names: Sequence[str], node: str, address: str) -> Check | None:
-    """Return the check that a running server answers; None if it answers none.
-
-    TLS comes first, because a TLS port answers plain HTTP too, with an error page.
-    """
-    host = f"[{address}]" if ":" in address else address
-    for scheme in ("https", "http"):
-        sites = tuple((f"{scheme}://{host}:{port}/", name) for name in ("", *names))
-        problems = job.hosts.inspect((node,), InspectHost(sites=sites))[node].sites
-        answered = [
-            (problem, name)
-            for problem, (_, name) in zip(problems, sites, strict=False)
-            if not problem or problem.startswith(HTTP_STATUS)
-        ]
-        if answered:
-            problem, name = min(answered, key=lambda each: each[0])  # The lowest status.
-            return Check(f"{endpoint(job, scheme, port)}/", name, is_strict=not problem)
-    return None
 
 
 def _examine(
