@@ -6,8 +6,10 @@ from fnmatch import fnmatchcase
 
 from msgspec.structs import replace
 
+from paceline.model.service.observation import Answer, Outcome
 from paceline.ports.host_calls import (
     DiskState,
+    Handshake,
     HostChange,
     HostChanged,
     HostInspected,
@@ -21,6 +23,14 @@ from paceline.ports.host_calls import (
     UnitState,
     WriteFile,
 )
+
+
+def _typed(answer: str | Answer) -> Answer:
+    """A test may give only the problem's text, and "" for a page."""
+    if isinstance(answer, Answer):
+        return answer
+    missing = dict.fromkeys(("HTTP status 403", "HTTP status 404"), Outcome.MISSING)
+    return Answer(outcome={"": Outcome.SERVED, **missing}.get(answer, Outcome.ERROR), text=answer)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -37,7 +47,8 @@ class MemorySystem:
     neighbors: dict[str, str] = field(default_factory=dict)
     interfaces: dict[str, str] = field(default_factory=dict)
     certificates: dict[str, int] = field(default_factory=dict)
-    answer_site: Callable[[str, str], str] | None = None
+    answer_site: Callable[[str, str], str | Answer] | None = None
+    connect: Callable[[str, int], Handshake] = lambda _address, _port: Handshake.ACCEPTED
     changes: list[HostChange] = field(default_factory=list)
     run: Callable[[RunProgram], HostChanged] = lambda _program: HostChanged()
 
@@ -49,6 +60,8 @@ class MemorySystem:
             }
 
         paths = {path: replace(state, text="") for path, state in matching(request.paths).items()}
+        asked = request.sites if self.answer_site else ()
+        answers = tuple(_typed(self.answer_site(*each)) for each in asked)
         return HostInspected(
             family=self.family,
             programs={
@@ -65,7 +78,9 @@ class MemorySystem:
             certificates={
                 p: ms for p, ms in self.certificates.items() if p in request.certificates
             },
-            sites=tuple(self.answer_site(*x) for x in request.sites) if self.answer_site else (),
+            sites=tuple("" if each.outcome.passes else each.text for each in answers),
+            answers=answers,
+            handshakes=tuple(self.connect(*each) for each in request.connections),
             listeners=self.listeners if request.with_network else (),
         )
 

@@ -9,6 +9,8 @@ from typing import Protocol
 
 from msgspec import Struct
 
+from paceline.model.service.observation import Answer
+
 ITEMS_MAX = 512
 """Names of one kind in a request."""
 TEXT_BYTES_MAX = 1 << 20
@@ -22,7 +24,7 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     be glob patterns; of `files` the text is returned too. `disks` are block devices.
     `neighbors` are addresses in the node's own networks, for which it asks who has them.
     `certificates` are PEM files. `sites` are asked as by a strict end-to-end check, each as a URL
-    and the host name to send.
+    and the host name to send. `connections` are IP addresses with a TCP port, to try from there.
     """
 
     programs: tuple[str, ...] = ()
@@ -33,14 +35,14 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     neighbors: tuple[str, ...] = ()
     certificates: tuple[str, ...] = ()
     sites: tuple[tuple[str, str], ...] = ()
+    connections: tuple[tuple[str, int], ...] = ()
     with_network: bool = False
 
     @property
     def is_privileged(self) -> bool:
         """Say whether the answer can hold something that only root may see."""
-        return any(
-            (self.paths, self.files, self.disks, self.neighbors, self.certificates, self.sites)
-        )
+        on_disk = (self.paths, self.files, self.disks, self.certificates)
+        return any((*on_disk, self.neighbors, self.sites, self.connections))
 
 
 class UnitState(Struct, frozen=True, kw_only=True):
@@ -107,6 +109,19 @@ class Listener(Struct, frozen=True, kw_only=True):
     version: int = 0
 
 
+class Handshake(StrEnum):
+    """What came back for the first packet of a TCP connection."""
+
+    ACCEPTED = "accepted"
+    RESET = "reset"
+    """As from a port at which nothing listens."""
+    REJECTED = "rejected"
+    """An ICMP error, as from a firewall."""
+    SILENT = "silent"
+    UNSENT = "unsent"
+    """The asking node could not send it."""
+
+
 class HostInspected(Struct, frozen=True, kw_only=True):
     """What was found. Programs, paths and disks that do not exist are left out.
 
@@ -114,6 +129,7 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     are set with `with_network`, and so is the interface of each address. `neighbors` has the
     hardware address of each one that answered, and `certificates` when each expires. `sites` has
     what is wrong with each site, or "". Releases before 0.4.0 leave the last three empty.
+    `answers` has each site's answer, and `handshakes` each connection's; 0.4.0 leaves both empty.
     """
 
     family: str = ""
@@ -127,6 +143,8 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     interfaces: dict[str, str] = {}
     certificates: dict[str, int] = {}
     sites: tuple[str, ...] = ()
+    answers: tuple[Answer, ...] = ()
+    handshakes: tuple[Handshake, ...] = ()
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):
@@ -163,6 +181,8 @@ class RunProgram(Struct, frozen=True, kw_only=True, tag="run-program"):
     user: str = "root"
     stdin: str = ""
     timeout_ms: int = 120_000
+    variables: tuple[tuple[str, str], ...] = ()
+    """Further environment variables. 0.4.0 ignores them."""
 
     def __repr__(self) -> str:
         """Leave out all that may hold a password."""

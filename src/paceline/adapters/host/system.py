@@ -15,11 +15,13 @@ from typing import assert_never
 
 from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
+from paceline.adapters.host.handshakes import try_handshakes
 from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.systemctl import SEARCH_PATH
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.adapters.storage.durable_files import sync_folder
 from paceline.model.errors import refusal
+from paceline.model.service.observation import Answer
 from paceline.ports.host_calls import (
     ITEMS_MAX,
     TEXT_BYTES_MAX,
@@ -61,14 +63,13 @@ class LocalSystem:
     def inspect(self, request: InspectHost) -> HostInspected:
         """Look at what is named. Raises InvalidRequestError."""
         paths = (*request.paths, *request.files, *request.disks, *request.certificates)
-        if (
-            max(len(request.programs), len(request.units), len(paths), len(request.neighbors))
-            > ITEMS_MAX
-        ):
+        named = (request.programs, request.units, paths, request.neighbors, request.connections)
+        if max(map(len, named)) > ITEMS_MAX:
             raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
         for path in paths:
             _check_path(path)
         interfaces = self.neighbors.addresses() if request.with_network else {}
+        answers = _ask_sites(request.sites) if request.sites else ()
         return HostInspected(
             family=_family(),
             programs={name: found for name in request.programs if (found := self._which(name))},
@@ -78,7 +79,9 @@ class LocalSystem:
             addresses=tuple(interfaces),
             interfaces=interfaces,
             certificates={path: ms for path in request.certificates if (ms := _expiry_ms(path))},
-            sites=_ask_sites(request.sites) if request.sites else (),
+            sites=tuple("" if each.outcome.passes else each.text for each in answers),
+            answers=answers,
+            handshakes=try_handshakes(request.connections),
             listeners=self._listeners() if request.with_network else (),
             neighbors={
                 each: found for each in request.neighbors if (found := self._neighbor(each))
@@ -116,8 +119,10 @@ class LocalSystem:
         if account.pw_uid != os.geteuid():
             ids = (f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", "--init-groups")
             argv = ("setpriv", *ids, *argv)
+        argv = (self._which(argv[0]) or argv[0], *argv[1:])
+        environment = dict(change.variables) | self._environment
         try:
-            done = self._run(*argv, timeout_ms=change.timeout_ms, stdin=change.stdin.encode())
+            done = run_bounded(argv, environment, change.timeout_ms, change.stdin.encode())
         except ValueError as error:
             raise refusal("too-large", str(error)) from error
         return HostChanged(
@@ -138,9 +143,9 @@ class LocalSystem:
             if not (local := ip_address(address)).is_unspecified:  # To `ss`, that means all.
                 self._run("ss", "--kill", "--tcp", "--numeric", "src", f"[{local}]")
 
-    def _run(self, *argv: str, timeout_ms: int = ASK_MS_MAX, stdin: bytes = b"") -> Completed:
+    def _run(self, *argv: str) -> Completed:
         program = self._which(argv[0]) or argv[0]
-        return run_bounded((program, *argv[1:]), self._environment, timeout_ms, stdin)
+        return run_bounded((program, *argv[1:]), self._environment, ASK_MS_MAX)
 
     def _units(self, names: Sequence[str]) -> dict[str, UnitState]:
         states = dict.fromkeys(names, UnitState())
@@ -225,7 +230,7 @@ def _expiry_ms(path: str) -> int:
     return 0
 
 
-def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
+def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[Answer, ...]:
     from paceline.adapters.clients.service_probe import probe  # TLS is slow to load
     from paceline.model.service.check_settings import parse_target
 
@@ -235,8 +240,7 @@ def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[str, ...]:
         targets = [parse_target(url, name) for url, name in sites]
     except ValueError as error:
         raise refusal("bad-request", str(error)) from error
-    answers = (probe(each, SITE_MS_MAX) for each in targets)
-    return tuple("" if each.outcome.passes else each.text for each in answers)
+    return tuple(probe(each, SITE_MS_MAX) for each in targets)
 
 
 def _family() -> str:

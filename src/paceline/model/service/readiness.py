@@ -17,6 +17,7 @@ READINESS_PREFIX = "paceline-ready-"
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
 FILE_MISSING, SERVER_SILENT, NOT_STREAMING = "file-missing", "no-answer", "not-streaming"
+CERTIFICATE_EXPIRED = "certificate-expired"
 
 
 class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -27,15 +28,27 @@ class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):
     evidence: tuple[str, ...] = ()
     advice: str = ""
     command: str = ""
+    is_shared: bool = False
+    """All nodes have it, so it is no reason to prefer one of them."""
 
 
 class Firewall(StrEnum):
-    """What a node's packet filter does with connections to a port."""
+    """Whether a port of a node can be reached from another node."""
 
     OPEN = "open"
     FILTERED = "filtered"
-    """No rule names the port, and the default is to refuse. A wider rule may still allow it."""
+    """Not at the node's own address. Whether clients could reach it is unknown."""
     BLOCKED = "blocked"
+    """Not on this standby, although it can on the active node."""
+
+
+class Connection(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """An attempt to reach a port of another node, at its own address or at the virtual IP."""
+
+    node: str
+    port: int
+    is_open: bool
+    is_virtual: bool = False
 
 
 class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -54,6 +67,10 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     certificates: tuple[tuple[str, int], ...] = ()
     ports: tuple[tuple[int, bool], ...] = ()
     backends: tuple[tuple[str, bool], ...] = ()
+    is_partial: bool = False
+    """The server could not name its files, so some may be left out."""
+    is_serving: bool = False
+    """The warm server passes the service's check at the node's own address."""
 
 
 class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -65,11 +82,29 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     unchecked: str = ""
     setup: Setup | None = None
     firewall: tuple[tuple[int, Firewall], ...] = ()
-    """By port."""
+    """By port, in the output of `service verify`. What 0.4.0 publishes here is ignored."""
     has_default_route: bool | None = None
     """For the IP version of the service's address; None without one, or with a Route resource."""
     failed: str = ""
     """A primitive whose failure drove the service off this node, and has not run here since."""
+    failed_ms: int = 0
+    """When that happened, in milliseconds since 1970."""
+    hints: tuple[Obstacle, ...] = ()
+    """What may be an obstacle, but was not observed to be one."""
+    expired: tuple[str, ...] = ()
+    """The certificates of `setup` that had expired when the node was examined."""
+    has_outdated_files: bool = False
+    """`service repair` would replace what an earlier release wrote."""
+    address: str = ""
+    """The node's own address in the network of the virtual IP."""
+    is_active: bool = False
+    """The service runs here."""
+    ports: tuple[tuple[int, bool], ...] = ()
+    """The ports that clients use, and whether something listens there at `address`."""
+    connections: tuple[Connection, ...] = ()
+    """From this node: to the standbys if it is active, and otherwise to the active node."""
+    seen: tuple[int, ...] | None = None
+    """A checksum of each difference from other nodes that this examination saw. None from 0.4.0."""
 
 
 def readiness_in(attributes: Iterable[tuple[str, str]]) -> list[Readiness]:
