@@ -1,24 +1,126 @@
-"""A node tells whether it is cut off by hosts that it has met, also if the kernel forgot them."""
+"""Who answers ARP and neighbor discovery, with the real kernel in network namespaces."""
 
-import json
 from ipaddress import ip_address
 
 import pytest
+from tests.harness.namespaces import hosts
 
-from paceline.adapters.host.neighbors import Neighbors
+from paceline.adapters.host import neighbors
+from paceline.model.service.observation import Hearing
 
-SERVICE, GATEWAY = ip_address("127.0.0.30"), "127.0.0.254"
-OWN = {"ifname": "eth0", "addr_info": [{"local": "127.0.0.31", "prefixlen": 24, "scope": "global"}]}
+pytestmark = pytest.mark.lab
+
+ALL = Hearing(gateway=True, others=True, address=True)
 
 
-@pytest.mark.parametrize("gateway_answers", [True, False])
-def test_gateway_is_still_asked_after_its_route_has_gone(gateway_answers):
-    tables = {"-json address show up": [OWN], "-json -4 route show": [{"gateway": GATEWAY}]}
-    neighbors = Neighbors(lambda words: json.dumps(tables.get(" ".join(words), [])).encode())
-    assert neighbors.learn(SERVICE)
-    del tables["-json -4 route show"]
-    if gateway_answers:
-        tables["-json neighbor show nud reachable"] = [
-            {"dst": GATEWAY, "lladdr": "02:00:00:00:00:01"}
-        ]
-    assert neighbors.is_cut_off_from(SERVICE) != gateway_answers
+class Network:
+    """A node, and one other machine that has the gateway's address, a host's and the service's."""
+
+    def __init__(self, make_host, prefix, length):
+        self.make_host, self.node, self.outside = make_host, make_host(), make_host()
+        self.gateway, self.host, self.guest, self.service, self.own = (
+            f"{prefix}{each}" for each in (1, 7, 8, 30, 31)
+        )
+        self.length, self.neighbors = length, neighbors.Neighbors()
+        self.outside.connect("eth0", self.node)
+        self.give(self.node, self.own)
+        for each in (self.host, self.gateway, self.service):
+            self.give(self.outside, each)
+
+    def give(self, host, address, device="eth0"):
+        host.run(f"ip address add {address}/{self.length} dev {device}")
+
+    def take(self, host, address):
+        host.run(f"ip address delete {address}/{self.length} dev eth0")
+
+    def meet(self, address):
+        self.node.run(f"bash -c 'echo >/dev/udp/{address}/9'")
+
+    def cut(self):
+        self.outside.run("ip address flush dev eth0")
+
+    def hear(self):
+        with self.node.entered():
+            return self.neighbors.hear(ip_address(self.service))
+
+
+@pytest.fixture(params=[("198.51.100.", 24), ("fd00::", 64)], ids=["IPv4", "IPv6"])
+def net(request, monkeypatch):
+    monkeypatch.setattr(neighbors, "SHARED_S", 0)
+    monkeypatch.setattr(neighbors, "TABLES_S", 0)
+    with hosts() as make_host:
+        yield Network(make_host, *request.param)
+
+
+@pytest.mark.parametrize(
+    "set_up",
+    [
+        "ip route add default via {0} table 7",
+        "ip route add default nexthop via {0}9 nexthop via {0}",
+        "ip route add default via {0}; ip neighbor add {0} dev eth0 lladdr 02:00:00:00:00:09",
+    ],
+    ids=["other table", "multipath", "static entry"],
+)
+def test_gateway_is_heard_and_the_neighbor_table_stays(net, set_up):
+    net.node.run(set_up.format(net.gateway))
+    before = net.node.run("ip neighbor")
+    assert net.hear() == ALL
+    assert net.node.run("ip neighbor") == before
+
+
+def test_gateway_outside_the_prefix_is_heard(net):
+    gateway = "fe80::1" if ":" in net.own else "10.9.9.1"
+    net.give(net.outside, gateway)
+    net.node.run(f"ip route add default via {gateway} dev eth0 onlink")
+    assert net.hear() == ALL
+
+
+def test_gateway_and_hosts_are_still_asked_after_the_kernel_forgot_them(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    net.meet(net.host)
+    assert net.hear() == ALL
+    net.node.run(f"ip route delete default via {net.gateway}; ip neighbor flush all")
+    net.take(net.outside, net.gateway)
+    assert net.hear() == Hearing(gateway=False, others=True, address=True)
+
+
+def test_holder_neither_waits_for_its_address_nor_asks_in_its_name(net, monkeypatch):
+    monkeypatch.setattr(neighbors, "WAITS_S", (3600,))
+    net.take(net.outside, net.service)
+    net.take(net.node, net.own)
+    net.give(net.node, net.service)
+    net.node.run(f"ip route add default via {net.gateway}")
+    assert net.hear() == Hearing(gateway=True, others=True)
+    assert net.service not in net.outside.run("ip neighbor")
+
+
+def test_guest_on_the_own_bridge_does_not_count(net):
+    net.node.connect("guest0", guest := net.make_host())
+    net.take(net.node, net.own)
+    net.node.run("""
+        ip link add br0 type bridge mcast_snooping 0
+        ip link set eth0 master br0; ip link set guest0 master br0
+        ip link set br0 up; ip link show br0
+    """)
+    net.give(net.node, net.own, "br0")
+    net.give(guest, net.guest)
+    net.meet(net.guest)
+    assert net.hear() == Hearing(address=True)
+    net.meet(net.host)
+    assert net.hear() == Hearing(others=True, address=True)
+    net.cut()
+    assert net.hear() == Hearing()
+
+
+@pytest.mark.parametrize("change", ["ip link set eth0 arp off", "ip address flush dev eth0"])
+def test_network_without_arp_or_beyond_a_router_cannot_be_asked(net, change):
+    net.node.run(change)
+    assert net.hear() is None
+
+
+def test_hardware_address_of_another_host_is_found(net):
+    hardware = net.outside.run("ip -brief link show eth0").split()[2]
+    with net.node.entered():
+        assert net.neighbors.find_hardware(ip_address(net.host)) == hardware
+        assert net.neighbors.find_hardware(ip_address(net.own)) == ""
+        assert net.neighbors.addresses() == {f"{net.own}/{net.length}": "eth0"}

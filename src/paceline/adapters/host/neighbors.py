@@ -1,97 +1,248 @@
-"""Ask hosts on the local networks by ARP or NDP. Unlike ping, no firewall hides the answer."""
+"""Ask hosts on the local networks by ARP or NDP. Unlike ping, every host must answer that."""
 
-import contextlib
-import json
-import socket
+import threading
 import time
-from collections.abc import Callable, Sequence
-from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass
+from ipaddress import IPv4Address
 
-from paceline.model.values.json import Json
+from paceline.adapters.host import network_tables as tables
+from paceline.adapters.host.network_tables import Address, Device, LocalAddress, Network
+from paceline.adapters.host.solicitation import Solicitor
+from paceline.model.service.observation import Hearing
 
 WAITS_S = (0.1, 0.4, 0.7)
-"""Together they cover the kernel's second ARP request, a second after the first."""
-DISCARD_PORT = 9
+"""How long an answer is awaited after each request."""
+SHARED_S = 0.25
+"""For this long, the answer of a gateway or host counts for all addresses in its network."""
+TABLES_S = 4.0
+"""How often the kernel's routes and neighbors are read, at most."""
 KNOWN_MAX = 4
+"""How many gateways, and how many other hosts, are asked."""
+_GUEST_PORTS = ("tun", "veth")
+_NO_SENDER = IPv4Address(0)
+"""It makes a request an ARP probe (RFC 5227), from which no host learns anything."""
 
-Address = IPv4Address | IPv6Address
-Network = IPv4Network | IPv6Network
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Place:
+    """Where this machine is connected to the network of an address."""
+
+    device: Device
+    network: Network
+    local: frozenset[Address]
+    senders: tuple[LocalAddress, ...]
+
+    def sender_for(self, target: Address) -> Address:
+        """Some routers ignore an ARP request that comes from another network."""
+        best = min(
+            self.senders,
+            key=lambda x: x.is_global if target.version == 6 else target not in x.network,
+            default=None,
+        )
+        return best.address if best else _NO_SENDER
+
+
+class _Segment:
+    """The gateways and hosts that were met in one network.
+
+    The kernel forgets both when an interface goes down, and hosts after a while of silence.
+    """
+
+    def __init__(self) -> None:
+        self._gateways: list[Address] = []
+        self._hosts: list[Address] = []
+        self._answered_s: dict[Address, float] = {}
+        self._guests: set[Address] = set()
+        self._bridge = 0
+        self._uplinks: set[int] = set()
+        self._has_real_uplink = False
+        self._due_s = 0.0
+
+    def learn(self, place: _Place, virtual: set[Address]) -> None:
+        """Add what the kernel knows now."""
+        if time.monotonic() < self._due_s:
+            return
+        self._learn_bridge(place.device)
+        network, index = place.network, place.device.index
+        routes = [
+            each
+            for each in tables.read_gateways(network.version)
+            if each.device == index or each.address in network
+            if each.address not in place.local and each.address not in virtual
+        ]
+        defaults = [each for each in routes if each.is_default]
+        gateways = dict.fromkeys(each.address for each in defaults or routes)
+        self._gateways = list(gateways)[:KNOWN_MAX] or self._gateways
+        met, ports = tables.read_neighbors(network.version, index), self._ports()
+        guests = {x for x, mac in met.items() if mac in ports and ports[mac] not in self._uplinks}
+        unfit = guests.union(self._gateways, place.local, virtual)
+        hosts = dict.fromkeys((*self._hosts[:1], *(x for x in met if met[x]), *self._hosts, *met))
+        self._hosts = [each for each in hosts if each not in unfit][:KNOWN_MAX]
+        known = {*self._gateways, *self._hosts}
+        self._answered_s = {x: at_s for x, at_s in self._answered_s.items() if x in known}
+        self._guests &= known
+        self._due_s = time.monotonic() + TABLES_S
+
+    def _learn_bridge(self, device: Device) -> None:
+        if device.kind in ("vlan", "macvlan") and device.lower:
+            device = tables.read_device(device.lower)
+        # Open vSwitch does not show its ports here, so only gateways count on it.
+        self._bridge = device.index if device.kind in ("bridge", "openvswitch") else 0
+        ports = tables.read_devices(bridge=self._bridge) if self._bridge else []
+        real = {each.index for each in ports if each.kind not in _GUEST_PORTS}
+        self._uplinks, self._has_real_uplink = real or self._uplinks, bool(real)
+
+    def _ports(self) -> dict[bytes, int]:
+        return tables.read_forwarding(self._bridge) if self._bridge else {}
+
+    def take(self, answers: Mapping[Address, bytes], service: Address) -> None:
+        """Note who has answered, and whether from outside this machine."""
+        known = [each for each in (service, *self._gateways, *self._hosts) if each in answers]
+        ports = self._ports() if known else {}
+        for host in known:
+            port, is_outside = ports.get(answers[host]), not self._bridge
+            # In a container the uplink looks like a guest's port. It is where these answer.
+            if not self._has_real_uplink and (host == service or host in self._gateways):
+                is_outside = True
+                if port is not None:
+                    self._uplinks.add(port)
+            if is_outside or port in self._uplinks:
+                self._answered_s[host] = time.monotonic()
+                self._guests.discard(host)
+            else:
+                self._guests.add(host)
+        self._hosts.sort(key=lambda each: -self._answered_s.get(each, 0))
+
+    def hearing(self, since_s: float, *, hears_address: bool) -> Hearing:
+        """Return who has answered since a time."""
+        heard = {each for each, at_s in self._answered_s.items() if at_s >= since_s}
+        gateways = set(self._gateways) - self._guests
+        return Hearing(
+            gateway=bool(gateways & heard) if gateways else None,
+            others=not heard.isdisjoint((*gateways, *self._hosts)),
+            address=hears_address,
+        )
+
+    def awaited(self, hearing: Hearing, *, is_retry: bool) -> list[Address]:
+        """Return the hosts whose answer would change a result. At first, few are bothered."""
+        if hearing.others:
+            return self._gateways if hearing.gateway is False else []
+        return self._gateways + self._hosts if is_retry else self._gateways or self._hosts[:1]
 
 
 class Neighbors:
-    """This machine's addresses, and the hosts beside it."""
+    """This machine's addresses, and the hosts beside it. Any thread may call it."""
 
-    def __init__(self, run_ip: Callable[[Sequence[str]], bytes]) -> None:
-        """`run_ip` runs the program `ip` with these arguments, and returns its output."""
-        self._run_ip = run_ip
-        self._known: dict[Address, tuple[Address, ...]] = {}
-        """For each address whose network is or was local, the other hosts that were met there."""
+    def __init__(self, _run_ip: object = None) -> None:
+        """Know no hosts yet."""
+        self._lock = threading.Lock()
+        self._segments: dict[tuple[str, Network], _Segment] = {}
+        self._virtual: set[Address] = set()
 
     def addresses(self) -> dict[str, str]:
         """Return the enabled interface of each global address, which has its prefix length."""
-        return {
-            f"{found['local']}/{found['prefixlen']}": str(row.get("ifname", ""))
-            for row in self._rows("address", "show", "up")
-            if isinstance(infos := row.get("addr_info"), list)
-            for found in infos
-            if isinstance(found, dict) and found.get("scope") == "global"
-        }
+        with suppress(OSError):
+            found = [*tables.read_addresses(4), *tables.read_addresses(6)]
+            return {
+                f"{each.address}/{each.network.prefixlen}": device.name
+                for device in tables.read_devices()
+                for each in found
+                if device.is_enabled and each.device == device.index and each.is_global
+            }
+        return {}
 
     def find_hardware(self, address: Address) -> str:
-        """Return the hardware address of the host that answers for an address; "" if none does."""
-        return self._resolve((address,)) if self._find_network(address) else ""
-
-    def is_cut_off_from(self, address: Address) -> bool:
-        """Say whether the network of an address is local, and no host answers on it.
-
-        It asks for the address itself, for the gateways, and for hosts that it has met there.
-        """
-        if not self.learn(address):
-            return address in self._known  # An interface that is down can lose its addresses.
-        return not self._resolve((address, *self._known[address]))
-
-    def learn(self, address: Address) -> bool:
-        """Remember some hosts in the network of an address; say whether that network is local.
-
-        The kernel forgets them when an interface goes down, and after a while of silence.
-        """
-        network = self._find_network(address)
-        if network is None:
-            return False
-        family = f"-{address.version}"
-        known = (
-            *(row.get("gateway") for row in self._rows(family, "route", "show")),
-            *(row.get("dst") for row in self._rows(family, "neighbor", "show") if "lladdr" in row),
-            *map(str, self._known.get(address, ())),
-            *(row.get("dst") for row in self._rows(family, "neighbor", "show", "nud", "failed")),
-        )
-        others = (ip_address(each) for each in known if isinstance(each, str))
-        hosts = dict.fromkeys(each for each in others if each in network and each != address)
-        self._known[address] = tuple(hosts)[:KNOWN_MAX]
-        return True
-
-    def _find_network(self, address: Address) -> Network | None:
-        networks = (ip_interface(each).network for each in self.addresses())
-        return next((each for each in networks if address in each), None)
-
-    def _resolve(self, addresses: Sequence[Address]) -> str:
-        """Have the kernel resolve them again; return the hardware address of one that answers."""
-        for address in addresses:
-            self._run_ip(("neighbor", "flush", "to", str(address)))
-            family = socket.AF_INET6 if address.version == 6 else socket.AF_INET
-            with contextlib.suppress(OSError), socket.socket(family, socket.SOCK_DGRAM) as link:
-                link.sendto(b"", (str(address), DISCARD_PORT))
-        wanted = set(map(str, addresses))
-        for wait_s in WAITS_S:
-            time.sleep(wait_s)
-            for row in self._rows("neighbor", "show", "nud", "reachable"):
-                if str(row.get("dst")) in wanted and "lladdr" in row:
-                    return str(row["lladdr"])
+        """Return the hardware address of another host that has an address; "" if none answers."""
+        with suppress(OSError):
+            if (place := self._find_place(address)) is None or address in place.local:
+                return ""
+            with closing(Solicitor(place.device, address.version)) as link:
+                for wait_s in WAITS_S:
+                    for answers in _ask(link, place, (address,), wait_s):
+                        if address in answers:
+                            return answers[address].hex(":")
         return ""
 
-    def _rows(self, *words: str) -> list[dict[str, Json]]:
+    def hear(self, address: Address) -> Hearing | None:
+        """Ask for a virtual IP, and for the gateways and hosts in its network.
+
+        Returns as soon as no further answer would change the result. None means that the network
+        is not local, or cannot be asked.
+        """
+        with self._lock:
+            self._virtual.add(address)
         try:
-            rows: list[dict[str, Json]] = json.loads(self._run_ip(("-json", *words)) or b"[]")
-        except ValueError:
-            return []
-        return rows
+            if (place := self._find_place(address)) is None:
+                return None
+            with self._lock:
+                segment = self._segments.setdefault((place.device.name, place.network), _Segment())
+                segment.learn(place, self._virtual)
+            with closing(Solicitor(place.device, address.version)) as link:
+                return self._listen(link, place, segment, address)
+        except OSError:
+            return None
+
+    def _listen(
+        self, link: Solicitor, place: _Place, segment: _Segment, address: Address
+    ) -> Hearing:
+        since_s, is_heard = time.monotonic() - SHARED_S, False
+        is_elsewhere = address not in place.local
+
+        def progress(*, is_retry: bool) -> tuple[Hearing, list[Address]]:
+            with self._lock:
+                hearing = segment.hearing(since_s, hears_address=is_heard)
+                hosts = segment.awaited(hearing, is_retry=is_retry)
+                return hearing, [*hosts, address] if is_elsewhere and not is_heard else [*hosts]
+
+        for attempt, wait_s in enumerate(WAITS_S):
+            hearing, awaited = progress(is_retry=attempt > 0)
+            for answers in _ask(link, place, awaited, wait_s):
+                is_heard = is_heard or (is_elsewhere and address in answers)
+                with self._lock:
+                    segment.take(answers, address)
+                hearing, awaited = progress(is_retry=True)
+                if not awaited:
+                    return hearing
+        return hearing
+
+    def _find_place(self, address: Address) -> _Place | None:
+        local = tables.read_addresses(address.version)
+        near = [x for x in local if address in x.network and x.network.num_addresses > 1]
+        devices = {index: tables.read_device(index) for index in {x.device for x in near}}
+        holding = {each.device for each in local if each.address == address}
+        best = max(
+            (each for each in near if devices[each.device].has_arp),
+            key=lambda x: (x.device in holding, devices[x.device].has_carrier, x.network.prefixlen),
+            default=None,
+        )
+        if best is None:
+            return None
+        # A request in the name of a virtual IP that has just moved would draw its clients back.
+        senders = tuple(
+            each
+            for each in local
+            if each.device == best.device and each.is_preferred and each.network.num_addresses > 1
+            if each.address not in self._virtual
+        )
+        if address.version == 6 and not senders:
+            return None
+        return _Place(
+            device=devices[best.device],
+            network=best.network,
+            local=frozenset(each.address for each in local),
+            senders=senders,
+        )
+
+
+def _ask(
+    link: Solicitor, place: _Place, targets: Sequence[Address], wait_s: float
+) -> Iterator[dict[Address, bytes]]:
+    """Ask each target once, and yield answers as they come, until the time is over."""
+    for target in targets:
+        link.ask(target, place.sender_for(target))
+    end_s = time.monotonic() + wait_s
+    while targets and wait_s > 0:
+        wait_s = end_s - time.monotonic()
+        yield link.receive(wait_s)

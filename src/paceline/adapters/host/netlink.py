@@ -1,0 +1,59 @@
+"""Ask the kernel for its tables, without starting a program. Source: netlink(7)."""
+
+import os
+import socket
+import struct
+from collections.abc import Iterator
+
+ROWS_MAX = 5_000
+"""A longer table is cut off: all routes of a router would take seconds to read."""
+DATAGRAM_BYTES = 65_536
+_HEADER, _ATTRIBUTE = struct.Struct("IHH8x"), struct.Struct("HH")
+_REQUEST, _DUMP = 0x1, 0x300
+_ERROR, _DONE = 2, 3
+_TYPE_BITS = 0x3FFF
+
+
+def query(protocol: int, kind: int, request: bytes, *, is_dump: bool = True) -> list[bytes]:
+    """Return the rows of a table, or the one that the request names. Raises OSError."""
+    rows: list[bytes] = []
+    flags = _REQUEST | _DUMP if is_dump else _REQUEST
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol) as kernel:
+        kernel.send(_HEADER.pack(_HEADER.size + len(request), kind, flags) + request)
+        while len(rows) < (ROWS_MAX if is_dump else 1):
+            for found, body in split_messages(kernel.recv(DATAGRAM_BYTES)):
+                if found not in (_ERROR, _DONE):
+                    rows.append(body)
+                elif code := -number(body):
+                    raise OSError(code, os.strerror(code))
+                else:
+                    return rows
+    return rows
+
+
+def split_messages(datagram: bytes) -> Iterator[tuple[int, bytes]]:
+    """Yield the type and the body of each message."""
+    start = 0
+    while start + _HEADER.size <= len(datagram):
+        length, kind, _ = _HEADER.unpack_from(datagram, start)
+        yield kind, datagram[start + _HEADER.size : start + length]
+        start += _aligned(length)
+
+
+def attributes(body: bytes, start: int = 0) -> dict[int, bytes]:
+    """Return the attributes that follow a row's fixed part, by type."""
+    found = {}
+    while start + _ATTRIBUTE.size <= len(body):
+        length, kind = _ATTRIBUTE.unpack_from(body, start)
+        found[kind & _TYPE_BITS] = body[start + _ATTRIBUTE.size : start + length]
+        start += _aligned(length)
+    return found
+
+
+def number(value: bytes | None) -> int:
+    """Return a 32-bit attribute; 0 for one that is missing."""
+    return int(struct.unpack_from("i", value)[0]) if value else 0
+
+
+def _aligned(length: int) -> int:
+    return max((length + 3) & ~3, 4)
