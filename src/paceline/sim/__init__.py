@@ -26,5 +26,6 @@ Begin with `run` and `world`.
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
     forecasts          runs that compare `--dry-run`, `foresee` and the headline with what happens
     postgresql         a separate simulation: the PostgreSQL agent against a model server
+    failover           another: the failover of services against a model of a web site
     run, cli           one run of the product's own replica and scheduler; `paceline sim`
 """

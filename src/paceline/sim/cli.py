@@ -9,6 +9,7 @@ from dataclasses import replace
 from importlib.util import find_spec
 
 from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
+from paceline.sim.failover import cli as failover_cli
 from paceline.sim.faults import (
     COMMAND_KINDS,
     KINDS,
@@ -33,6 +34,8 @@ def main(words: Sequence[str]) -> int:
     """Run what the words say. Returns 0 if every promise held, 1 if not, 2 for bad words."""
     if words and words[0] == "postgresql":
         return _simulate_postgresql(words[1:])
+    if words and words[0] == "services":
+        return failover_cli.main(words[1:])
     parser = _parser()
     try:
         chosen = parser.parse_args(list(words))
@@ -88,7 +91,8 @@ def _parser() -> argparse.ArgumentParser:
         prog="paceline sim",
         description="Run the replica and the scheduler in a deterministic simulation with injected"
         " faults.",
-        epilog="'paceline sim postgresql' simulates the PostgreSQL agent instead.",
+        epilog="'paceline sim postgresql' simulates the PostgreSQL agent instead, and"
+        " 'paceline sim services' the failover of a service by its checks.",
     )
     add = parser.add_argument
     add("--seeds", default="1..10", metavar="A..B", help="range of seeds to run, or a single seed")

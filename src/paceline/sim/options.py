@@ -1,5 +1,6 @@
 """The options of one run."""
 
+import argparse
 from dataclasses import dataclass
 
 from paceline.sim.admins.repertoire import REPERTOIRE, Entry
@@ -51,6 +52,15 @@ class RunOptions:
     """Every resource has a parameter that identifies its service."""
     probes_set_scores: bool = True
     """An agent sets its promotion score in a probe too, not only in starts and monitors."""
+
+
+def seed_range(text: str) -> range:
+    """Read the value of `--seeds` for argparse."""
+    try:
+        first, last = read_seeds(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from error
+    return range(first, last + 1)
 
 
 def read_seeds(text: str) -> tuple[int, int]:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from functools import partial
 
 from paceline.model.postgresql.guarantee import Mode
-from paceline.sim.options import read_seeds
+from paceline.sim.options import seed_range
 from paceline.sim.postgresql.faults import FAULTS
 from paceline.sim.postgresql.history import ROUND_KINDS, Options, Result, run_history
 
@@ -56,14 +56,6 @@ def format_story(result: Result, *, is_whole: bool = False) -> str:
     return "\n".join(f"{at_s:9.2f} {who:<7} {text}" for at_s, who, text in lines)
 
 
-def _seeds(text: str) -> range:
-    try:
-        first, last = read_seeds(text)
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error)) from error
-    return range(first, last + 1)
-
-
 def _names(known: Collection[str], text: str) -> tuple[str, ...]:
     if unknown := [each for each in text.split(",") if each not in known]:
         raise argparse.ArgumentTypeError(f"'{unknown[0]}' is not one of {', '.join(known)}")
@@ -76,7 +68,7 @@ def _parser() -> argparse.ArgumentParser:
         description="Run the PostgreSQL agent in a deterministic simulation with injected faults.",
     )
     add = parser.add_argument
-    add("--seeds", type=_seeds, default="1..12", metavar="A..B", help="range of seeds, or one seed")
+    add("--seeds", type=seed_range, default="1..12", metavar="A..B", help="a range, or one seed")
     add("--nodes", type=int, choices=(2, 3), default=0, help="default: chosen by the seed")
     add("--mode", type=Mode, choices=list(Mode), help="default: chosen by the seed")
     for name, known in (("rounds", ROUND_KINDS), ("faults", FAULTS)):

@@ -1,0 +1,60 @@
+"""`paceline sim services`: run a range of seeds, and say which rules they violate."""
+
+import argparse
+import traceback
+from collections.abc import Sequence
+
+from paceline.sim.failover.run import Result, run_seed
+from paceline.sim.options import seed_range
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Run the command. Returns 0 if all seeds pass, 1 if not, and 2 for invalid arguments."""
+    try:
+        chosen = _parser().parse_args(list(arguments))
+    except SystemExit as error:
+        return 2 if error.code else 0
+    failed, moves, downtime_ms, without_ms = [], 0, 0, 0
+    for seed in chosen.seeds:
+        try:
+            result = run_seed(seed)
+        except Exception:  # One seed must not end a long run.
+            print(f"seed {seed}: raised\n{traceback.format_exc()}", flush=True)
+            failed.append(seed)
+            continue
+        moves += len(result.moves)
+        downtime_ms += result.downtime_ms
+        without_ms += result.downtime_without_ms
+        kinds = " ".join(dict.fromkeys(each.kind for each in result.troubles))
+        shape = f"{result.layout.size} nodes, {'warm' if result.layout.is_warm else 'cold'}"
+        verdict = "; ".join(map(str, result.violations)) or "passed"
+        print(f"seed {seed} ({shape}, {kinds}): {verdict}", flush=True)
+        if result.violations:
+            failed.append(seed)
+        if chosen.story:
+            print(format_story(result))
+    print(
+        f"{len(failed)} of {len(chosen.seeds)} seeds violated a rule; {moves} moves;"
+        f" {downtime_ms // 1000} s of downtime with failover, {without_ms // 1000} s without"
+    )
+    if failed:
+        print("failing seeds:", *failed)
+    return 1 if failed else 0
+
+
+def format_story(result: Result) -> str:
+    """Return the layout, and what happened in the play with failover."""
+    lines = (f"{at_ms / 1000:7.2f} {who:<7} {text}" for at_ms, who, text in result.story)
+    return "\n".join((str(result.layout), *lines))
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="paceline sim services",
+        description="Run the failover of a service in a deterministic simulation with injected"
+        " faults, and compare what its clients get with and without it.",
+    )
+    add = parser.add_argument
+    add("--seeds", type=seed_range, default="1..10", metavar="A..B", help="a range, or one seed")
+    add("--story", action="store_true", help="print the troubles, decisions, marks and actions")
+    return parser

@@ -1,0 +1,168 @@
+"""What a node learns about the site: from requests, its neighbors, its kernel and its files."""
+
+from collections import defaultdict
+from collections.abc import Callable
+from functools import partial
+
+from paceline.model.health.node_report import DeadInterface
+from paceline.model.service.check_result import NO_ANSWER, REFUSED
+from paceline.model.service.check_settings import Target
+from paceline.model.service.observation import Answer, Hearing, Outcome, Traffic
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness, Setup
+from paceline.sim.chance import Chance
+from paceline.sim.failover.layout import ADDRESSES, NETWORKS, PAGES, SERVICE
+from paceline.sim.failover.site import BACKLOG, REQUESTS_PER_S, WORKERS, Response, Site
+from paceline.sim.failover.troubles import Kind
+
+RESEND_MS = 1_000
+"""TCP repeats a connection request that got no answer."""
+HEARD_MS, UNHEARD_MS = 100, 1_200
+"""How long it takes to ask the neighbors: if all answer, and if not."""
+RATE_MAX, RATE_WINDOW_MS = 20, 10_000
+"""A limit for each source that many published haproxy configurations have."""
+CLIENTS_PER_S = 5
+"""Of a busy site without a spike."""
+FIRST_REPLY_MS, FORGET_MS = 4_000, 5_000
+"""Without keep-alive, a slow reply shows only after this long of measuring without such a gap."""
+
+_UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
+_FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
+_UNAVAILABLE = Answer(outcome=Outcome.ERROR, text="HTTP status 503")
+_ANSWERS = {
+    Response.PAGE: Answer(outcome=Outcome.SERVED),
+    Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
+    Response.SILENCE: Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} the timeout"),
+    Response.BAD_GATEWAY: Answer(outcome=Outcome.ERROR, text="HTTP status 502"),
+    Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404"),
+    Response.MAINTENANCE: Answer(outcome=Outcome.MAINTENANCE, text="HTTP status 503"),
+}
+
+
+class Replies:
+    """The site as one node sees it."""
+
+    def __init__(self, site: Site, node: str, chance: Chance) -> None:
+        """Look from `node`."""
+        self._site, self._node, self._chance = site, node, chance
+        self._requests_ms: dict[str, list[int]] = defaultdict(list)
+        self._measuring_since_ms = self._measured_ms = 0
+        self._owners = {site.layout.own_address(each): each for each in site.layout.nodes}
+
+    def request(self, target: Target, timeout_ms: int, deliver: Callable[[Answer], None]) -> None:
+        """Make a request. One that gets no answer succeeds if a repair comes in time."""
+        answer, wait_ms = self._try(target)
+        if wait_ms is None and timeout_ms > RESEND_MS:
+            again = partial(self.request, target, timeout_ms - RESEND_MS, deliver)
+            self._site.clock.after_ms(RESEND_MS, again)
+            return
+        if wait_ms is None:
+            wait_ms = timeout_ms
+        elif wait_ms >= timeout_ms:
+            answer, wait_ms = _ANSWERS[Response.SILENCE], timeout_ms
+        self._site.clock.after_ms(wait_ms + self._chance.between(1, 30), partial(deliver, answer))
+
+    def _try(self, target: Target) -> tuple[Answer, int | None]:
+        """Return the answer and how long it takes; None if it only comes from the timeout."""
+        site, asker = self._site, self._node
+        if site.has(asker, Kind.DNS) and not target.via:
+            return Answer(outcome=Outcome.CHECKER, text="the name does not resolve"), 0
+        node = self._owners[target.via] if target.via else site.holders[0]
+        if node != asker:
+            is_connected = node and site.is_connected(node, 0) and site.is_connected(asker, 0)
+            if not is_connected or site.has(node, Kind.PORT_DROPS):
+                return _UNREACHABLE, None
+            if site.has(node, Kind.PORT_REJECTS):
+                return _ANSWERS[Response.REFUSAL], 0
+        return self._serve(node, site.response(node, PAGES.index(target.path)))
+
+    def _serve(self, node: str, response: Response) -> tuple[Answer, int | None]:
+        site, queued = self._site, self._queued(node)
+        if response is Response.REFUSAL:
+            return _ANSWERS[response], 0
+        if queued > BACKLOG:
+            return _UNREACHABLE, None
+        if response is Response.SILENCE:
+            return _ANSWERS[response], None
+        answer, requests = _ANSWERS[response], site.servers[node].requests
+        is_shed = site.has(node, Kind.SHEDDING) and self._chance.between(0, requests) > WORKERS
+        if self._is_limited(node) or (node != self._node and site.has(self._node, Kind.DENIED)):
+            answer = _FORBIDDEN
+        elif is_shed or site.layout.has_wrong_check:
+            answer = _UNAVAILABLE
+        return answer, queued * self._chance.between(800, 1_200) // REQUESTS_PER_S
+
+    def _queued(self, node: str) -> int:
+        if self._site.has(node, Kind.SHEDDING):
+            return 0
+        return max(0, self._site.servers[node].requests - WORKERS)
+
+    def _is_limited(self, node: str) -> bool:
+        """Count a request. Those that are denied count too."""
+        now_ms = self._site.clock.now_ms
+        recent = [each for each in self._requests_ms[node] if now_ms - each < RATE_WINDOW_MS]
+        self._requests_ms[node] = [*recent, now_ms]
+        return self._site.layout.has_rate_limit and len(recent) >= RATE_MAX
+
+    def hear(self, address: str, deliver: Callable[[Hearing], None]) -> None:
+        """Ask the hosts in the network of an address."""
+        site, node, network = self._site, self._node, ADDRESSES.index(address)
+        is_connected = site.is_connected(node, network)
+        others = [x for x in site.layout.nodes if x != node and site.is_connected(x, network)]
+        gateway = None
+        if site.layout.has_gateway:
+            gateway = is_connected and not site.has(node, Kind.GATEWAY, part=network)
+        has_guest = site.has(node, Kind.ISLAND, part=network)
+        hearing = Hearing(
+            gateway=gateway,
+            others=bool(gateway or has_guest or (is_connected and others)),
+            address=is_connected and site.holders[network] in others,
+        )
+        is_quick = hearing.others and gateway is not False
+        site.clock.after_ms(HEARD_MS if is_quick else UNHEARD_MS, partial(deliver, hearing))
+
+    def traffic(self) -> Traffic:
+        """Return what the kernel knows of the clients."""
+        site, node = self._site, self._node
+        server, is_frozen = site.servers[node], site.has(node, Kind.FROZEN)
+        if site.clock.now_ms - self._measured_ms > FORGET_MS:
+            self._measuring_since_ms = site.clock.now_ms
+        self._measured_ms = site.clock.now_ms
+        is_new = server.requests and self._measured_ms - self._measuring_since_ms < FIRST_REPLY_MS
+        if not site.layout.is_busy and not server.requests:
+            return Traffic(queued=1 if is_frozen else 0)  # The check's own connection waits too.
+        age_ms = self._chance.between(0, 1000 // CLIENTS_PER_S)
+        if server.silent_since_ms is not None:
+            age_ms += site.clock.now_ms - server.silent_since_ms
+        waiting = age_ms * CLIENTS_PER_S // 1000
+        stuck = waiting if site.has(node, Kind.STUCK) and not is_frozen else 0
+        return Traffic(
+            reply_age_ms=None if is_new else age_ms,
+            new_client_age_ms=None if is_new else age_ms,
+            working=min(WORKERS, server.requests + stuck),
+            queued=min(BACKLOG, self._queued(node) + (waiting if is_frozen else 0)),
+        )
+
+    def dead_interfaces(self) -> tuple[DeadInterface, ...]:
+        """Return the interfaces without a carrier."""
+        return tuple(
+            DeadInterface(name=f"eth{each}", networks=(f"{NETWORKS[each]}.0/24",))
+            for each in range(self._site.layout.networks)
+            if self._site.has(self._node, Kind.CABLE, part=each)
+        )
+
+    def examine(self) -> Readiness:
+        """Return what `service verify` finds on this node."""
+        site, node = self._site, self._node
+        is_asked = site.layout.is_warm and site.servers[node].is_started
+        is_silent = is_asked and site.response(node, 0) not in (Response.PAGE, Response.NOT_FOUND)
+        found = {SERVER_SILENT: is_silent, "mistaken": site.has(node, Kind.NOT_READY)}
+        return Readiness(
+            resource=SERVICE,
+            node=node,
+            obstacles=tuple(Obstacle(code=x, text=f"{node}: {x}") for x in found if found[x]),
+            setup=Setup(
+                folders=(("/var/www/html", not site.has(node, Kind.CONTENT)),),
+                backends=(("8001", not site.has(node, Kind.BACKEND)),),
+            ),
+            has_default_route=site.layout.has_gateway and not site.has(node, Kind.NO_ROUTE),
+        )
