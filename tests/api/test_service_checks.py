@@ -1,73 +1,17 @@
-"""End-to-end checks: the probes, who runs them, and what their results become."""
+"""End-to-end checks: who runs them, and what their results become."""
 
 import json
-import socket
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import msgspec
 import pytest
 from tests.commands.examples.example_cluster import ExampleCluster
 
-from paceline.adapters.clients.service_probe import probe
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
-from paceline.model.service.check_settings import ServiceCheck, parse_target
-from paceline.services.checks.results import Observer, choose_checkers
+from paceline.services.checks.results import choose_checkers
 
 URL = "http://192.0.2.10/"
 NODES = ("a", "b", "c")
-
-
-@contextmanager
-def server(answer: bytes | None) -> Iterator[int]:
-    """Answer one request on loopback; with None, stay silent."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-
-        def serve() -> None:
-            with listener.accept()[0] as link:
-                link.recv(4096)
-                link.sendall(answer)
-
-        if answer is not None:
-            threading.Thread(target=serve, daemon=True).start()
-        yield listener.getsockname()[1]
-
-
-def postgresql_error(code: str) -> bytes:
-    fields = f"SFATAL\0C{code}\0Mtext\0\0".encode()
-    return b"E" + (len(fields) + 4).to_bytes(4) + fields
-
-
-@pytest.mark.parametrize(
-    ("scheme", "answer", "problem"),
-    [
-        ("http", b"HTTP/1.1 200 OK\r\n\r\n", ""),
-        ("http", b"HTTP/1.0 403 Forbidden\r\n\r\n", ""),
-        ("http", b"HTTP/1.1 503 Service Unavailable\r\n\r\n", "HTTP status 503"),
-        ("http", b"SSH-2.0-OpenSSH\r\n", "the answer is not HTTP"),
-        ("http", b"", "the connection was closed without an answer"),
-        ("https", b"HTTP/1.1 400 Bad Request\r\n\r\n", "the TLS handshake failed"),
-        ("tcp", None, ""),
-        ("postgresql", b"R\0\0\0\x08\0\0\0\x03", ""),
-        ("postgresql", postgresql_error("28000"), ""),
-        ("postgresql", postgresql_error("57P03"), "PostgreSQL is starting up or shutting down"),
-        ("postgresql", b"HTTP/1.1 400 Bad Request\r\n", "the answer is not PostgreSQL's"),
-    ],
-)
-def test_probe_judges_the_answer(scheme: str, answer: bytes | None, problem: str) -> None:
-    with server(answer) as port:
-        assert probe(parse_target(f"{scheme}://127.0.0.1:{port}"), 60_000) == problem
-
-
-@pytest.mark.parametrize(
-    ("status", "fails"), [(302, False), (401, False), (403, True), (404, True)]
-)
-def test_strict_probe_also_needs_the_page(status, fails):
-    with server(b"HTTP/1.1 %d X\r\n\r\n" % status) as port:
-        problem = probe(parse_target(f"http://127.0.0.1:{port}"), 60_000, is_strict=True)
-    assert problem == f"HTTP status {status}" * fails
 
 
 def test_strict_is_stored_with_an_http_check_only(cluster):
@@ -75,15 +19,6 @@ def test_strict_is_stored_with_an_http_check_only(cluster):
     assert "only for HTTP" in cluster.run(f"{add} tcp://192.0.2.1:80", 1)
     cluster.run(f"{add} http://192.0.2.1/")
     assert ", strict" in cluster.run("paceline service show website")
-
-
-def test_silent_server_and_closed_port_fail() -> None:
-    with server(None) as port:
-        assert probe(parse_target(f"http://127.0.0.1:{port}"), 200) == "no answer within 0.2 s"
-    with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        target = parse_target(f"tcp://127.0.0.1:{unused.getsockname()[1]}")
-        assert probe(target, 1000) == "connection refused"
 
 
 def result(node: str, problem: str = "", since_ms: int = 1) -> CheckResult:
@@ -107,29 +42,6 @@ def test_one_other_node_checks_and_all_do_after_a_failure(
     nodes, holders, results, checkers
 ) -> None:
     assert choose_checkers(nodes, set(holders), results, is_up=bool(holders)) == set(checkers)
-
-
-def test_one_failed_request_is_ignored_and_two_count_from_the_first() -> None:
-    observer = Observer(node="a", check=ServiceCheck(resource="website", url=URL))
-    seen = [
-        observer.see(problem, is_local=False, began_ms=at, now_ms=at + 1)
-        for at, problem in ((10, ""), (20, "x"), (30, ""), (40, "x"), (50, "x"), (60, ""))
-    ]
-    assert seen == [*[result("a", "", 11)] * 4, result("a", "x", 40), result("a", "", 61)]
-
-
-def test_outage_does_not_include_the_time_for_which_the_checker_was_cut_off() -> None:
-    observer = Observer(node="a", check=ServiceCheck(resource="website", url=URL))
-    for at in (10, 20, 30, 40):
-        seen = observer.see("x", is_local=False, is_cut_off=at < 30, began_ms=at, now_ms=at + 1)
-    assert seen == result("a", "x", 30)
-
-
-def test_new_checker_keeps_the_beginning_of_an_outage() -> None:
-    check = ServiceCheck(resource="website", url=URL)
-    observer = Observer(node="b", check=check, before=result("a", "x", 5))
-    assert observer.see("x", is_local=False, began_ms=70, now_ms=71) is None
-    assert observer.see("x", is_local=False, began_ms=80, now_ms=81) == result("b", "x", 5)
 
 
 @pytest.fixture

@@ -4,6 +4,7 @@ While all is well, one standby runs the checks, and the other questions are rare
 node reports a failure, every node asks everything: often at first, and then less and less.
 """
 
+import zlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_address, ip_interface, ip_network
@@ -40,6 +41,7 @@ TURNED_AWAY_MS = 12_000
 NETWORK_MS, ROUTINE_MS = 5_000, 30_000
 """How often the network and the warm servers are asked while all is well."""
 WEB_PORTS = (80, 443)
+DESTINATIONS_MAX = 8
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -85,9 +87,14 @@ class Observer:
 
     def learn(self, more: Passes) -> None:
         """Take over what another node, or an earlier process, knows of passed checks."""
+        served = (*self.passes.served, *more.served)
+        own = sorted(
+            {each for each in served if each.partition(">")[0] in self._checks},
+            key=lambda each: (len(each), each),
+        )
         self.passes = Passes(
             passed=tuple(x for x in self._checks if x in (*self.passes.passed, *more.passed)),
-            served=tuple(x for x in self._checks if x in (*self.passes.served, *more.served)),
+            served=tuple(own[: DESTINATIONS_MAX * len(self._checks)]),
         )
 
     def follow_holder(self, holder: str, now_ms: int) -> None:
@@ -213,8 +220,10 @@ class Observer:
         return None
 
     def as_judged(self, check: str, answer: Answer) -> Answer:
-        """Return an answer in which a missing page passes, unless the check is strict."""
+        """Return an answer as it counts for a check, by its strictness and by what it once got."""
         own = self._checks[check]
+        if answer.suspected and _with_destination(check, answer) in self.passes.served:
+            answer = structs.replace(answer, outcome=answer.suspected)
         is_strict = own.is_strict or (own.becomes_strict and check in self.passes.served)
         if answer.outcome is Outcome.MISSING and not is_strict:
             return structs.replace(answer, outcome=Outcome.SHALLOW)
@@ -229,7 +238,7 @@ class Observer:
         self._answered_ms[question] = now_ms
         streak = Streak(first_ms=asked_ms, last_ms=asked_ms, ended_ms=now_ms)
         if isinstance(question, AskServer) and isinstance(reply, Answer):
-            self._take_answer(question, self.as_judged(question.check, reply).outcome, streak)
+            self._take_answer(question, self.as_judged(question.check, reply), streak)
         elif isinstance(question, AskNetwork):
             hearing = reply if isinstance(reply, Hearing) else None
             self._take_hearing(self._links[question.address], hearing, streak)
@@ -239,12 +248,13 @@ class Observer:
             self._election_address = reply
         return asked_ms
 
-    def _take_answer(self, question: AskServer, outcome: Outcome, streak: Streak) -> None:
-        key = question.check, question.place
+    def _take_answer(self, question: AskServer, answer: Answer, streak: Streak) -> None:
+        key, outcome = (question.check, question.place), answer.outcome
         if outcome.passes:
             self._passed.add(key)
         if outcome.passes and question.place == AT_SERVICE:
-            served = (question.check,) if outcome is Outcome.SERVED else ()
+            reached = question.check, _with_destination(question.check, answer)
+            served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))
         if (before := self._sightings.get(key)) and before.outcome.passes == outcome.passes:
             streak = structs.replace(streak, first_ms=before.streak.first_ms)
@@ -267,6 +277,10 @@ class Observer:
         if link.streak and link.hearing == hearing:
             streak = structs.replace(streak, first_ms=link.streak.first_ms)
         self._links[link.address] = structs.replace(link, hearing=hearing, streak=streak)
+
+
+def _with_destination(check: str, answer: Answer) -> str:
+    return f"{check}>{zlib.crc32(answer.destination.encode()):08x}" if answer.destination else check
 
 
 def _ports_of(checks: Sequence[ServiceCheck]) -> tuple[int, ...]:

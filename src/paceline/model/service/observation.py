@@ -47,6 +47,10 @@ class Answer(Struct, frozen=True, kw_only=True):
 
     outcome: Outcome
     text: str = ""
+    destination: str = ""
+    """The scheme, name and port at the end of its redirects; "" if they stay as they were."""
+    suspected: Outcome | None = None
+    """The failure at the `destination`. That may be served elsewhere, unless it once passed."""
 
 
 class Streak(Struct, frozen=True, kw_only=True):
@@ -107,7 +111,10 @@ class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class Passes(Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """The keys of the checks that have passed at some time, and of those that were `SERVED`."""
+    """The keys of the checks that have passed at some time, and of those that were `SERVED`.
+
+    `served` also has `KEY>DIGEST` for each destination of a redirect that was served.
+    """
 
     passed: tuple[str, ...] = ()
     served: tuple[str, ...] = ()
