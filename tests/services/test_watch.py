@@ -1,0 +1,104 @@
+"""What the nodes ask and publish. The simulator's stories show what they decide."""
+
+import pytest
+from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.service.test_postgresql_failover import snapshot
+from tests.services.still_cluster import StillCluster
+
+from paceline.adapters.storage.passed_checks import NAME, read_passes, write_passes
+from paceline.model.configuration import Configuration
+from paceline.model.service.decision import Condition
+from paceline.model.service.observation import Answer, Hearing, Outcome, Passes, Traffic
+from paceline.model.snapshot import Snapshot
+from paceline.services.checks.results import verdict_of
+from paceline.services.questions import AskServer, Publish, SavePasses
+
+
+@pytest.fixture(scope="module")
+def website(tmp_path_factory):
+    cluster = ExampleCluster(tmp_path_factory.mktemp("website"))
+    cluster.run("paceline service check add website http://192.0.2.10/")
+    cluster.run("paceline service check failover website on")
+    return snapshot(cluster)
+
+
+@pytest.fixture
+def still(website):
+    return StillCluster(website).wait(4)
+
+
+def verdict(still):
+    return verdict_of(still.status.checks)
+
+
+def count(still, kind, seconds):
+    still.effects.clear()
+    effects = still.wait(seconds).effects
+    return [sum(x == node and isinstance(e, kind) for x, e in effects) for node in still.watches]
+
+
+def test_one_standby_asks_and_nothing_is_published_while_all_is_well(still):
+    assert count(still, AskServer, 20) == [0, 10, 0]
+    assert count(still, Publish, 40) == [0, 0, 0]
+
+
+def test_requests_stay_below_a_rate_limit_and_back_off_when_they_meet_one(still):
+    still.answer = lambda *_: Outcome.ERROR
+    assert 6 <= max(count(still, AskServer, 10)) <= 10
+    still.answer = lambda *_: Outcome.CHECKER
+    assert max(count(still.wait(5), AskServer, 24)) == 2
+
+
+def test_one_failed_request_is_ignored_and_two_count_from_the_first(still):
+    before, failures = verdict(still), [Outcome.ERROR]
+    still.answer = lambda *_: failures.pop() if failures else Outcome.SERVED
+    assert verdict(still.wait(4)) == before
+    still.answer = lambda *_: failures.append(still.now_ms) or Outcome.ERROR
+    assert {x.since_ms for x in still.wait(8).status.checks if x.is_outage} == {failures[0]}
+
+
+def test_standbys_that_lose_their_network_and_get_it_back_report_no_outage(still):
+    working = still.answer, still.hear
+    broken = (
+        lambda node, _: Outcome.SERVED if node == "node1" else Outcome.UNREACHABLE,
+        lambda node: Hearing(gateway=node == "node1", others=node == "node1"),
+    )
+    for replies, mark in ((broken, "cut-off"), (working, "")):
+        still.answer, still.hear = replies
+        verdicts = [verdict(still.wait(0.25)) for _ in range(40)]
+        assert not any(each and each.problem for each in verdicts)
+        assert [still.mark(each) for each in still.watches] == ["", mark, mark]
+
+
+def test_outage_begins_when_an_overloaded_server_stops_replying(still):
+    still.answer, still.traffic = lambda *_: Outcome.NO_ANSWER, Traffic(reply_age_ms=10)
+    assert verdict(still.wait(20)).doubt is Condition.OVERLOADED
+    stopped_ms, still.traffic = still.now_ms, Traffic()
+    assert verdict(still.wait(5)).is_outage
+    assert verdict(still).since_ms > stopped_ms
+
+
+@pytest.mark.parametrize(("earlier", "fails"), [("https://a:443", True), ("", False)])
+def test_dead_end_of_a_redirect_fails_only_if_it_was_once_served(still, earlier, fails):
+    still.answer = lambda *_: Answer(outcome=Outcome.SERVED, destination=earlier)
+    still.wait(4).answer = lambda *_: Answer(
+        outcome=Outcome.SHALLOW, text="x", destination="https://a:443", suspected=Outcome.REFUSED
+    )
+    assert verdict(still.wait(4)).is_outage is fails
+
+
+def test_check_that_passed_before_all_nodes_restarted_still_moves_the_service(still, tmp_path):
+    write_passes(tmp_path, [x for _, x in still.effects if isinstance(x, SavePasses)][-1].passes)
+    for passes, moves in ((read_passes(tmp_path), True), (Passes(), False)):
+        again = StillCluster(still.snapshot, passes)
+        again.answer = lambda *_: Outcome.ERROR
+        assert bool(again.seconds_until_marked(20)) is moves
+    (tmp_path / NAME).write_bytes(b"\xff{")
+    assert read_passes(tmp_path) == Passes()
+
+
+def test_attributes_are_removed_with_the_check(still):
+    still.answer = lambda *_: Outcome.ERROR
+    assert still.seconds_until_marked()
+    still.snapshot = Snapshot(configuration=Configuration(), status=still.snapshot.status)
+    assert not any(still.wait(1).attributes.values())
