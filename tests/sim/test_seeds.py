@@ -39,7 +39,10 @@ def found_seeds() -> list[tuple[int, RunOptions]]:
     return [read_seed(line.partition(":")[0]) for line in lines if not line.startswith("#")]
 
 
-@pytest.mark.parametrize(("seed", "options"), sampled(found_seeds(), one_in=8))
+@pytest.mark.seeds
+@pytest.mark.parametrize(
+    ("seed", "options"), sampled(found_seeds()[::-1], one_in=3, mark=pytest.mark.long)
+)
 def test_no_bug_comes_back_when_a_seed_found_it_once(seed: int, options: RunOptions) -> None:
     check_held(seed, options)
 
