@@ -74,12 +74,15 @@ class ReadinessWatch:
                     self._examine_in_time()
 
     def _situation(self) -> object:
-        """Return what an examination depends on. Attributes change far more often."""
+        """Return what an examination depends on. Attributes change far more often.
+
+        A new result of any node counts: a difference needs this node's confirmation, and a new
+        obstacle of its own may be over already.
+        """
         with suppress(UnreachableError, msgspec.ValidationError):
             answer = self._daemon.state("status")
             status = msgspec.convert(answer.status, ClusterStatus)
-            known = {each.resource for each in status.readiness if each.node == status.local_node}
-            return answer.version, known, serving_in(status)
+            return answer.version, status.readiness, serving_in(status)
         return None
 
     def _examine_in_time(self) -> None:
@@ -91,11 +94,13 @@ class ReadinessWatch:
             thread.join()
 
     def examine(self) -> None:
-        """Examine this node once, and write Paceline's own files again if they are missing."""
-        obstacles = (obstacle for each in self._verify() for obstacle in each.obstacles)
-        if any(each.code == FILE_MISSING for each in obstacles):
+        """Examine this node once, and write Paceline's own files that are missing or outdated."""
+        if any(
+            each.is_outdated or any(x.code == FILE_MISSING for x in each.obstacles)
+            for each in self._verify()
+        ):
             said = self._run(("service", "repair", "--local"))
-            LOG.warning("a service's file was missing: %s", " | ".join(said.lines))
+            LOG.warning("a service's file was missing or outdated: %s", " | ".join(said.lines))
             self._verify()
 
     def _verify(self) -> list[Readiness]:

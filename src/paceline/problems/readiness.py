@@ -15,11 +15,17 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.readiness import Obstacle, Readiness
+from paceline.model.service.readiness import CERTIFICATE_EXPIRED, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
-from paceline.services.readiness import find_differences, find_expiring, find_obstacles
+from paceline.services.readiness import (
+    find_differences,
+    find_expiring,
+    find_hints,
+    find_obstacles,
+    has_other_version,
+)
 from paceline.services.records import read_services
 
 FIRST_RESULT_MS = 60_000
@@ -39,8 +45,10 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
         obstacles = find_obstacles(results, main)
         holders = serving_nodes(known.view, service.resources)
         for node, found in obstacles.items():
-            if found:
-                yield _not_ready(known, service, node, found, holders)
+            # A certificate has a problem of its own.
+            if others := [each for each in found if each.code != CERTIFICATE_EXPIRED]:
+                yield _not_ready(known, service, node, others, holders)
+        yield from (_hint(service, node, x) for node, x in find_hints(results, main).items() if x)
         named = service.answers.get("nodes", "").split(",")
         for member in status.nodes:
             is_wanted = member.kind is NodeKind.MEMBER and (member.name in named or not any(named))
@@ -85,7 +93,7 @@ def remedies_after_failure(name: str, node: str, *, may_try: bool = True) -> tup
     return (
         Remedy(text=f"See what happened on {node}", command="paceline history"),
         Remedy(
-            text="Once you have fixed the cause, clear the failure",
+            text="If you have fixed the cause and do not want to wait",
             command=f"pcs resource cleanup {name} node={node}",
         ),
         *((trial,) if may_try else ()),
@@ -100,7 +108,8 @@ def _failed_earlier(service: Service, result: Readiness) -> Problem:
         subject=resource(main),
         key=node,
         title=f"{service.name} has not run on {node} since it failed there",
-        cause="It may fail again after a failover: an examination cannot find every cause.",
+        cause="It may fail again after a failover: an examination cannot find every cause. "
+        "This warning ends by itself a few minutes after the failure.",
         remedies=remedies_after_failure(main, node),
         affected=_at_risk(service),
         caused_by=(
@@ -148,6 +157,22 @@ def _not_ready(
     )
 
 
+def _hint(service: Service, node: str, found: Sequence[Obstacle]) -> Problem:
+    more = "".join(f" Also, {each.text}." for each in found[1:])
+    return Problem(
+        code="readiness-hint",
+        severity=Severity.WARNING,
+        subject=resource(service.resources[0]),
+        key=node,
+        title=found[0].text,
+        cause=f"This may affect some clients. It does not keep {service.name} off {node}.{more}",
+        remedies=(
+            *(Remedy(text=each.advice, command=each.command) for each in found if each.advice),
+            _verify(service),
+        ),
+    )
+
+
 def _unknown(
     known: Known, service: Service, node: NodeStatus, results: Sequence[Readiness]
 ) -> Problem:
@@ -170,10 +195,11 @@ def _differences(
 ) -> Iterator[Problem]:
     """Compare with the node that serves the clients, or else with the first."""
     setups = {each.node: each.setup for each in results if each.setup is not None}
+    by_node = {each.node: each for each in results}
     first = min(setups, key=lambda node: node not in holders, default="")
     for node, setup in setups.items():
         paths, versions = (
-            find_differences(setups[first], setup),
+            find_differences(by_node[first], by_node[node]),
             (setups[first].version, setup.version),
         )
         if paths:
@@ -182,7 +208,7 @@ def _differences(
                 f"{names_text(paths)} {verb}",
                 "Copy the right version to the other node",
             )
-        elif all(versions) and len(set(versions)) > 1:
+        elif has_other_version(by_node[first], by_node[node]):
             title, remedy = (
                 f"the server's version differs ({', '.join(versions)})",
                 "Upgrade the older",

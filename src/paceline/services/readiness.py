@@ -1,23 +1,39 @@
 """Compare the nodes' examinations, to find what would keep each from running a service.
 
 Some facts mean something only beside another node's: an empty folder is in order if it is empty
-everywhere.
+everywhere. But the nodes are examined at different times, so a change on all of them looks like a
+difference at first. A difference therefore counts only once both examinations have seen it.
+
+An obstacle was observed, and steers moves. A hint rests on a guess, and is only shown.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TypeVar
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple, TypeVar
+from zlib import crc32
+
+from msgspec.structs import replace
 
 from paceline.model.service.readiness import (
+    CERTIFICATE_EXPIRED,
     NOT_STREAMING,
-    Firewall,
     Obstacle,
     Readiness,
     Setup,
 )
+from paceline.services.reachability import find_closed_ports, find_reached_instead
 
 CERTIFICATE_WARNING_MS = 14 * 86_400_000
 """Automatic renewals begin 30 days ahead, so by now one has failed."""
+_VERSION = "version"
 _Key = TypeVar("_Key")
+
+
+class _Lack(NamedTuple):
+    """Something that another node has. Nodes compare `subject`, so it must stay as it is."""
+
+    subject: str
+    obstacle: Obstacle
+    is_hint: bool = False
 
 
 def find_result(results: Iterable[Readiness], resource: str, node: str) -> Readiness | None:
@@ -27,75 +43,36 @@ def find_result(results: Iterable[Readiness], resource: str, node: str) -> Readi
 
 def find_obstacles(results: Iterable[Readiness], resource: str) -> dict[str, tuple[Obstacle, ...]]:
     """Return the obstacles of each node that was examined; none means that it is ready."""
-    known = [each for each in results if each.resource == resource and not each.unchecked]
-    return {each.node: (*each.obstacles, *_compared(each, known)) for each in known}
+    known = _examined(results, resource)
+    return {
+        each.node: (
+            *each.obstacles,
+            *(lack.obstacle for lack in _confirmed_lacks(each, known) if not lack.is_hint),
+            *_expired(each, known),
+        )
+        for each in known
+    }
+
+
+def find_hints(results: Iterable[Readiness], resource: str) -> dict[str, tuple[Obstacle, ...]]:
+    """Return what may be wrong with each node. It neither marks a node nor refuses a move."""
+    known = _examined(results, resource)
+    return {
+        each.node: (
+            *each.hints,
+            *(lack.obstacle for lack in _confirmed_lacks(each, known) if lack.is_hint),
+            *(_closed(each.node, x, "the other nodes") for x in find_closed_ports(each, known)),
+        )
+        for each in known
+    }
 
 
 def find_avoided(results: Iterable[Readiness], resource: str) -> set[str]:
     """Return the nodes that are not ready. Replication is left to the promotion scores."""
-    found = find_obstacles(results, resource).items()
-    return {node for node, own in found if any(each.code != NOT_STREAMING for each in own)}
-
-
-def _compared(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle]:
-    for port, stance in own.firewall:
-        is_open_elsewhere = any((port, Firewall.OPEN) in each.firewall for each in results)
-        if stance is Firewall.BLOCKED or (stance is Firewall.FILTERED and is_open_elsewhere):
-            verb = "blocks" if stance is Firewall.BLOCKED else "has no rule that allows"
-            yield Obstacle(
-                code="firewall",
-                text=f"the firewall of {own.node} {verb} port {port}",
-                advice=f"Allow port {port}/tcp on {own.node}. To see its rules, run there",
-                command="nft list ruleset",
-            )
-    routed = [each.node for each in results if each.has_default_route]
-    if routed and own.has_default_route is False:
-        yield Obstacle(
-            code="no-route",
-            text=f"{own.node} has no default route, which clients in other networks need",
-            advice=f"Add the one that {routed[0]} has. To see it, run there",
-            command="ip route show default; ip -6 route show default",
-        )
-    empty = _find_lacking(own, results, lambda setup: setup.folders)
-    for folder, other in empty.items():
-        yield Obstacle(
-            code="content-missing",
-            text=f"{folder} is missing or empty on {own.node}",
-            advice=f"Copy it from {other}",
-        )
-    for folder, other in _find_lacking(own, results, lambda setup: setup.pages).items():
-        if folder not in empty:
-            yield Obstacle(
-                code="content-missing",
-                text=f"{folder} on {own.node} has no index page that the server may read",
-                advice=f"Compare its files, owners and modes with those on {other}",
-            )
-    for port, other in _find_lacking(own, results, lambda setup: setup.ports).items():
-        yield Obstacle(
-            code="not-listening",
-            text=f"the server on {own.node} is not configured to listen on port {port}",
-            advice=f"Compare its configuration with that on {other}",
-        )
-    for place, other in _find_lacking(own, results, lambda setup: setup.backends).items():
-        yield Obstacle(
-            code="backend-down",
-            text=f"the backend at {'port ' * place.isdigit()}{place} is not running on {own.node}",
-            advice=f"Start and enable it. To see which program it is, run on {other}",
-            command="ss --listening --processes --numeric --tcp --unix",
-        )
-
-
-def _find_lacking(
-    own: Readiness,
-    results: Sequence[Readiness],
-    facts_of: Callable[[Setup], Sequence[tuple[_Key, bool]]],
-) -> dict[_Key, str]:
-    """Return what a node lacks, each with the first node that has it."""
     return {
-        key: other.node
-        for key, has_it in (facts_of(own.setup) if own.setup else ())
-        for other in reversed(results)
-        if not has_it and other.setup and (key, True) in facts_of(other.setup)
+        node
+        for node, own in find_obstacles(results, resource).items()
+        if any(each.code != NOT_STREAMING and not each.is_shared for each in own)
     }
 
 
@@ -105,6 +82,135 @@ def find_expiring(result: Readiness, now_ms: int) -> list[tuple[str, int]]:
     return [(name, ends_ms) for name, ends_ms in known if ends_ms - now_ms < CERTIFICATE_WARNING_MS]
 
 
-def find_differences(one: Setup, other: Setup) -> list[str]:
+def find_differences(one: Readiness, other: Readiness) -> list[str]:
     """Return the configuration files that differ, or that only one of two nodes has."""
-    return sorted({path for path, _ in set(one.files) ^ set(other.files)})
+    return sorted(x for x in _differing(one, other) - {_VERSION} if _is_confirmed(x, one, other))
+
+
+def has_other_version(one: Readiness, other: Readiness) -> bool:
+    """Say whether two nodes have different versions of the server."""
+    return _VERSION in _differing(one, other) and _is_confirmed(_VERSION, one, other)
+
+
+def with_seen(own: Readiness, results: Iterable[Readiness]) -> Readiness:
+    """Return a new result with its differences from `results`, which include it.
+
+    The other results must not be newer than this one.
+    """
+    known, subjects = _examined(results, own.resource), set[str]()
+    for other in known:
+        lacks = (*_lacks(own, other, known), *_lacks(other, own, known))
+        subjects |= {each.subject for each in lacks} | _differing(own, other)
+    return replace(own, seen=tuple(sorted(crc32(each.encode()) for each in subjects)))
+
+
+def _examined(results: Iterable[Readiness], resource: str) -> list[Readiness]:
+    return [each for each in results if each.resource == resource and not each.unchecked]
+
+
+def _is_confirmed(subject: str, *results: Readiness) -> bool:
+    return all(each.seen is None or crc32(subject.encode()) in each.seen for each in results)
+
+
+def _differing(one: Readiness, other: Readiness) -> set[str]:
+    if one.setup is None or other.setup is None:
+        return set()
+    found = {path for path, _ in set(one.setup.files) ^ set(other.setup.files)}
+    for setup in (each for each in (one.setup, other.setup) if each.is_partial):
+        found &= {path for path, _ in setup.files}
+    if len({one.setup.version, other.setup.version} - {""}) > 1:
+        found.add(_VERSION)
+    return found
+
+
+def _confirmed_lacks(own: Readiness, results: Sequence[Readiness]) -> Iterable[_Lack]:
+    found: dict[str, _Lack] = {}
+    for other in (each for each in results if each is not own):
+        for lack in _lacks(own, other, results):
+            if _is_confirmed(lack.subject, own, other):
+                found.setdefault(lack.subject, lack)
+    return found.values()
+
+
+def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> Iterator[_Lack]:
+    for port, _ in own.ports:
+        if other in find_reached_instead(own, port, results):
+            yield _Lack(f"firewall {own.node} {port}", _closed(own.node, port, other.node))
+    if other.has_default_route and own.has_default_route is False:
+        obstacle = Obstacle(
+            code="no-route",
+            text=f"{own.node} has no default route, which clients in other networks need",
+            advice=f"Add the one that {other.node} has. To see it, run there",
+            command="ip route show default; ip -6 route show default",
+        )
+        yield _Lack("route", obstacle)
+    if own.setup and other.setup:
+        yield from _lacking_content(own.node, own.setup, other.node, other.setup)
+        yield from _lacking_sockets(own.node, own.setup, other.node, other.setup)
+
+
+def _closed(node: str, port: int, source: str) -> Obstacle:
+    return Obstacle(
+        code="firewall",
+        text=f"port {port} of {node} cannot be reached from {source}",
+        advice=f"Allow port {port}/tcp in the firewall of {node}. To see its rules, run there",
+        command="nft list ruleset",
+    )
+
+
+def _lacking_content(node: str, own: Setup, other: str, theirs: Setup) -> Iterator[_Lack]:
+    """A folder without an index page need not be part of a site: it may be for ACME challenges."""
+    empty = _lacking(own.folders, theirs.folders)
+    for folder in empty:
+        obstacle = Obstacle(
+            code="content-missing",
+            text=f"{folder} is missing or empty on {node}",
+            advice=f"Copy it from {other}",
+        )
+        yield _Lack(f"folder {folder}", obstacle, own.is_serving or (folder, False) in theirs.pages)
+    for folder in (each for each in _lacking(own.pages, theirs.pages) if each not in empty):
+        obstacle = Obstacle(
+            code="content-missing",
+            text=f"{folder} on {node} has no index page that the server may read",
+            advice=f"Compare its files, owners and modes with those on {other}",
+        )
+        yield _Lack(f"folder {folder}", obstacle, own.is_serving)
+
+
+def _lacking_sockets(node: str, own: Setup, other: str, theirs: Setup) -> Iterator[_Lack]:
+    for port in _lacking(own.ports, theirs.ports):
+        obstacle = Obstacle(
+            code="not-listening",
+            text=f"the server on {node} is not configured to listen on port {port}",
+            advice=f"Compare its configuration with that on {other}",
+        )
+        yield _Lack(f"port {port}", obstacle, own.is_serving)
+    for place in _lacking(own.backends, theirs.backends):
+        name = f"port {place}" if place.isdigit() else place
+        obstacle = Obstacle(
+            code="backend-down",
+            text=f"the backend at {name} is not running on {node}",
+            advice=f"Start and enable it. To see which program it is, run on {other}",
+            command="ss --listening --processes --numeric --tcp --unix",
+        )
+        yield _Lack(f"backend {place}", obstacle)
+
+
+def _lacking(own: Sequence[tuple[_Key, bool]], theirs: Sequence[tuple[_Key, bool]]) -> list[_Key]:
+    return [key for key, has_it in own if not has_it and (key, True) in theirs]
+
+
+def _expired(own: Readiness, results: Sequence[Readiness]) -> Iterator[Obstacle]:
+    """A certificate that is both in a file and served is named once."""
+    ends = dict(own.setup.certificates if own.setup else ())
+    for end_ms, name in {ends.get(each): each for each in reversed(own.expired)}.items():
+        yield Obstacle(
+            code=CERTIFICATE_EXPIRED,
+            text=f"the certificate {name} on {own.node} has expired",
+            advice="Renew it, and reload the server",
+            is_shared=all(
+                name in each.expired or end_ms in dict(each.setup.certificates).values()
+                for each in results
+                if each.setup
+            ),
+        )

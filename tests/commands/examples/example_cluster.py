@@ -78,6 +78,7 @@ NOT_INSTALLED = {
     "apache2": "",
     "controld": "",
     "redis-server": "",
+    "haproxy": "",
     "booth-site": '<parameter name="config"/>',
 }
 """The parameters of agents from packages that the tests do not install."""

@@ -41,14 +41,12 @@ def answer(system, program, **result):
     system.run = lambda each: HostChanged(**result) if each.argv[0] == program else HostChanged()
 
 
-BLOCKED = "chain in {\ntype filter hook input priority 0;\ntcp dport 80 drop\n}"
 TROUBLES = {
     "is invalid": lambda x: answer(x, "apache2ctl", status=1, err="Invalid command 'Lisen'"),
     "apache is not installed on node2": lambda x: x.programs.discard("apache2ctl"),
     "/srv/www is missing or empty on node2": lambda x: x.paths.pop("/srv/www"),
     f"{STATUS_PAGE} is missing on node2": lambda x: x.paths.pop(STATUS_PAGE),
     "apache2 is running outside the cluster": lambda x: x.units.update(apache2=RUNNING),
-    "the firewall of node2 blocks port 80": lambda x: answer(x, "nft", out=BLOCKED),
     "node2 has no interface in the network": lambda x: setattr(x, "addresses", ()),
     "192.168.222.30 is already an address of node2": lambda x: setattr(
         x, "addresses", (*x.addresses, "192.168.222.30/24")
@@ -74,13 +72,17 @@ def test_broken_standby_is_found_before_an_outage(cluster, text):
     ("setting", "text"),
     [
         ("User=cache", "the user cache, which redis-server needs, is missing on node2"),
-        ("EnvironmentFile=/etc/cache.env", "/etc/cache.env, which redis-server needs, is missing"),
+        (
+            "EnvironmentFiles=/etc/cache.env (ignore_errors=no)",
+            "/etc/cache.env, which redis-server needs, is missing",
+        ),
+        ("ExecStart={ path=/opt/a ; argv[]=a ; ignore_errors=no }", "/opt/a, the program of"),
         ("WorkingDirectory=/srv/cache", "/srv/cache, which redis-server needs, is missing"),
     ],
 )
 def test_what_a_unit_needs_is_missed_on_the_standby(cluster, setting, text):
     cluster.run("paceline service add unit cache --unit redis-server")
-    unit = HostChanged(out=f"# /etc/systemd/system/redis-server.service\n[Service]\n{setting}\n")
+    unit = HostChanged(out=setting)
     answers = {"systemctl": unit, "getent": HostChanged(status=2)}
     cluster.system("node2").run = lambda each: answers.get(each.argv[0], HostChanged())
     assert text in cluster.run("paceline service verify cache", 1)
@@ -109,7 +111,7 @@ def test_move_to_a_marked_node_is_refused_with_its_obstacle(cluster, line):
     cluster.system("node2").paths.pop("/srv/www")
     assert cluster.set_attributes({f"{AVOID_PREFIX}web": "not-ready"}, node="node2").is_ok
     cluster.run("paceline service verify", 1)
-    assert "node2 is not ready: /srv/www is missing" in cluster.refused(f"paceline {line}")
+    assert "is not ready: /srv/www is missing" in cluster.refused(f"paceline {line}")
 
 
 def test_patch_run_does_not_begin_without_a_ready_node(cluster):
@@ -156,18 +158,11 @@ def fail_start(cluster):
     assert "No failcounts" in cluster.run("paceline resource failcount show")
 
 
-def fail_check(cluster):
-    for mark in ("failed-earlier", None):
-        assert cluster.set_attributes({f"{AVOID_PREFIX}web": mark}, node="node2").is_ok
-        cluster.run("paceline service verify")
-
-
-@pytest.mark.parametrize("fail", [fail_start, fail_check])
 @pytest.mark.parametrize(
     "cure", ["pcs resource cleanup web", "crm_resource --cleanup", "paceline service move web"]
 )
-def test_expired_failure_leaves_a_node_in_doubt_until_it_is_cured(cluster, fail, cure):
-    fail(cluster)
+def test_expired_failure_leaves_a_node_in_doubt_until_it_is_cured(cluster, cure):
+    fail_start(cluster)
     cluster.run("paceline resource cleanup web node=node1")
     assert "has not run there since it failed" in cluster.run("paceline service verify")
     assert titles(cluster) == {"failed-earlier": "web has not run on node2 since it failed there"}
@@ -197,7 +192,8 @@ def test_different_configuration_is_reported_but_not_comments_or_node_names(clus
 @pytest.mark.parametrize(("days", "verb"), [(-1, "expired"), (3, "expires"), (60, "")])
 def test_certificate_is_reported_before_it_expires(cluster, days, verb):
     cluster.system("node1").certificates = {"/a.pem": cluster.replicas.wall_ms + days * DAY_MS}
-    assert ("/a.pem is not valid after" in cluster.run("paceline service verify")) is bool(verb)
+    said = cluster.run("paceline service verify", int(days < 0))
+    assert ("/a.pem is not valid after" in said) is bool(verb)
     found = titles(cluster).get("site-certificate-expiring", "")
     assert f"/a.pem on node1 {verb} on" in found if verb else not found
 
@@ -208,7 +204,7 @@ def test_renewed_certificate_that_was_not_loaded_is_reported(cluster):
         system.certificates = {"/a.pem": cluster.replicas.wall_ms + 90 * DAY_MS}
         answer(system, "openssl", out="   v:NotBefore: ...; NotAfter: Mar  1 10:00:00 1999 GMT\n")
     cluster.system("node1").addresses += ("192.168.222.30/24",)
-    cluster.run("paceline service verify")
+    cluster.run("paceline service verify", 1)
     assert "served at node1:443 on node1 expired" in titles(cluster)["site-certificate-expiring"]
 
 

@@ -52,7 +52,7 @@ class LocalSystem:
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         """Programs get only PATH and Paceline's own variables."""
-        self.neighbors = Neighbors(lambda words: self._run("ip", *words).out)
+        self.neighbors = Neighbors()
         self._path = ":".join(filter(None, (environment.get("PATH"), SEARCH_PATH)))
         self._environment = {
             "PATH": self._path,

@@ -1,7 +1,8 @@
-"""Remember that a service failed on a node, until it runs there again or the user cleans up.
+"""Remember for a while that a service failed on a node.
 
-Fail counts and marks expire, so that the node can be tried again. That proves nothing about the
-cause, which an examination may be unable to see. So the node's readiness keeps the failure.
+A fail count expires soon, so that the node can be tried again. That proves nothing about the
+cause, which an examination may be unable to see. So the node's readiness keeps the failure until
+the service runs there, an obstacle has been repaired, the user cleans up, or some time has passed.
 """
 
 from collections.abc import Collection
@@ -9,7 +10,7 @@ from collections.abc import Collection
 import msgspec
 from msgspec.structs import replace
 
-from paceline.display.status.view import StatusView, find_resources, primitives, view_of
+from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.identifiers import base_name
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
@@ -23,10 +24,13 @@ from paceline.ports.daemon import Daemon
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
 from paceline.services.readiness import find_result
 
+FAILED_MS_MAX = 300_000
+"""A cold standby cannot prove its repair, so the doubt must end by itself."""
 
-def with_failure(result: Readiness, now: Snapshot) -> Readiness:
+
+def with_failure(result: Readiness, now: Snapshot, view: StatusView) -> Readiness:
     """Return a node's new result with the failure that drove the service off it, if any."""
-    node, view = result.node, view_of(now, updated_ms=now.status.now_ms)
+    node = result.node
     parts = _parts(view, result.resource)
     stopped = [
         each.id
@@ -34,14 +38,16 @@ def with_failure(result: Readiness, now: Snapshot) -> Readiness:
         if not any(x.node == node and is_serving(each, x, as_promoted=False) for x in each.active)
     ]
     failed = {
-        each.resource
+        str(each.resource): each.last_failure_ms
         for each in view.fail_counts
         if each.node == node and each.count >= (each.threshold or INFINITY)
     }
-    if marks_of(now.status.nodes, result.resource).get(node) in FAILED_MARKS:
-        failed.update(stopped[-1:])  # A check does not tell which part has failed.
-    earlier = find_result(now.status.readiness, result.resource, node) or result
-    return replace(result, failed=next((x for x in stopped if x in {*failed, earlier.failed}), ""))
+    if earlier := find_result(now.status.readiness, result.resource, node):
+        is_repaired = earlier.obstacles and not result.obstacles and not result.unchecked
+        if not is_repaired and abs(now.status.now_ms - earlier.failed_ms) < FAILED_MS_MAX:
+            failed.setdefault(earlier.failed, earlier.failed_ms)
+    part = next((each for each in stopped if each in failed), "")
+    return replace(result, failed=part, failed_ms=failed.get(part, 0))
 
 
 def publish_readiness(daemon: Daemon, result: Readiness) -> bool:
@@ -84,7 +90,9 @@ def _clear(daemon: Daemon, status: ClusterStatus, name: str, node: str) -> bool:
     if is_marked and not daemon.set_attributes({AVOID_PREFIX + name: None}, node=node).is_ok:
         return False
     result = find_result(status.readiness, name, node)
-    return not (result and result.failed) or publish_readiness(daemon, replace(result, failed=""))
+    if result is None or not result.failed:
+        return True
+    return publish_readiness(daemon, replace(result, failed="", failed_ms=0))
 
 
 def _parts(view: StatusView, name: str) -> list[ResourceState]:

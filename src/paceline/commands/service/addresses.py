@@ -32,6 +32,17 @@ def find_interface(address: str, host: HostInspected) -> tuple[str, int]:
     return max(found, key=lambda each: each[1], default=("", 0))
 
 
+def find_own_address(job: Job, host: HostInspected) -> str:
+    """Return a node's fixed address in the network of the service's virtual IP, or ""."""
+    if not job.answers["address"]:
+        return ""
+    wanted = ip_interface(job.answers["address"]).ip
+    agents = (x for x in configured_primitives(job) if x.agent.agent_type.startswith("IPaddr"))
+    moving = {str(wanted), *(parameter_of(each, "ip").lower() for each in agents)}
+    fixed = (ip_interface(each) for each in host.addresses if each.partition("/")[0] not in moving)
+    return next((str(each.ip) for each in fixed if wanted in each.network), "")
+
+
 def _is_usable(job: Job, text: str, hosts: Mapping[str, HostInspected]) -> bool:
     address, advice = str(ip_interface(text).ip), "Choose another address."
     for each in configured_primitives(job):

@@ -4,33 +4,43 @@ The recipe plans the service for that node alone, and what it would refuse is an
 node is judged by the same code as in `service add`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from paceline.cib.parse.document import read_configuration
-from paceline.commands.request.snapshots import view_of_snapshot
-from paceline.commands.service.addresses import find_interface, find_network_problem
+from msgspec import structs
+
+from paceline.commands.service.addresses import (
+    find_interface,
+    find_network_problem,
+    find_own_address,
+)
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import configured_primitives, parameter_of
-from paceline.commands.service.packet_filter import read_stance
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
-from paceline.display.status.view import find_resources, places, primitives
+from paceline.commands.service.setups import without_secrets
+from paceline.commands.service.web_servers import is_reached_at
+from paceline.commands.service.web_warm import CANNOT_BE_WARM
+from paceline.display.services import serving_nodes
+from paceline.display.status.view import StatusView, find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.health.node_report import interface_of
 from paceline.model.reports import Report, Severity
-from paceline.model.resource_tree import primitives_in, with_inner
-from paceline.model.service.readiness import FILE_MISSING, Firewall, Obstacle, Readiness
+from paceline.model.service.readiness import FILE_MISSING, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import Service
-from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
+from paceline.model.state import ResourceState
+from paceline.ports.host_calls import HostInspected, RunProgram
 
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 """A result must stay one small message."""
 _DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
-_RULESETS = (("nft", "--stateless", "--terse", "list", "ruleset"), ("iptables-save",))
+_GUESSES = (CANNOT_BE_WARM, "not-listening")
+"""These errors rest only on the text of a configuration, so they are hints."""
+_FROM_A_MOVE = ("running-outside", "port-in-use", "bad-address", SERVER_SILENT)
+"""The service itself causes these while it starts or stops."""
 
 
 def for_one_node(job: Job, node: str) -> Job:
@@ -39,43 +49,65 @@ def for_one_node(job: Job, node: str) -> Job:
     return replace(job, nodes=(node,), request=request)
 
 
-def examine(job: Job, service: Service, node: str) -> Readiness:
+def examine(job: Job, service: Service, node: str, view: StatusView) -> Readiness:
     """Return what keeps a node from running the service, or why that is unknown."""
     job, main = for_one_node(job, node), service.resources[0]
-    setup, firewall, has_default_route, unchecked = None, {}, None, ""
-    found: list[Obstacle] = []
+    result = Readiness(resource=main, node=node, is_active=node in serving_nodes(view, (main,)))
+    found, unchecked = list[Obstacle](), ""
     try:
-        # A warm server runs on every node, so only the addresses tell a standby.
-        if is_warm := bool(service.answers.get("warm")):
-            service = replace(service, resources=service.resources[:1])
-        had_part = _has_part(job, service)
         plan = RECIPES[service.kind].plan(job)
         host = check_software(job, plan)[node]
-        setup = plan.examine(node) if plan.examine else None
-        firewall = _read_firewall(job, plan, host)
-        has_default_route = _has_default_route(job, node)
-        found += _missing_files(job, plan)
-        # During a move, the service's own address and server would be in its way.
-        if not had_part and not _has_part(job, service):
+        result = _with_facts(result, job, plan, host)
+        found += () if result.is_outdated else _missing_files(job, plan)
+        # A warm server runs on every node, so only the addresses tell a standby.
+        is_warm = bool(service.answers.get("warm"))
+        parts = _parts(view, (main,) if is_warm else service.resources)
+        if not _has_part(parts, node):
             found += () if is_warm else _rivals(job, plan, host)
-            found += _addresses(job, service, host)
+            found += _addresses(job, parts, host)
     except InvalidRequestError as error:
         unchecked = "; ".join(each.message.partition("\n")[0] for each in error.reports)
-    errors = (each for each in job.request.findings.reports if each.severity is Severity.ERROR)
-    obstacles = (*map(_obstacle, errors), *found)[:OBSTACLES_MAX]
-    return Readiness(
-        resource=main,
-        node=node,
+    errors = [_obstacle(x) for x in job.request.findings.reports if x.severity is Severity.ERROR]
+    obstacles = (*(each for each in errors if each.code not in _GUESSES), *found)[:OBSTACLES_MAX]
+    return structs.replace(
+        result,
         obstacles=obstacles,
-        unchecked="" if obstacles else unchecked[:LINE_LENGTH_MAX],
+        hints=tuple(each for each in errors if each.code in _GUESSES),
+        unchecked="" if obstacles else without_secrets(unchecked)[:LINE_LENGTH_MAX],
+    )
+
+
+def without_moves(
+    result: Readiness, service: Service, before: StatusView, after: StatusView
+) -> Readiness:
+    """Drop what a start or a stop of the service during its examination may have caused."""
+    kept = tuple(each for each in result.obstacles if each.code not in _FROM_A_MOVE)
+    if kept == result.obstacles:
+        return result
+    old, new = (_parts(each, service.resources) for each in (before, after))
+    was, now = ([x.id for x in each if _is_on(x, result.node)] for each in (old, new))
+    is_still = was == now and not any(each.pending_task for each in (*old, *new))
+    return result if is_still else structs.replace(result, obstacles=kept)
+
+
+def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) -> Readiness:
+    setup = plan.examine(result.node) if plan.examine else None
+    address, certificates = find_own_address(job, host), setup.certificates if setup else ()
+    listening = {each.port for each in host.listeners if is_reached_at(each, address)}
+    return structs.replace(
+        result,
         setup=setup,
-        firewall=tuple(firewall.items()),
-        has_default_route=has_default_route,
+        expired=tuple(name for name, end_ms in certificates if end_ms <= job.ports.now_ms()),
+        has_default_route=_has_default_route(job, result.node),
+        is_outdated=any(each.outdated for each in plan.files),
+        address=address,
+        ports=tuple((each, each in listening) for each in (*plan.ports, *plan.more_ports)),
     )
 
 
 def _obstacle(report: Report) -> Obstacle:
-    text, *lines = (each.strip()[:LINE_LENGTH_MAX] for each in report.message.splitlines())
+    message = without_secrets(report.message)
+    text, *lines = (each.strip()[:LINE_LENGTH_MAX] for each in message.splitlines())
     return Obstacle(
         code=report.code,
         text=text.removesuffix(":"),
@@ -84,17 +116,18 @@ def _obstacle(report: Report) -> Obstacle:
     )
 
 
-def _has_part(job: Job, service: Service) -> bool:
-    """Say whether any part of the service is active on the job's node, or anything is changing."""
-    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
-    states = tuple(
-        each for name in service.resources for each in find_resources(view.resources, name)
-    )
-    return any(
-        each.pending_task or not each.is_managed or any(on.node in job.nodes for on in places(each))
-        for each in primitives(states)
-        if not each.is_promotable or each.agent_type != "drbd"
-    )
+def _parts(view: StatusView, resources: Sequence[str]) -> list[ResourceState]:
+    states = tuple(each for name in resources for each in find_resources(view.resources, name))
+    return [x for x in primitives(states) if not x.is_promotable or x.agent_type != "drbd"]
+
+
+def _is_on(part: ResourceState, node: str) -> bool:
+    return any(each.node == node for each in places(part))
+
+
+def _has_part(parts: Sequence[ResourceState], node: str) -> bool:
+    """Say whether any of these is active on a node, or anything is changing."""
+    return any(each.pending_task or not each.is_managed or _is_on(each, node) for each in parts)
 
 
 def _missing_files(job: Job, plan: Plan) -> Iterator[Obstacle]:
@@ -120,11 +153,11 @@ def _rivals(job: Job, plan: Plan, host: HostInspected) -> Iterator[Obstacle]:
     check_unused_ports(job, plan, node, host)
 
 
-def _addresses(job: Job, service: Service, host: HostInspected) -> Iterator[Obstacle]:
+def _addresses(job: Job, parts: Sequence[ResourceState], host: HostInspected) -> Iterator[Obstacle]:
     (node,) = job.nodes
-    resources = with_inner(read_configuration(job.ports.cib.read().document).resources)
-    for each in primitives_in(one for one in resources if one.id in service.resources):
-        if each.agent.agent_type == "IPaddr2":
+    ids = {each.id for each in parts}
+    for each in configured_primitives(job):
+        if each.id in ids and each.agent.agent_type == "IPaddr2":
             yield from _address(
                 each.id, parameter_of(each, "ip"), parameter_of(each, "nic"), node, host
             )
@@ -159,21 +192,3 @@ def _has_default_route(job: Job, node: str) -> bool | None:
     words = ("ip", "-6" if ":" in address else "-4", "route", "show", "table", "all", "default")
     shown = job.hosts.query(node, RunProgram(argv=words))
     return None if shown.status else any(x.startswith("default") for x in shown.out.splitlines())
-
-
-def _read_firewall(job: Job, plan: Plan, host: HostInspected) -> dict[int, Firewall]:
-    """A node without the tools has no rules."""
-    if not plan.ports:
-        return {}
-    (node,) = job.nodes
-    installed = job.inspect(InspectHost(programs=tuple(each[0] for each in _RULESETS)))[
-        node
-    ].programs
-    rules = "\n".join(
-        job.hosts.query(node, RunProgram(argv=words)).out
-        for words in _RULESETS
-        if words[0] in installed
-    )
-    address = address_of(job)
-    interface = find_interface(address, host)[0] if address else ""
-    return {x: read_stance(rules, address, x, interface) for x in (*plan.ports, *plan.more_ports)}

@@ -19,7 +19,8 @@ def offer_ports(job: Job, plan: Plan) -> None:
         if request.has("open-ports"):
             request.findings.warn("no-port", "--open-ports opens nothing without --port")
         return
-    call, found = ReadMachine(ports=tuple(f"{port}/tcp" for port in plan.ports)), {}
+    ports = (*plan.ports, *plan.more_ports)
+    call, found = ReadMachine(ports=tuple(f"{port}/tcp" for port in ports)), {}
     for node, answer in peers.ask([(node, call) for node in job.nodes], MachineRead):
         if isinstance(answer, PeerProblem):
             raise InvalidRequestError(report_problem(node, answer))

@@ -1,6 +1,8 @@
 """Find a configured service, and make the `Job` for it."""
 
 from collections.abc import Mapping
+from dataclasses import replace
+from functools import lru_cache
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.hosts import Hosts
@@ -25,18 +27,25 @@ def make_job(
     request: Request, ports: Ports, name: str, answers: Mapping[str, str], *, is_configured: bool
 ) -> Job:
     """Return the job for a service on the nodes that the answers name, or on all."""
-    steps, named = Steps(request, ports), answers.get("nodes", "").split(",")
-    members = cluster_names(ports)
-    return Job(
+    steps = Steps(request, ports)
+    job = Job(
         name=name,
-        answers=_Answers(answers),
-        nodes=tuple(node for node in members if node in named) or members,
+        answers={},
+        nodes=cluster_names(ports),
         is_configured=is_configured,
         request=request,
         ports=ports,
         steps=steps,
         hosts=Hosts(request, ports, steps),
     )
+    return narrow_job(job, name, answers)
+
+
+def narrow_job(job: Job, name: str, answers: Mapping[str, str]) -> Job:
+    """Return the job for one service, from a job for all nodes."""
+    named = answers.get("nodes", "").split(",")
+    nodes = tuple(node for node in job.nodes if node in named) or job.nodes
+    return replace(job, name=name, answers=_Answers(answers), nodes=nodes)
 
 
 def find_job(request: Request, ports: Ports, name: str) -> tuple[Job, Service]:
@@ -57,9 +66,14 @@ def unknown_service(request: Request, name: str) -> InvalidRequestError:
     return refusal("service-unknown", f"service '{name}' does not exist", advice=advice)
 
 
-def configured_primitives(job: Job) -> list[Primitive]:
+def configured_primitives(job: Job) -> tuple[Primitive, ...]:
     """Return all primitives of the cluster."""
-    return primitives_in(read_configuration(read_cib(job.ports)).resources)
+    return _read_primitives(job.ports.cib.read().document)
+
+
+@lru_cache(maxsize=1)  # An examination asks several times for each service.
+def _read_primitives(document: bytes) -> tuple[Primitive, ...]:
+    return tuple(primitives_in(read_configuration(document).resources))
 
 
 def parameter_of(primitive: Primitive, name: str) -> str:

@@ -6,6 +6,7 @@
 from posixpath import dirname
 
 from paceline.commands.service.recipe import Job, OwnFile, Plan
+from paceline.commands.service.take_over import disable
 from paceline.ports.host_calls import InspectHost, MakeDirectory, RunProgram, WriteFile
 
 
@@ -17,12 +18,12 @@ def find_missing_files(job: Job, plan: Plan) -> list[OwnFile]:
 
 
 def write_files(job: Job, plan: Plan, *, replaces: bool = True) -> None:
-    """Write the plan's files that are missing, and with `replaces` those that differ."""
-    for node, path, text in plan.files:
+    """Write the plan's files that are missing or outdated; with `replaces`, all that differ."""
+    for node, path, text, outdated in plan.files:
         folder = dirname(path)
         wanted = InspectHost(paths=(folder, f"{folder}/*"), files=(path,))
         found = job.hosts.inspect((node,), wanted)[node].paths
-        if path in found and (found[path].text == text or not replaces):
+        if path in found and (found[path].text == text or not (replaces or outdated)):
             continue
         if not found:
             job.hosts.change(node, MakeDirectory(path=folder))
@@ -47,5 +48,4 @@ def disable_units(job: Job, plan: Plan, *, stops: bool = False) -> None:
     """Keep the units from starting at boot. `stops` is only for nodes outside the cluster."""
     for node, host in job.inspect(InspectHost(units=plan.units)).items() if plan.units else ():
         if units := [n for n, x in host.units.items() if x.is_enabled or (stops and x.is_active)]:
-            words = ("systemctl", "disable", *["--now"] * stops, *units)
-            job.hosts.change(node, RunProgram(argv=words))
+            disable(job, node, units, stops=stops)

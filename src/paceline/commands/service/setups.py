@@ -8,9 +8,11 @@ from itertools import chain
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
+from paceline.commands.service.unit_settings import OWN_FOLDERS, UnitSettings, read_settings
 from paceline.model.errors import InvalidRequestError
+from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.secret_names import MASK, embedded_secrets
 from paceline.model.service.readiness import Setup
-from paceline.model.values.booleans import is_true
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
 
 PATHS_MAX = 200
@@ -20,12 +22,19 @@ KEYS_MAX = 10
 DIGEST_LENGTH = 8
 _INDEX_PAGES = ("index.html", "index.htm", "index.php")
 _COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
-_PROGRAM = re.compile(r"^ExecStart=[-@:+!]*(/[^\s$%\\]+)(?:\s|$)", re.MULTILINE)
+_BARE_LOGIN = re.compile(r"(?<=\w:)(?!//)\S{1,256}(?=@)")
+"""nginx quotes a URL without its scheme."""
 
 
 def without_comments(text: str) -> str:
     """Return a configuration without its comments."""
     return _COMMENT.sub("", text)
+
+
+def without_secrets(output: str, configuration: str = "") -> str:
+    """Return a program's output as it may be published. It may quote its configuration."""
+    masked = Secrets(embedded_secrets(configuration)).mask_all(output.encode()).decode()
+    return _BARE_LOGIN.sub(MASK, masked)
 
 
 def mount_points(job: Job) -> list[str]:
@@ -86,52 +95,55 @@ def _digest(text: str, node: str) -> str:
 
 
 def read_unit(job: Job, node: str, unit: str) -> dict[str, str]:
-    """Return a unit's files by path, without those in /run. Its missing program is an error."""
-    shown = job.hosts.query(node, RunProgram(argv=("systemctl", "cat", "--", unit))).out
-    _, *parts = re.split(r"(?:^|(?<=\n\n))# (/\S+\.\w+)\n", shown)
-    texts = {
-        path.removeprefix("/usr") if path.startswith("/usr/lib/") else path: text
-        for path, text in zip(parts[::2], parts[1::2], strict=True)
-        if not path.startswith("/run/")
+    """Return a unit's files by path, without those in /run. What it needs and lacks is an error."""
+    settings = read_settings(job, node, unit)
+    _check_accounts(job, node, unit, settings)
+    own = (settings.get("FragmentPath"), *settings.words("DropInPaths"))
+    needed = [path for path, is_needed in settings.environment_files.items() if is_needed]
+    has_own_root = settings.get("RootDirectory") or settings.get("RootImage")
+    if not has_own_root and not any(map(settings.get, OWN_FOLDERS)):
+        needed.append(settings.get("WorkingDirectory"))  # An optional one begins with "!".
+    wanted = InspectHost(
+        programs=() if has_own_root else _lasting(job, (settings.program,)),
+        paths=_lasting(job, (each for each in needed if each == escape(each))),
+        files=_lasting(job, (*map(escape, own), *settings.environment_files)),
+    )
+    host = job.hosts.inspect((node,), wanted)[node]
+    for program in (each for each in wanted.programs if each not in host.programs):
+        message = f"{program}, the program of {unit}, is missing on {node} or is not executable"
+        job.error("program-missing", message, "Install it there.")
+    for path in (each for each in wanted.paths if each not in host.paths):
+        message = f"{path}, which {unit} needs, is missing on {node}"
+        job.error("path-missing", message, "Create it there.")
+    return {
+        path.removeprefix("/usr") if path in own and path.startswith("/usr/lib/") else path: x.text
+        for path, x in host.paths.items()
+        if x.text
     }
-    last = _PROGRAM.findall("\n".join(texts.values()))[-1:]
-    for program in _on_own_disk(job, last):
-        if not job.hosts.inspect((node,), InspectHost(programs=(program,)))[node].programs:
-            message = f"{program}, the program of {unit}, is missing on {node} or is not executable"
-            job.error("program-missing", message, "Install it there.")
-    return texts | _read_surroundings(job, node, unit, "\n".join(texts.values()))
 
 
-def _read_surroundings(job: Job, node: str, unit: str, text: str) -> dict[str, str]:
-    """Report what a unit needs and the node lacks. Return its environment files."""
+def _lasting(job: Job, paths: Iterable[str]) -> tuple[str, ...]:
+    """Return the absolute paths that a node should have also while the service is elsewhere."""
+    return _on_own_disk(job, (x for x in paths if x.startswith("/") and not x.startswith("/run/")))
 
-    def values(name: str) -> list[str]:
-        """An empty value drops the earlier ones. Those with a specifier are left out."""
-        listed = "\n".join(re.findall(rf"(?m)^{name}[ \t]*=[ \t]*(.*?)[ \t]*$", text))
-        return [x for x in f"\n{listed}\n".rpartition("\n\n")[2].split("\n") if x and "%" not in x]
 
-    is_dynamic = any(map(is_true, values("DynamicUser")[-1:]))
-    for name, table in () if is_dynamic else (("User", "passwd"), ("Group", "group")):
-        for account in (each for each in values(name)[-1:] if each != "root"):
-            if job.hosts.query(node, RunProgram(argv=("getent", table, "--", account))).status:
-                message = f"the {name.lower()} {account}, which {unit} needs, is missing on {node}"
-                job.error("account-missing", message, "Create it there.")
-    files = values("EnvironmentFile")
-    made_by_systemd = any(
-        values(f"{x}Directory") for x in ("State", "Runtime", "Root", "Cache", "Logs")
-    )
-    needed = (*files, *([] if made_by_systemd else values("WorkingDirectory")[-1:]))
-    kept = _on_own_disk(
-        job, (x.removeprefix("-") for x in files if not x.lstrip("-").startswith("/run/"))
-    )
-    needed = _on_own_disk(job, (x for x in needed if re.match(r"/(?!run/)[^*?]*$", x)))
-    wanted = InspectHost(paths=tuple(map(escape, needed)), files=kept)
-    found = job.hosts.inspect((node,), wanted)[node].paths if needed or kept else {}
-    for path in (each for each in needed if each not in found):
-        job.error(
-            "path-missing", f"{path}, which {unit} needs, is missing on {node}", "Create it there."
-        )
-    return {path: state.text for path, state in found.items() if state.text}
+def _check_accounts(job: Job, node: str, unit: str, settings: UnitSettings) -> None:
+    if settings.get("DynamicUser") == "yes":
+        return
+    for name, table in (("User", "passwd"), ("Group", "group")):
+        account = settings.get(name)
+        if account in ("", "root") or account.isdecimal():  # systemd takes any number.
+            continue
+        if job.hosts.query(node, RunProgram(argv=("getent", table, "--", account))).status:
+            message = f"the {name.lower()} {account}, which {unit} needs, is missing on {node}"
+            job.error("account-missing", message, "Create it there.")
+
+
+def find_missing(job: Job, node: str, paths: Iterable[str]) -> list[str]:
+    """Return the paths that a node lacks, except on disks that the cluster mounts."""
+    own = _on_own_disk(job, paths)
+    found = job.hosts.inspect((node,), InspectHost(paths=tuple(map(escape, own))))[node].paths
+    return [each for each in own if each not in found]
 
 
 def check_keys(job: Job, node: str, pairs: Iterable[tuple[str, str]]) -> None:

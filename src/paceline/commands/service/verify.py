@@ -8,82 +8,76 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.commands.request.service_failures import publish_readiness, with_failure
 from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.service.examining import examine, for_one_node
+from paceline.commands.service.examination_round import examine_services
+from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import RECIPES
-from paceline.commands.service.lookup import find_job, make_job, unknown_service
+from paceline.commands.service.lookup import find_job, make_job, narrow_job, unknown_service
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
+from paceline.commands.service.settings import add_missing_failover
+from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
-from paceline.model.service.readiness import READINESS_PREFIX, Readiness
+from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.status import ClusterStatus
 from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
     find_differences,
     find_expiring,
+    find_hints,
     find_obstacles,
+    has_other_version,
 )
 from paceline.services.records import present_answers, read_services
 
-MARKS_MS_MAX, LOOK_MS = 2_000, 100
-"""How long the nodes get to steer a service by a new result. They take half a second."""
+MARKS_MS_MAX, LOOK_MS = 5_000, 100
+"""How long the deciding node gets to mark the standbys by a new result. It takes half a second."""
 
 
 def verify(request: Request, ports: Ports) -> Outcome:
     """Examine the online nodes now, and publish the results."""
     is_json, services = wants_json(request), list(_services(request, ports))
-    results = [each for service, job in services for each in examine_service(job, service)]
+    results = examine_services(services)
+    known = _status(ports) if request.has("local") else _wait_for_marks(ports, results)
     if request.has("local") and not request.arguments:
-        _withdraw_others(ports, results)
-    known = _status(ports).readiness
-    obstacles = {x.resources[0]: find_obstacles(known, x.resources[0]) for x, _ in services}
-    results = [
-        msgspec.structs.replace(
-            each, obstacles=obstacles[each.resource].get(each.node, each.obstacles)
-        )
-        for each in results
-    ]
+        _withdraw_others(ports, known, results)
+    results = [_judged(each, known.readiness) for each in results]
     status = int(any(each.obstacles or each.unchecked for each in results))
     if is_json:
         return as_json(
             {"results": msgspec.json.decode(msgspec.json.encode(results))}, status=status
         )
-    lines = [
-        line
-        for service, _ in services
-        for line in _lines(
-            service, [x for x in results if x.resource == service.resources[0]], ports.now_ms()
-        )
-    ]
+    now, lines = cluster_of(ports.cib.read(), ports.now_ms()), list[str]()
+    for service, _ in services:
+        main = service.resources[0]
+        lines += _lines(service, [x for x in results if x.resource == main], known, ports.now_ms())
+        lines += (f"  {each}" for each in caveat_lines(now, main))
     return Outcome(text="\n".join(lines) or "No services.", status=status)
 
 
-def examine_service(job: Job, service: Service) -> list[Readiness]:
-    """Examine the job's nodes that are online, and publish what has changed."""
-    ports, before = job.ports, _status(job.ports)
-    online = {each.name for each in before.nodes if each.has_joined}
-    results = [examine(job, service, node) for node in job.nodes if node in online]
-    now = cluster_of(ports.cib.read(), ports.now_ms())  # A cleanup may have run meanwhile.
-    results = [with_failure(each, now) for each in results]
-    changed = [each for each in results if each not in now.status.readiness]
-    for each in changed:
-        publish_readiness(ports.daemon, each)
-    if changed and not job.request.has("local"):
-        _wait_for_marks(ports, service.resources[0], before)
-    return results
+def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
+    """Return a result with what follows from the other nodes' results."""
+    resource, node = result.resource, result.node
+    known = [result, *(x for x in published if x.resource == resource and x.node != node)]
+    return msgspec.structs.replace(
+        result,
+        obstacles=find_obstacles(known, resource).get(node, ()),
+        hints=find_hints(known, resource).get(node, ()),
+        firewall=tuple((port, judge_port(result, port, known)) for port, _ in result.ports),
+    )
 
 
 def examine_standbys(job: Job) -> str:
     """Examine the nodes of a new or changed service, and say whether it can fail over."""
     job, service = find_job(job.request, job.ports, job.name)
-    examine_service(job, service)
+    _wait_for_marks(job.ports, examine_services([(service, job)]))
     outlook = read_failovers(job.ports, job.ports.cib.read(), [service]).get(job.name)
     return f"Service '{job.name}' {outlook.text}." if outlook else ""
 
@@ -92,27 +86,38 @@ def _status(ports: Ports) -> ClusterStatus:
     return status_of(ports.cib.read(), ports.now_ms())
 
 
-def _wait_for_marks(ports: Ports, resource: str, before: ClusterStatus) -> None:
-    """A move that follows must find the nodes marked that have just been found not ready."""
-    if resource not in find_failover_rules(read_configuration(ports.cib.read().document)):
-        return
-    old, new = (find_avoided(each.readiness, resource) for each in (before, _status(ports)))
+def _wait_for_marks(ports: Ports, results: Sequence[Readiness]) -> ClusterStatus:
+    """Return the status once its marks agree with its results, for a move that follows.
+
+    A mark can lag also if this examination has changed nothing: another may just have done so.
+    """
+    steered = find_failover_rules(read_configuration(ports.cib.read().document))
+    standbys = [each for each in results if each.resource in steered and not each.is_active]
     for _ in range(MARKS_MS_MAX // LOOK_MS):
-        marks = marks_of(_status(ports).nodes, resource)
-        if all((marks.get(node) == Mark.NOT_READY) == (node in new) for node in old ^ new):
-            return
+        status = _status(ports)
+        if not any(_is_mark_behind(status, each) for each in standbys):
+            break
         ports.pause(LOOK_MS)
+    return status
 
 
-def _withdraw_others(ports: Ports, results: Sequence[Readiness]) -> None:
+def _is_mark_behind(status: ClusterStatus, result: Readiness) -> bool:
+    mark = marks_of(status.nodes, result.resource).get(result.node)
+    is_avoided = result.node in find_avoided(status.readiness, result.resource)
+    return mark == ("" if is_avoided else Mark.NOT_READY)
+
+
+def _withdraw_others(ports: Ports, status: ClusterStatus, results: Sequence[Readiness]) -> None:
     """Remove this node's results for services that it no longer has."""
-    status, kept = _status(ports), {each.resource for each in results}
+    kept = {each.resource for each in results}
     own = {each.resource for each in status.readiness if each.node == status.local_node}
     if gone := own - kept:
         ports.daemon.set_attributes({READINESS_PREFIX + each: None for each in gone}, private=True)
 
 
-def _lines(service: Service, results: Sequence[Readiness], now_ms: int) -> Iterator[str]:
+def _lines(
+    service: Service, results: Sequence[Readiness], status: ClusterStatus, now_ms: int
+) -> Iterator[str]:
     yield f"{service.name}:"
     first = next((each for each in results if each.setup), None)
     for each in results:
@@ -120,23 +125,34 @@ def _lines(service: Service, results: Sequence[Readiness], now_ms: int) -> Itera
         yield f"  {each.node}: {f'unknown: {each.unchecked}' if each.unchecked else state}"
         if each.failed:
             yield "    but the service has not run there since it failed"
+        if not each.obstacles and (mark := marks_of(status.nodes, each.resource).get(each.node)):
+            yield f"    but the service avoids it, because it has the mark '{mark}'"
         for obstacle in each.obstacles:
-            yield f"    {obstacle.text}"
-            yield from (f"      {line}" for line in obstacle.evidence)
-            if obstacle.advice:
-                yield f"      -> {':  '.join(filter(None, (obstacle.advice, obstacle.command)))}"
+            yield from _obstacle_lines(obstacle)
+        for hint in each.hints:
+            yield from _obstacle_lines(hint, "hint: ")
+        for port in (port for port, found in each.firewall if found is Firewall.FILTERED):
+            yield f"    no other node has reached port {port}; whether clients can is unknown"
         for name, ends_ms in find_expiring(each, now_ms):
             yield f"    the certificate {name} is not valid after {date_text(ends_ms)}"
         if first and first.setup and each.setup:
-            if each.setup.version != first.setup.version:
+            if has_other_version(first, each):
                 yield f"    has {each.setup.version}, and {first.node} has {first.setup.version}"
-            for path in find_differences(first.setup, each.setup):
+            for path in find_differences(first, each):
                 yield f"    {path} is not as on {first.node}"
+
+
+def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:
+    yield f"    {label}{obstacle.text}"
+    yield from (f"      {line}" for line in obstacle.evidence)
+    if obstacle.advice:
+        yield f"      -> {':  '.join(filter(None, (obstacle.advice, obstacle.command)))}"
 
 
 def repair(request: Request, ports: Ports) -> Outcome:
     """Write the missing files of services, and keep their units from starting at boot."""
     for service, whole in _services(request, ports):
+        add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:
                 plan = RECIPES[service.kind].plan(job)
@@ -155,16 +171,18 @@ def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
     """Yield the named service or all, each with a job for the nodes that were asked for."""
     if len(request.arguments) > 1:
         raise UsageError()
-    configuration = read_configuration(ports.cib.read().document)
+    now = cluster_of(ports.cib.read(), ports.now_ms())
+    configuration, everywhere = now.configuration, None
     services = {n: x for n, x in read_services(configuration).items() if x.kind in RECIPES}
     for name in request.arguments or services:
         if name not in services:
             raise unknown_service(request, name)
         answers = present_answers(configuration, services[name])
-        job = make_job(request, ports, name, answers, is_configured=True)
+        everywhere = everywhere or make_job(request, ports, name, {}, is_configured=True)
+        job = narrow_job(everywhere, name, answers)
         if not request.has("local"):
             yield services[name], job
-        elif (local := _status(ports).local_node) in job.nodes:
+        elif (local := now.status.local_node) in job.nodes:
             yield services[name], job.on(local)
 
 
@@ -177,8 +195,9 @@ COMMANDS = (
         arguments="[<name>]",
         options=("local", JSON),
         help="Examine now whether each online node could run a service.",
-        details="It tests the server's configuration, and looks at its program, content, port, "
-        "firewall, network, disk and certificates. Each node does that by itself every 30 seconds. "
+        details="It tests the server's configuration, and looks at its program, content, network, "
+        "disk and certificates. The nodes try each other's ports. Each node does all that by "
+        "itself every 30 seconds. "
         "--local examines only this node. The exit status is 1 unless all are ready.",
     ),
     Command(

@@ -4,8 +4,7 @@ The server runs as its systemd unit, so that log rotation and reloads keep worki
 its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`).
 """
 
-from collections.abc import Mapping, Sequence
-from glob import escape
+from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -29,15 +28,14 @@ from paceline.commands.service.recipe import (
     report_missing,
 )
 from paceline.commands.service.setups import (
-    PATHS_MAX,
     check_keys,
-    mount_points,
     read_pages,
     read_setup,
     read_unit,
-    without_comments,
 )
+from paceline.commands.service.unit_settings import UnitSettings, read_settings
 from paceline.commands.service.web_check import choose_check
+from paceline.commands.service.web_files import INVALID, ServerFiles, check_apache_files, read_files
 from paceline.commands.service.web_running import find_listening, read_served_certificates
 from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
 from paceline.commands.service.web_status_page import (
@@ -62,16 +60,16 @@ _PACKAGES = {
 }
 _PROGRAMS = ("apache2ctl", "apache2", "httpd", "nginx", "haproxy")
 _SYSTEMD = "/run/systemd/system"
-_DROP_IN = "/etc/systemd/system/{}.service.d/paceline.conf"
+_DROP_IN = "/etc/systemd/system/{}.service.d/00-paceline.conf"
+"""Later names win, such as the override.conf of `systemctl edit`."""
+_OLD_DROP_IN = "/etc/systemd/system/{}.service.d/paceline.conf"
+_MOVED = "# Replaced by 00-paceline.conf. Nodes of Paceline 0.4.0 expect this file to exist.\n"
 _QUICK_STOP = """\
 # Written by 'paceline service add web'. A failover waits until a hung server has been killed.
 [Service]
 TimeoutStopSec=3
 TimeoutStopFailureMode=kill
 """
-
-Texts = Mapping[str, str]
-"""A server's configuration files by path, without Paceline's own."""
 
 
 def plan(job: Job) -> Plan:
@@ -82,13 +80,17 @@ def plan(job: Job) -> Plan:
         InspectHost(
             programs=(*layout.programs, "wget", "curl"),
             paths=(_SYSTEMD,),
+            files=(_OLD_DROP_IN.format(layout.unit),),
             units=(layout.unit,),
             with_network=True,
         )
     )
     is_unit = _is_run_as_unit(job, layout, hosts)
-    texts = {node: _test_configuration(job, layout, node, host) for node, host in hosts.items()}
-    whole = {node: without_comments("\n".join(each.values())) for node, each in texts.items()}
+    configs = {}
+    for node, host in hosts.items():
+        unit = read_settings(job, node, layout.unit) if is_unit else UnitSettings()
+        configs[node] = read_files(job, layout, node, _program(layout, host), unit)
+    whole = {node: each.text for node, each in configs.items()}
     listens = {node: servers.read_listens(layout.server, text) for node, text in whole.items()}
     port, text = _choose_port(job, layout, hosts, listens), whole[job.nodes[0]]
     is_tls = port == HTTPS_PORT or any(
@@ -97,8 +99,7 @@ def plan(job: Job) -> Plan:
     if is_unit:
         agent: tuple[str, ...] = (f"systemd:{layout.unit}", *UNIT_MONITOR)
         is_older = job.is_configured and not job.answers["run-as"]  # haproxy, before 0.4.0
-        path = _DROP_IN.format(layout.unit)
-        files = [] if is_older else [OwnFile(node, path, _QUICK_STOP) for node in hosts]
+        files = [] if is_older else list(_drop_ins(layout, hosts))
     else:
         own_port, path = status_port(port, is_tls=is_tls), f"{layout.folder}/{STATUS_FILE}"
         agent = agent_of(layout, own_port)
@@ -107,9 +108,9 @@ def plan(job: Job) -> Plan:
     group, is_warm = ("group", job.name), warm.choose(job, whole, listens, port)
 
     def examine(node: str) -> Setup | None:
-        if is_warm:
-            warm.check_answers(job, node, hosts[node], check)
-        return _examine(job, layout, node, hosts[node], texts[node], port)
+        is_serving = is_warm and warm.check_answers(job, node, hosts[node], check)
+        setup = _examine(job, layout, node, hosts[node], configs[node], port)
+        return setup and replace(setup, is_serving=is_serving)
 
     server = ("resource", "create", f"{job.name}-server", *agent)
     return Plan(
@@ -131,9 +132,7 @@ def plan(job: Job) -> Plan:
             "warm": "yes" * is_warm,
         },
         ports=(port,),
-        more_ports=tuple(
-            {x.socket.port for x in listens[job.nodes[0]]} & {HTTP_PORT, HTTPS_PORT} - {port}
-        ),
+        more_ports=tuple(_usual_ports(job, layout, hosts[job.nodes[0]], text) - {port}),
         programs=layout.processes,
         units=(layout.unit,),
         files=tuple(files),
@@ -212,22 +211,25 @@ def _program(layout: Layout, host: HostInspected) -> str:
     return next(each for each in layout.programs if each in host.programs)
 
 
-def _test_configuration(job: Job, layout: Layout, node: str, host: HostInspected) -> Texts:
-    """Have the server test its configuration, and return the files."""
-    done = job.hosts.query(node, RunProgram(argv=(_program(layout, host), *layout.test)))
-    # nginx also tries to bind, and a standby has neither the virtual IP nor the service's disk.
-    excuses = ("Cannot assign requested address", *mount_points(job))
-    if done.status and not any(each in done.err for each in excuses):
-        lines = [x for x in (done.err or done.out).splitlines() if "AH00558" not in x]
-        job.error(
-            "invalid-server-config",
-            f"the configuration of {layout.server} on {node} is invalid:"
-            + "".join(f"\n  {line}" for line in lines[-5:]),
-            "Correct it there.",
-        )
-    included = tuple(map(escape, servers.read_included(done.out)[:PATHS_MAX]))
-    paths = job.hosts.inspect((node,), InspectHost(files=included or layout.files))[node].paths
-    return {path: state.text for path, state in paths.items() if not path.endswith(STATUS_FILE)}
+def _drop_ins(layout: Layout, hosts: Mapping[str, HostInspected]) -> Iterator[OwnFile]:
+    """The drop-in of 0.4.0 is emptied, unless the user has edited it."""
+    old = _OLD_DROP_IN.format(layout.unit)
+    for node, host in hosts.items():
+        text = host.paths[old].text if old in host.paths else _MOVED
+        if text in (_QUICK_STOP, _MOVED):
+            yield OwnFile(node, _DROP_IN.format(layout.unit), _QUICK_STOP)
+        if text == _QUICK_STOP:
+            yield OwnFile(node, old, _MOVED, outdated=_QUICK_STOP)
+
+
+def _usual_ports(job: Job, layout: Layout, host: HostInspected, text: str) -> set[int]:
+    """Return those of 80 and 443 that clients can use. Debian's Apache names 443 without TLS."""
+    sockets = [each for each in host.listeners if each.program in layout.processes]
+    has_tls = layout.server != "apache" or "sslcertificatefile" in text.lower()
+    configured = (each.socket for each in servers.read_listens(layout.server, text))
+    sockets += (each for each in configured if has_tls or each.port != HTTPS_PORT)
+    reached = {each.port for each in sockets if servers.is_reached_at(each, address_of(job))}
+    return reached & {HTTP_PORT, HTTPS_PORT}
 
 
 def _choose_port(
@@ -268,18 +270,23 @@ def _choose_port(
 
 
 def _examine(
-    job: Job, layout: Layout, node: str, host: HostInspected, texts: Texts, port: int
+    job: Job, layout: Layout, node: str, host: HostInspected, files: ServerFiles, port: int
 ) -> Setup | None:
-    if any(each.code == "invalid-server-config" for each in job.request.findings.reports):
+    if any(each.code == INVALID for each in job.request.findings.reports):
         return None  # The server has not named its files.
     shown = job.hosts.query(node, RunProgram(argv=(_program(layout, host), "-v")))
-    text = without_comments("\n".join(texts.values()))
+    text = files.text
+    if layout.server == "apache":
+        check_apache_files(job, node, files)
     check_keys(job, node, servers.read_key_pairs(text))
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
+    if unit.get(_DROP_IN.format(layout.unit)) == _QUICK_STOP:  # Compare it as 0.4.0 names it.
+        quick_stop, old = unit.pop(_DROP_IN.format(layout.unit)), _OLD_DROP_IN.format(layout.unit)
+        unit[old] = quick_stop + unit.get(old, "")
     setup = read_setup(
         job,
         node,
-        {**texts, **unit},
+        {**files.texts, **unit},
         version=servers.read_version(layout.server, shown.out + shown.err),
         folders=servers.read_folders(text),
         certificates=servers.read_certificates(text),
@@ -292,11 +299,14 @@ def _examine(
     for each in sorted({*tls_ports})[:TLS_PORTS_MAX] if servers.read_certificates(text) else ():
         served += read_served_certificates(job, node, host, each, names)
     backends = servers.read_backends(layout.server, text)
+    is_named = any(each.socket.port == port for each in reached)
+    is_known = is_named or not (files.is_partial or servers.has_unclear_listen(text))
     return replace(
         setup,
+        is_partial=files.is_partial,
         pages=read_pages(job, node, servers.read_user(text), servers.read_folders(text)),
-        ports=((port, any(each.socket.port == port for each in reached)),),
-        backends=find_listening(job, node, host, layout.unit, backends),
+        ports=((port, is_named),) if is_known else (),
+        backends=find_listening(job, node, host, files.unit, backends),
         certificates=(*setup.certificates, *served),
     )
 
@@ -306,7 +316,8 @@ def after_remove(job: Job) -> Sequence[str]:
     server = job.answers["server"]
     layouts = [each for each in LAYOUTS if each.server == server]
     pages = (f"{each.folder}/{STATUS_FILE}" for each in layouts if each.folder)
-    remove_files(job, (*pages, *(_DROP_IN.format(each.unit) for each in layouts)))
+    drop_ins = (path.format(each.unit) for each in layouts for path in (_DROP_IN, _OLD_DROP_IN))
+    remove_files(job, (*pages, *drop_ins))
     return (f"The configuration and content of {server} were kept. It does not start at boot.",)
 
 

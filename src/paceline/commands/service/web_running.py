@@ -6,10 +6,11 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from ipaddress import ip_interface
 
+from paceline.commands.service.addresses import find_own_address
 from paceline.commands.service.lookup import configured_primitives
 from paceline.commands.service.recipe import Job, address_of, endpoint
 from paceline.commands.service.setups import PATHS_MAX
-from paceline.commands.service.web_warm import find_own_address
+from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in
 from paceline.model.errors import refusal
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
@@ -22,7 +23,7 @@ _NO_BACKENDS = (
 
 
 def find_listening(
-    job: Job, node: str, host: HostInspected, unit: str, backends: Sequence[str]
+    job: Job, node: str, host: HostInspected, unit: UnitSettings, backends: Sequence[str]
 ) -> tuple[tuple[str, bool], ...]:
     """Say for each local backend, a port or a socket file, whether something listens there."""
     if not backends or _may_start_backend(job, node, unit):
@@ -39,16 +40,14 @@ def find_listening(
     return tuple((each, real.get(each, each) in listening) for each in backends[:PATHS_MAX])
 
 
-def _may_start_backend(job: Job, node: str, unit: str) -> bool:
+def _may_start_backend(job: Job, node: str, unit: UnitSettings) -> bool:
     """A standby rightly lacks a backend that the cluster or the server's unit starts."""
     others = (x.agent for x in configured_primitives(job) if x.id != f"{job.name}-server")
     if any(x.agent_class != "stonith" and x.agent_type not in _NO_BACKENDS for x in others):
         return True
-    if job.answers["run-as"] != "unit":
+    if job.answers["warm"]:
         return False
-    words = ("systemctl", "show", "--value", "--property=Wants,Requires,BindsTo", "--", unit)
-    needed = job.hosts.query(node, RunProgram(argv=words)).out.split()
-    return any(each.endswith((".service", ".socket")) for each in needed)
+    return any(each.get("Type") != "oneshot" for each in read_pulled_in(job, node, unit))
 
 
 def read_served_certificates(
@@ -61,7 +60,7 @@ def read_served_certificates(
     if any(str(ip_interface(each).ip) == address_of(job) for each in host.addresses):
         place = endpoint(job, "tcp", port).removeprefix("tcp://")
     elif job.answers["warm"] and (own := find_own_address(job, host)):
-        place = f"{own}:{port}"
+        place = f"[{own}]:{port}" if ":" in own else f"{own}:{port}"
     else:
         return
     if not job.hosts.inspect((node,), InspectHost(programs=("openssl",)))[node].programs:

@@ -5,8 +5,9 @@ The text is read only as far as a server that is not running cannot be asked. So
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from posixpath import join
 from typing import NamedTuple
 
 from paceline.ports.host_calls import Listener
@@ -37,6 +38,8 @@ class Layout:
     test: tuple[str, ...]
     """The arguments with which its program checks the configuration, and names its files."""
     programs: tuple[str, ...]
+    options: str
+    """The letters of the options that select its configuration; first the one for the main file."""
     folder: str = ""
     more: tuple[str, ...] = ()
 
@@ -56,22 +59,36 @@ LAYOUTS = (
     Layout(
         server="apache", unit="apache2", config="/etc/apache2/apache2.conf",
         programs=("apache2ctl",), test=_APACHE_TEST, folder="/etc/apache2/conf-enabled",
-        more=("/etc/apache2/ports.conf", "/etc/apache2/sites-enabled/*.conf"),
+        more=("/etc/apache2/ports.conf", "/etc/apache2/sites-enabled/*.conf"), options="fdD",
     ),
     Layout(
         server="apache", unit="httpd", config="/etc/httpd/conf/httpd.conf",
-        programs=("httpd", "apache2"), test=(*_APACHE_TEST, "-f", "/etc/httpd/conf/httpd.conf"),
-        folder="/etc/httpd/conf.d",
+        programs=("httpd", "apache2"), test=_APACHE_TEST, folder="/etc/httpd/conf.d",
+        options="fdD",
     ),
     Layout(
         server="nginx", unit="nginx", config="/etc/nginx/nginx.conf", programs=("nginx",),
         test=("-T",), folder="/etc/nginx/conf.d", more=("/etc/nginx/sites-enabled/*",),
+        options="cp",
     ),
     Layout(
         server="haproxy", unit="haproxy", config="/etc/haproxy/haproxy.cfg", programs=("haproxy",),
-        test=("-c", "-f", "/etc/haproxy/haproxy.cfg"), more=("/etc/haproxy/conf.d/*.cfg",),
+        test=("-c",), options="fCL",
     ),
 )  # fmt: skip
+
+
+def read_options(layout: Layout, arguments: Sequence[str]) -> list[tuple[str, str]]:
+    """Return the options with which a test reads the same configuration as this command line."""
+    found = [
+        (word[:2], word[2:] or following)
+        for word, following in zip(arguments, (*arguments[1:], ""), strict=False)
+        if re.match(f"-[{layout.options}]", word)
+    ]
+    main = f"-{layout.options[0]}"
+    if "--" in arguments:  # haproxy takes a list of files.
+        found += ((main, each) for each in arguments[arguments.index("--") + 1 :])
+    return found if main in dict(found) else [*found, (main, layout.config)]
 
 
 class Listen(NamedTuple):
@@ -90,6 +107,11 @@ def is_reached_at(socket: Listener, address: str) -> bool:
 def read_listens(server: str, text: str) -> list[Listen]:
     """Return the TCP sockets of a configuration that has no comments."""
     return [each for words in _LISTEN.findall(text) for each in _listens(server, *words.split())]
+
+
+def has_unclear_listen(text: str) -> bool:
+    """Say whether a variable, a host name or a range hides where the server listens."""
+    return any(re.search(r"\$|^[a-z][\w.-]*:\d|:\d+-\d|^fd@", x) for x in _LISTEN.findall(text))
 
 
 def _listens(server: str, places: str = "", *options: str) -> Iterator[Listen]:
@@ -169,6 +191,11 @@ def read_key_pairs(text: str) -> list[tuple[str, str]]:
 def read_included(output: str) -> list[str]:
     """Return the files that a server has named while it tested its configuration."""
     return [nginx or apache for nginx, apache in _INCLUDED.findall(output)]
+
+
+def read_include_patterns(text: str, folder: str) -> list[str]:
+    """Return what a file of nginx includes. `folder` is that of the main file."""
+    return [join(folder, each) for each in _values("include", text)]
 
 
 def read_version(server: str, output: str) -> str:

@@ -14,15 +14,19 @@ from paceline.cib.tree import has_id
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.service.addresses import find_own_address
 from paceline.commands.service.recipe import Check, Job, Words, address_of
 from paceline.commands.service.setups import mount_points
 from paceline.commands.service.web_servers import Listen
 from paceline.display.services import serving_nodes
 from paceline.model.errors import InvalidRequestError
+from paceline.model.service.check_settings import PAGE_MISSING
+from paceline.model.service.observation import Outcome
 from paceline.model.service.readiness import SERVER_SILENT
-from paceline.ports.host_calls import HostInspected
+from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.services.checks.configured import read_checks
 
+CANNOT_BE_WARM = "cannot-be-warm"
 _QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
 _ONE_WAY = ("kind=Optional", "symmetrical=false")
 _RETRY = ("migration-threshold=3", "failure-timeout=60s")
@@ -44,7 +48,7 @@ def choose(
         may_ask = not job.is_configured and not job.request.has("warm") and not obstacle
         return may_ask and ask_yes_no(job.request, "warm", _QUESTION, default=False)
     if obstacle:
-        job.error("cannot-be-warm", obstacle, "Use --warm=no, which runs it on one node at a time.")
+        job.error(CANNOT_BE_WARM, obstacle, "Use --warm=no, which runs it on one node at a time.")
     return True
 
 
@@ -104,15 +108,11 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     )
 
 
-def find_own_address(job: Job, host: HostInspected) -> str:
-    """Return a node's own address in the virtual IP's network, as a URL has it, or ""."""
-    wanted = ip_interface(job.answers["address"]).ip
-    near = (each.ip for each in map(ip_interface, host.addresses) if wanted in each.network)
-    return next((f"[{ip}]" if ip.version == 6 else str(ip) for ip in near if ip != wanted), "")
+def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> bool:
+    """Say whether the server serves the checked page at its node's address.
 
-
-def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> None:
-    """Report a server that runs, and does not answer the service's check at its node's address."""
+    One that runs and does not answer is an error.
+    """
     read, wanted = job.ports.cib.read(), ip_interface(job.answers["address"]).ip
     running = serving_nodes(view_of_snapshot(read, job.ports.now_ms()), (clone_of(job),))
     own = find_own_address(job, host)
@@ -120,11 +120,17 @@ def check_answers(job: Job, node: str, host: HostInspected, planned: Check) -> N
     asked = check if check and not check.fault else planned
     parts = urlsplit(asked.url)
     if node not in running or not own or parts.hostname != str(wanted):
-        return
+        return False
+    own = f"[{own}]" if ":" in own else own
     url = parts._replace(netloc=own + (f":{parts.port}" if parts.port else "")).geturl()
     # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
     name = asked.host or (str(wanted) if wanted.version == 4 and url.startswith("http") else "")
+    found = job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node]
+    outcome = next((each.outcome for each in found.answers), None)
     # Never strictly: a virtual host for the virtual IP has no page at the node's own address.
-    if problem := Check(url, name).find_problem(job, node):
+    # A node of 0.4.0 gives only the text.
+    problem = next((each for each in found.sites if each not in PAGE_MISSING), "")
+    if problem and outcome not in (Outcome.MISSING, Outcome.CHECKER):
         advice = f"See its log, or restart it: pcs resource restart {clone_of(job)} {node}"
         job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
+    return outcome is Outcome.SERVED

@@ -47,7 +47,9 @@ class Connection(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     node: str
     port: int
-    is_open: bool
+    is_answered: bool
+    """The node has accepted or reset it."""
+    is_reset: bool = False
     is_virtual: bool = False
 
 
@@ -93,8 +95,8 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What may be an obstacle, but was not observed to be one."""
     expired: tuple[str, ...] = ()
     """The certificates of `setup` that had expired when the node was examined."""
-    has_outdated_files: bool = False
-    """`service repair` would replace what an earlier release wrote."""
+    is_outdated: bool = False
+    """`service repair` would update what an earlier release has set up."""
     address: str = ""
     """The node's own address in the network of the virtual IP."""
     is_active: bool = False
@@ -102,7 +104,7 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     ports: tuple[tuple[int, bool], ...] = ()
     """The ports that clients use, and whether something listens there at `address`."""
     connections: tuple[Connection, ...] = ()
-    """From this node: to the standbys if it is active, and otherwise to the active node."""
+    """From this node to the others."""
     seen: tuple[int, ...] | None = None
     """A checksum of each difference from other nodes that this examination saw. None from 0.4.0."""
 
