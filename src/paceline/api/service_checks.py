@@ -30,6 +30,7 @@ from paceline.cib.options.service_meta import CHECK
 from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
+from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
@@ -133,6 +134,7 @@ class WatchDriver:
         self._kernel, self._interfaces = InterfaceWatch(), InterfaceMemory()
         self._traffic = TrafficMeter()
         self._watch: NodeWatch | None = None
+        self._configuration: Configuration | None = None
 
     def follow(self, snapshot: Snapshot | None) -> None:
         """Take a new state, from any thread. None ends the watch until the next one."""
@@ -142,8 +144,10 @@ class WatchDriver:
         if snapshot is None:
             self._watch = None
             return
-        if self._watch is None:
-            self._watch = NodeWatch(read_passes(self._state))
+        if self._watch is None or snapshot.configuration is not self._configuration:
+            self._watch = self._watch or NodeWatch(read_passes(self._state))
+            self._configuration = snapshot.configuration
+            self._interfaces.follow_virtual(virtual_ips(snapshot.configuration.resources).values())
             self._pass_interfaces(self._watch)
         self._watch.follow(snapshot, read_ms)
 

@@ -27,7 +27,7 @@ from paceline.model.service.observation import (
     Traffic,
 )
 from paceline.services.failover.evidence import Evidence
-from paceline.services.failover.marks import FAILED_MARKS
+from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS
 from paceline.services.questions import AskKernel, AskNetwork, AskServer, Question, Reply, Resolve
 from paceline.services.survey import Watched
 
@@ -75,6 +75,7 @@ class Observer:
         self._checks = {each.key: each for each in watched.checks}
         self.passes = Passes()
         self.learn(passes)
+        self._requests: dict[tuple[str, str], AskServer] = {}
         self._asked_ms: dict[Question, int] = {}
         self._answered_ms: dict[Question, int] = {}
         self._sightings: dict[tuple[str, str], Sighting] = {}
@@ -87,6 +88,8 @@ class Observer:
 
     def learn(self, more: Passes) -> None:
         """Take over what another node, or an earlier process, knows of passed checks."""
+        if more == self.passes:
+            return
         served = (*self.passes.served, *more.served)
         own = sorted(
             {each for each in served if each.partition(">")[0] in self._checks},
@@ -160,8 +163,9 @@ class Observer:
         is_alarm, is_holder = attention.alarm_ms is not None, self._node == evidence.holder
         lasts_ms = 0 if attention.alarm_ms is None else now_ms - attention.alarm_ms
         urgent_ms = [ms for until_ms, ms in PAUSES_MS if is_alarm and lasts_ms < until_ms]
+        matters = bool(standing.holders) or standing.marks.get(self._node) in NETWORK_MARKS
         for link in self._links.values():
-            if link.has_carrier and (is_alarm or (watched.may_move and standing.holders)):
+            if link.has_carrier and (is_alarm or (watched.may_move and matters)):
                 yield AskNetwork(resource=name, address=link.address), min([NETWORK_MS, *urgent_ms])
         for check in watched.checks:
             pause_ms = min([check.interval_ms, *urgent_ms])
@@ -199,13 +203,16 @@ class Observer:
         ]
 
     def _request(self, check: ServiceCheck, place: str, host: str) -> AskServer:
-        return AskServer(
-            resource=check.resource,
-            check=check.key,
-            place=place,
-            target=replace(parse_target(check.url, check.host), via=host),
-            timeout_ms=check.timeout_ms,
-        )
+        known = self._requests.get((check.name, place))
+        if known is None or known.target.via != host:
+            known = self._requests[check.name, place] = AskServer(
+                resource=check.resource,
+                check=check.key,
+                place=place,
+                target=replace(parse_target(check.url, check.host), via=host),
+                timeout_ms=check.timeout_ms,
+            )
+        return known
 
     def _find_retry_ms(self, check: ServiceCheck, attention: Attention, now_ms: int) -> int | None:
         seen = self._sightings.get((check.key, AT_SERVICE))

@@ -32,7 +32,7 @@ from paceline.services.questions import AskServer, Question, Reply
 from paceline.services.survey import Survey, Watched
 
 TICK_MS, IDLE_TICK_MS = 200, 2_000
-"""How often the decision is made without news: early in an alarm, and otherwise."""
+"""How often the decision is made without news: early in a trouble, and otherwise."""
 URGENT_MS = 15_000
 """For this long after an alarm has begun, every new answer is published."""
 REPEAT_MS = 1_500
@@ -72,7 +72,7 @@ class ServiceWatch:
     def follow(self, survey: Survey, now_ms: int) -> None:
         """Take a new state of the cluster."""
         standing, known = survey.standing_of(self.watched), self._others
-        if standing != self._standing or self._alarms:
+        if standing != self._standing:
             self.due_ms = now_ms
         self._survey, self._standing, self._others = survey, standing, {}
         self._decision = standing.decision or self._decision
@@ -100,12 +100,14 @@ class ServiceWatch:
         evidence = self._gather(now_ms)
         condition = diagnose_server(evidence).condition if self._alarms else Condition.SERVING
         result = self._report(evidence, wall_ms)
-        marks = self._decide(evidence, now_ms)
+        marks = self._decide(evidence, condition, now_ms)
         attention = Attention(
             is_checker=self._reporter is not None, alarm_ms=self._alarm_ms, condition=condition
         )
         questions, due_ms = self.observer.ask(evidence, attention, now_ms)
-        self.due_ms = min(due_ms, now_ms + (TICK_MS if self._is_urgent(now_ms) else IDLE_TICK_MS))
+        is_timed = self._verdict and self._verdict.decision.state is not State.STAYING
+        tick_ms = TICK_MS if is_timed and self._is_urgent(now_ms) else IDLE_TICK_MS
+        self.due_ms = min(due_ms, now_ms + tick_ms)
         values = {
             OBSERVATION_PREFIX: self._choose_observation(evidence, condition, now_ms),
             RESULT_PREFIX: result,
@@ -165,14 +167,15 @@ class ServiceWatch:
         )
         return result or published
 
-    def _decide(self, evidence: Evidence, now_ms: int) -> dict[str, str]:
+    def _decide(self, evidence: Evidence, condition: Condition, now_ms: int) -> dict[str, str]:
         """Decide if this is the first node by name that observes, and return the marks to set."""
         standing = self._standing
         if self._node != min(evidence.observations) or not standing.published.get(self._node):
             self._verdict = None
             return {}
         has_crashed = not standing.holder and any(x.count for x in standing.failures.values())
-        if self.watched.may_move and (has_crashed or (standing.is_up and _find_failing(evidence))):
+        is_failing = standing.is_up and condition is not Condition.SERVING
+        if self.watched.may_move and (has_crashed or is_failing):
             is_managed = self._survey.is_managed(self.watched, standing.holder)
             evidence = replace(evidence, is_managed=is_managed)
         last = self._verdict

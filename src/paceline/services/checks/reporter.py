@@ -46,7 +46,8 @@ class Reporter:
         if not answered:
             return None
         failing = [each for each in answered if not self._answers[each.key].outcome.passes]
-        doubts = {x.key: found for x in failing if (found := condition_of(x)) in DOUBTS}
+        found = {each.key: self._settle(each, condition_of(each)) for each in failing}
+        doubts = {key: condition for key, condition in found.items() if condition in DOUBTS}
         shallow = (x for x in answered if self._answers[x.key].outcome is Outcome.SHALLOW)
         check, *_ = *sorted(failing, key=lambda x: x.key in doubts), *shallow, *answered
         answer, last = self._answers[check.key], self._last
@@ -72,3 +73,11 @@ class Reporter:
             reaches_node=reaches_node and bool(failing),
         )
         return self._last
+
+    def _settle(self, check: ServiceCheck, condition: Condition) -> Condition:
+        """Keep a doubt while the nodes disagree, as they do for a moment when a spike ends."""
+        last = self._last
+        if condition in (Condition.UNCONFIRMED, Condition.SERVING) and last and last.doubt:
+            is_same = (last.check, last.outcome) == (check.name, self._answers[check.key].outcome)
+            return last.doubt if is_same else condition
+        return condition

@@ -26,7 +26,7 @@ def verdict_of(results: Sequence[CheckResult]) -> CheckResult | None:
     """
     connected = [each for each in results if not each.is_cut_off]
     counted = [each for each in connected if not each.is_local] or connected
-    return min(counted, key=lambda each: (bool(each.problem), each.since_ms), default=None)
+    return min(counted, key=lambda x: (bool(x.problem), x.is_outage, x.since_ms), default=None)
 
 
 def choose_checkers(

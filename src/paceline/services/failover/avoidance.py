@@ -37,6 +37,10 @@ def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
         return Mark.NO_CARRIER
     if any(each.streak and each.streak.last_ms > each.streak.first_ms for each in lost):
         return Mark.CUT_OFF
+    links = (evidence.link(node, each) for each in evidence.watched.addresses)
+    is_unproved = any(x.carrier_changed_ms is not None and x.streak is None for x in links)
+    if (lost or is_unproved) and evidence.standing.marks[node] in NETWORK_MARKS:
+        return Mark.CUT_OFF  # A switch may forward nothing for a while after the carrier is back.
     if has_failed(memory, node):
         is_over = memory.stay.served_ms(now_ms) >= RECOVERY_MS
         was_over = evidence.standing.marks[node] == Mark.FAILED_EARLIER
@@ -52,6 +56,8 @@ def has_failed(memory: Memory, node: str) -> bool:
 def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     """End the failures that are over, and let repaired nodes be tried without a pause."""
     failures = {}
+    # A preference for a node draws the service there as soon as its mark is gone.
+    must_stay = memory.stay.condition in (Condition.OVERLOADED, Condition.MAINTENANCE)
     # A fault that can be seen keeps the service away for as long as it lasts, and no longer.
     excused = {node for node in evidence.standbys if evidence.lost_addresses(node)}
     for node, failure in memory.failures.items():
@@ -66,7 +72,9 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             is_drained = now_ms - failure.left_ms >= DRAINED_MS
             if is_drained and any(is_telling(evidence, x) for x in own_sightings(evidence, node)):
                 excused.add(node)
-            is_open = failure.is_open and not _is_over(failure, evidence, node, now_ms)
+            is_open = failure.is_open and (
+                must_stay or not _is_over(failure, evidence, node, now_ms)
+            )
             failures[node] = replace(
                 failure,
                 is_open=is_open,

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 
 from msgspec.structs import replace
 
@@ -12,7 +13,7 @@ TRANSIT_MS = 500
 """An observation seems younger than it is by the time that it took to arrive: at most this."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class Evidence:
     """All that the decision knows. `observations` has only the nodes that publish one."""
 
@@ -21,12 +22,12 @@ class Evidence:
     observations: Mapping[str, Observation]
     is_managed: bool = True
 
-    @property
+    @cached_property
     def holder(self) -> str:
         """The active node; "" if there is none."""
         return self.standing.holder
 
-    @property
+    @cached_property
     def standbys(self) -> list[str]:
         """The other members."""
         return [node for node in self.standing.marks if node not in self.standing.holders]
@@ -54,13 +55,18 @@ class Evidence:
     def link(self, node: str, address: str) -> Link:
         """Return a node's link towards an address. One that is unknown has a carrier."""
         links = self.observations[node].links if node in self.observations else ()
-        return next((each for each in links if each.address == address), Link(address=address))
+        for each in links:
+            if each.address == address:
+                return each
+        return Link(address=address)
 
     def better_links(self, node: str, address: str) -> Iterator[Link]:
         """Yield the links on which other nodes hear hosts that this node does not."""
         own = self.link(node, address).hearing
+        if own is None or own.gateway:
+            return
         for other in (self.link(each, address) for each in self.observations if each != node):
-            if own is None or other.hearing is None or not other.has_carrier:
+            if other.hearing is None or not other.has_carrier:
                 continue
             # An active node that knows no hosts is still connected if it is heard.
             is_alone = not own.others and not (own.address or other.hearing.address)
@@ -69,9 +75,16 @@ class Evidence:
             ):
                 yield other
 
-    def lost_addresses(self, node: str) -> set[str]:
+    def lost_addresses(self, node: str) -> frozenset[str]:
         """Return the addresses at which a node could not be reached, by all that is known."""
-        return {each for each in self.watched.addresses if self._is_lost(node, each)}
+        return self._lost.get(node, frozenset())
+
+    @cached_property
+    def _lost(self) -> dict[str, frozenset[str]]:
+        return {
+            node: frozenset(x for x in self.watched.addresses if self._is_lost(node, x))
+            for node in self.observations
+        }
 
     def _is_lost(self, node: str, address: str) -> bool:
         link = self.link(node, address)
