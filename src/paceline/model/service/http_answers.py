@@ -23,6 +23,8 @@ _END_OF_HEAD = re.compile(rb"\r?\n\r?\n")
 _INTERIM = re.compile(rb"\A(?:HTTP/1\.\d 1(?!01)\d\d.*?\n\r?\n)+", re.DOTALL)
 """Answers such as 103 Early Hints, which come before the real one. None follows 101."""
 _REDIRECTS = (301, 302, 303, 307, 308)
+_BROKEN = tuple(f"{HTTP_STATUS} {each}" for each in (500, 502, 504))
+"""A server does not answer so for a site that it does not have. haproxy does with 503."""
 _OUTCOMES = {403: Outcome.MISSING, 404: Outcome.MISSING, 429: Outcome.CHECKER}
 
 
@@ -67,13 +69,18 @@ def after_redirect(first: Target, last: Target, answer: Answer) -> Answer:
     """Return what the answer at the end of redirects says about the service.
 
     Another port or name may be served elsewhere, as by a load balancer that terminates TLS. Then
-    clients never ask for it at this address, and a failure there means nothing.
+    clients never ask for it at this address. So a failure there is only suspected, and counts once
+    that destination is known to have served the check.
     """
-    is_unanswered = answer.outcome in (Outcome.REFUSED, Outcome.UNREACHABLE)
-    is_own = _is_same_name(first, last) and (first.port == last.port or not is_unanswered)
+    is_own = _is_same_name(first, last) and (first.port == last.port or answer.text in _BROKEN)
     if answer.outcome.passes or (is_own and answer.outcome is not Outcome.MISSING):
-        return answer
-    return Answer(outcome=Outcome.SHALLOW, text=f"{only_redirect(last).text} ({answer.text})")
+        return Answer(outcome=answer.outcome, text=answer.text, destination=_origin(last))
+    return Answer(
+        outcome=Outcome.SHALLOW,
+        text=f"{answer.text} after {only_redirect(last).text}",
+        destination=_origin(last),
+        suspected=answer.outcome,
+    )
 
 
 def _follow(target: Target, location: bytes) -> Answer | Target:
