@@ -11,7 +11,14 @@ from tests.commands.command_line import NOW_MS, CommandLine
 from paceline.cib.fencing.devices import devices_for
 from paceline.cib.options import meta_attributes as meta
 from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
-from paceline.cib.options.service_meta import SERVICE_META
+from paceline.cib.options.service_meta import (
+    FAILOVER_CHOSEN,
+    KIND,
+    OPTIONS,
+    RESOURCES,
+    SERVICE,
+    check_attributes,
+)
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.health import health_of
 from paceline.foresight.design.software import needs_of
@@ -117,7 +124,9 @@ def names(options) -> list[str]:
 
 
 def places() -> Iterator[Place]:
-    of_resources = [*names(meta.RESOURCE_OPTIONS), *names(SERVICE_META)]
+    of_services = {SERVICE, KIND, RESOURCES, OPTIONS, FAILOVER_CHOSEN}
+    of_services |= {*check_attributes(), *check_attributes("blog")}
+    of_resources = [*names(meta.RESOURCE_OPTIONS), *names(of_services)]
     sets = {
         "options": [*names(CLUSTER_OPTIONS), "paceline-fence-tests", "paceline-acknowledged"],
         "A-meta": of_resources,

@@ -18,6 +18,7 @@ from paceline.daemon.permissions import (
     readable_by,
 )
 from paceline.model.service.check_result import CheckResult
+from paceline.model.service.decision import Condition, Decision, Reason, State
 from paceline.model.status import ClusterStatus, NodeStatus
 from paceline.ports.daemon_protocol import AskConfigure, AskSetAttributes
 
@@ -79,6 +80,7 @@ def refusal(writable, wanted):
         (('name="paceline-service"', 'name="other"'), "//resources", "/cib"),
         (("<!--app-->", '<nvpair id-ref="s1"/>'), "//resources", "/cib"),
         (pair("app", "paceline-check", "http://127.0.0.1:8099/"), META, "//resources"),
+        (pair("app", "paceline-check.blog.url", "http://blog/"), META, "//resources"),
         (pair("app", "paceline-check-interval", "100ms"), META, "//resources"),
         (pair("node", "db-replace-data", "yes"), "//nodes", DB),
         (pair("node", "db-accept-data-loss", "yes"), f"//nodes | {META}", DB),
@@ -164,6 +166,18 @@ def test_only_the_checks_and_private_attributes_of_what_is_denied_are_hidden(rol
     seen = readable_by("ann", role.encode(), replace(STATUS, nodes=(node,), checks=checks)).status
     shown = {*dict(seen.nodes[0].attributes), *(each.resource for each in seen.checks)}
     assert {"db", "shop", *names.split()} - shown == set(hidden.split())
+
+
+@pytest.mark.parametrize("denied", ["//primitive[@id='shop']", "//nvpair[@id='s2']"])
+def test_observations_and_decisions_are_hidden_with_their_resource_or_any_check(denied):
+    role = with_role(denied, "deny").replace('"paceline-check"', '"paceline-check.blog.url"')
+    names = [f"paceline-{kind}-{x}" for kind in ("decision", "observed") for x in ("db", "shop")]
+    node = NodeStatus(name="n1", attributes=tuple((name, "1") for name in names))
+    calm = {"state": State.STAYING, "condition": Condition.SERVING, "reason": Reason.NO_TROUBLE}
+    decisions = tuple(Decision(resource=each, node="n1", **calm) for each in ("db", "shop"))
+    status = replace(STATUS, nodes=(node,), decisions=decisions)
+    seen = readable_by("ann", role.encode(), status).status
+    assert (list(dict(seen.nodes[0].attributes)), seen.decisions) == (names[::2], decisions[:1])
 
 
 def test_every_property_and_attribute_among_the_stored_formats_is_declared():

@@ -26,7 +26,7 @@ NODES = ("node1", "node2")
 WEB = "paceline service add web --address 192.168.222.30/24"
 NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK}"
 STATUS_PAGE = "/etc/apache2/conf-enabled/paceline-status.conf"
-LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "nft", "ip")
+LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "find", "ip")
 
 
 class Cluster(ExampleCluster):
@@ -46,7 +46,7 @@ class Cluster(ExampleCluster):
             " ".join(each.argv) if isinstance(each, RunProgram) else each.path
             for each in self.system(name).changes
             if not isinstance(each, RunProgram)
-            or (each.argv[0] not in LOOKS and each.argv[1] != "cat")
+            or (each.argv[0] not in LOOKS and each.argv[1] not in ("cat", "show"))
         ]
 
     @property
@@ -394,3 +394,28 @@ def test_port_on_another_address_is_only_a_warning(cluster: Cluster) -> None:
     cluster.system("node1").listeners = (Listener(address="127.0.0.53", port=53, program="dns"),)
     line = "paceline service add unit --unit redis-server --address 192.168.222.40 --port 53"
     assert "must listen only on 192.168.222.40" in cluster.run(line)
+
+
+def test_take_over_that_fails_on_one_node_starts_the_units_again(cluster: Cluster) -> None:
+    cluster.system("node2").run = lambda program: HostChanged(status=int("disable" in program.argv))
+    cluster.run("paceline service add unit --unit redis-server", 1)
+    assert cluster.changes()[-2:] == [f"systemctl {x} redis-server" for x in ("enable", "start")]
+
+
+def test_take_over_keeps_the_link_to_a_unit_file_elsewhere(cluster: Cluster) -> None:
+    link = "/etc/systemd/system/redis-server.service"
+    links = [f"{name}.service /srv/redis-server.service" for name in ("redis-server", "alias")]
+
+    def run(program: RunProgram) -> HostChanged:
+        if "disable" in program.argv:
+            links.clear()
+        return HostChanged(out="\n".join(links) if program.argv[0] == "find" else "")
+
+    cluster.system("node1").run = run
+    cluster.run("paceline service add unit --unit redis-server")
+    assert cluster.changes() == [
+        "systemctl stop redis-server",
+        "systemctl disable --no-reload redis-server",
+        f"ln -s -- /srv/redis-server.service {link}",
+        "systemctl daemon-reload",
+    ]

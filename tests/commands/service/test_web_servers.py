@@ -95,11 +95,11 @@ def test_service_of_an_earlier_release_keeps_its_agent(cluster):
 
 
 @pytest.mark.parametrize("problem", ["", "HTTP status 404", "HTTP status 503"])
-def test_check_is_strict_only_for_a_site_that_has_a_start_page(cluster, problem):
+def test_check_is_strict_at_once_only_for_a_site_that_has_a_start_page(cluster, problem):
     with_nginx(cluster, "listen 80;", 80, lambda url, _: "closed" if "https" in url else problem)
     cluster.run(f"{WEB} --server nginx")
     cluster.run("paceline service update web --address 192.168.222.29/24")
-    assert (", strict" in cluster.run("paceline service show web")) == (not problem)
+    assert ("once it has seen a page" in cluster.run("paceline service show web")) == bool(problem)
 
 
 def test_check_that_fails_at_once_needs_force(cluster):

@@ -17,13 +17,14 @@ from paceline.cib.access.acl_paths import stays_in_configuration
 from paceline.cib.diff.write_status import status_element
 from paceline.cib.edit.resources import RESOURCE_TAGS
 from paceline.cib.options.node_attributes import find_sharing_clone, resource_of
-from paceline.cib.options.service_meta import CHECK
+from paceline.cib.options.service_meta import is_check_url
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, iterate_ids
 from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.service.check_result import RESULT_PREFIX
-from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
+from paceline.model.service.observation import OBSERVATION_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 from paceline.model.text.plain_text import as_plain_record
@@ -72,8 +73,9 @@ class StatusView:
         self._resources = {each.get("id", "") for each in root.iter(*RESOURCE_TAGS)} | self._denied
         self._denied_checks = {
             owner.get("id", "")
-            for pair in whole.iterfind(f"configuration/resources//nvpair[@name='{CHECK}']")
-            if any(view.find_denial(pair) is not None for view in self._views)
+            for pair in whole.iterfind("configuration/resources//nvpair")
+            if is_check_url(pair.get("name", ""))
+            and any(view.find_denial(pair) is not None for view in self._views)
             for owner in islice(pair.iterancestors(*RESOURCE_TAGS), 1)
         }
         self._states = dict(zip((node.name for node in status.nodes), self._section, strict=False))
@@ -91,9 +93,10 @@ class StatusView:
     def _is_of_denied(self, attribute: str) -> bool:
         if attribute == REPORT_ATTRIBUTE:  # It may name any resource.
             return bool(self._denied)
-        if attribute.startswith(RESULT_PREFIX):
-            resource = attribute.removeprefix(RESULT_PREFIX)
-            return resource in self._denied_checks or self._is_denied(resource)
+        for prefix in (RESULT_PREFIX, OBSERVATION_PREFIX, DECISION_PREFIX):
+            if attribute.startswith(prefix):
+                resource = attribute.removeprefix(prefix)
+                return resource in self._denied_checks or self._is_denied(resource)
         if attribute.startswith(READINESS_PREFIX):
             return self._is_denied(attribute.removeprefix(READINESS_PREFIX))
         if attribute.startswith(AVOID_PREFIX):
@@ -146,6 +149,7 @@ class StatusView:
                 if each.resource not in self._denied_checks
                 and self._shows_resource(NodeName(each.node), each.resource)
             ),
+            decisions=tuple(filter(self._shows_decision, status.decisions)),
             readiness=tuple(
                 each
                 for each in status.readiness
@@ -162,6 +166,15 @@ class StatusView:
                 for each in status.repetitions
                 if self._shows_resource(each.node, each.resource)
             ),
+        )
+
+    def _shows_decision(self, decision: Decision) -> bool:
+        """It tells how the service is doing on every node that it names."""
+        nodes = {decision.node, decision.holder, decision.home, *decision.targets, *decision.tried}
+        return decision.resource not in self._denied_checks and all(
+            self._shows_resource(NodeName(each), decision.resource)
+            for each in nodes.union(dict(decision.prospects))
+            if each
         )
 
     def _shows_node(self, name: NodeName) -> bool:

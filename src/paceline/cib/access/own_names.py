@@ -28,7 +28,8 @@ from paceline.model.postgresql.report import Report
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.service.check_settings import parse_host_name, parse_target
 from paceline.model.service.databases import REPORT_PREFIX
-from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
+from paceline.model.service.observation import OBSERVATION_PREFIX, Observation
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.values.stored_json import parse_stored
 
@@ -47,7 +48,7 @@ class Place(Enum):
 
 @dataclass(frozen=True, slots=True)
 class OwnName:
-    """A name, in which `*` stands for a resource's id. `parse` raises ValueError."""
+    """A name, in which `*` stands for a resource or a check. `parse` raises ValueError."""
 
     place: Place
     name: str
@@ -78,6 +79,17 @@ class Feature:
     agents: tuple[str, ...] = ()
 
 
+def _names_of_check(name: str) -> tuple[OwnName, ...]:
+    attributes = service_meta.check_attributes(name)
+    return (
+        OwnName(Place.META, attributes.url, LINE, parse_target),
+        OwnName(Place.META, attributes.host, WORD, parse_host_name),
+        OwnName(Place.META, attributes.strict, WORD, services.parse_check_flag),
+        OwnName(Place.META, attributes.interval, WORD, services.parse_check_duration),
+        OwnName(Place.META, attributes.timeout, WORD, services.parse_check_duration),
+    )
+
+
 FEATURES = (
     Feature(
         write="change the meta attributes `paceline-service*`",
@@ -96,13 +108,13 @@ FEATURES = (
         effect="makes the nodes send requests to any address, also their own loopback",
         need=Need.RESOURCES,
         is_free_to_remove=True,
-        names=(
-            OwnName(Place.META, service_meta.CHECK, LINE, parse_target),
-            OwnName(Place.META, service_meta.CHECK_HOST, WORD, parse_host_name),
-            OwnName(Place.META, service_meta.CHECK_STRICT, WORD, services.parse_check_flag),
-            OwnName(Place.META, service_meta.CHECK_INTERVAL, WORD, services.parse_check_duration),
-            OwnName(Place.META, service_meta.CHECK_TIMEOUT, WORD, services.parse_check_duration),
-        ),
+        names=(*_names_of_check(""), *_names_of_check("*")),
+    ),
+    Feature(
+        write="change the meta attribute `paceline-failover-chosen`",
+        effect="decides whether `service repair` turns failover on for a service without a check",
+        need=Need.NO_MORE,
+        names=(OwnName(Place.META, service_meta.FAILOVER_CHOSEN, WORD, services.parse_check_flag),),
     ),
     # For any name: consent that is given before a database is added would apply to it.
     Feature(
@@ -154,7 +166,7 @@ FEATURES = (
     ),
     Feature(
         write="change the node attribute `paceline-report`, `paceline-check-*`, "
-        "`paceline-ready-*` or `paceline-database-*`",
+        "`paceline-observed-*`, `paceline-decision-*`, `paceline-ready-*` or `paceline-database-*`",
         effect="forges or hides what a node reports, and the commands that root is advised to run",
         need=Need.EVERYTHING,
         names=(
@@ -165,12 +177,21 @@ FEATURES = (
             OwnName(
                 Place.NODE, f"{READINESS_PREFIX}*", RECORD, partial(parse_stored, kind=Readiness)
             ),
+            OwnName(
+                Place.NODE,
+                f"{OBSERVATION_PREFIX}*",
+                RECORD,
+                partial(parse_stored, kind=Observation),
+            ),
+            OwnName(
+                Place.NODE, f"{DECISION_PREFIX}*", RECORD, partial(parse_stored, kind=Decision)
+            ),
             OwnName(Place.NODE, f"{REPORT_PREFIX}*", RECORD, partial(parse_stored, kind=Report)),
         ),
     ),
     Feature(
         write="change the node attribute `paceline-avoid-NAME`",
-        effect="moves a service that has an end-to-end check",
+        effect="moves a service whose failover by the check is on",
         need=Need.ITS_RESOURCE,
         names=(OwnName(Place.NODE, f"{AVOID_PREFIX}*", WORD),),
     ),

@@ -1,11 +1,46 @@
 """The meta attributes that record a service and an end-to-end check. The scheduler ignores them."""
 
+import re
+from typing import NamedTuple
+
 SERVICE = "paceline-service"
 KIND, RESOURCES, OPTIONS = f"{SERVICE}-kind", f"{SERVICE}-resources", f"{SERVICE}-options"
 CHECK = "paceline-check"
-CHECK_INTERVAL, CHECK_TIMEOUT = f"{CHECK}-interval", f"{CHECK}-timeout"
-CHECK_HOST, CHECK_STRICT = f"{CHECK}-host", f"{CHECK}-strict"
-SERVICE_META = frozenset(
-    {SERVICE, KIND, RESOURCES, OPTIONS}
-    | {CHECK, CHECK_INTERVAL, CHECK_TIMEOUT, CHECK_HOST, CHECK_STRICT}
-)
+FAILOVER_CHOSEN = "paceline-failover-chosen"
+"""On a service without a check: if it lacks the failover rule, the user wants it so."""
+_OF_NAMED_CHECK = re.compile(rf"{CHECK}\.(.+)\.\w+")
+
+
+class CheckMeta(NamedTuple):
+    """The settings of one check as texts, or the names of their meta attributes."""
+
+    url: str = ""
+    interval: str = ""
+    timeout: str = ""
+    host: str = ""
+    strict: str = ""
+
+
+def check_attributes(name: str = "") -> CheckMeta:
+    """Return the attributes of the check with this name. 0.4.0 knows only the one without."""
+    if name:
+        return CheckMeta(*(f"{CHECK}.{name}.{each}" for each in CheckMeta._fields))
+    return CheckMeta(CHECK, *(f"{CHECK}-{each}" for each in CheckMeta._fields[1:]))
+
+
+def check_name_in(attribute: str) -> str:
+    """Return the name of the check that an attribute belongs to, or ""."""
+    found = _OF_NAMED_CHECK.fullmatch(attribute)
+    return found[1] if found else ""
+
+
+def is_check_url(attribute: str) -> bool:
+    """Say whether an attribute holds the URL of a check."""
+    is_of_check = attribute.startswith(CHECK)
+    return is_of_check and attribute == check_attributes(check_name_in(attribute)).url
+
+
+def is_service_meta(attribute: str) -> bool:
+    """Say whether an attribute is one of this module's."""
+    of_check = check_attributes(check_name_in(attribute))
+    return attribute in (SERVICE, KIND, RESOURCES, OPTIONS, FAILOVER_CHOSEN, *of_check)

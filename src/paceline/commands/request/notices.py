@@ -8,7 +8,7 @@ from paceline.cib.edit.option_messages import quoted_sorted
 from paceline.cib.edit.resources import is_stonith, iterate_resources
 from paceline.cib.nvsets import set_values
 from paceline.cib.options.meta_attributes import CLONE_OPTIONS, DEVICE_OPTIONS, RESOURCE_OPTIONS
-from paceline.cib.options.service_meta import SERVICE_META
+from paceline.cib.options.service_meta import is_service_meta
 from paceline.cib.parse.options import option_sets_of, possible_values
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Request
@@ -77,7 +77,11 @@ def note_meta_without_effect(
     known: frozenset[str] = RESOURCE_META,
 ) -> None:
     """Name the meta attributes that the cluster does not know: mostly misspelt."""
-    alien = [name for name, value in meta.items() if value and name not in known | SERVICE_META]
+    alien = [
+        name
+        for name, value in meta.items()
+        if value and name not in known and not is_service_meta(name)
+    ]
     if alien and not request.is_classic:
         noun, verb = ("attribute", "has") if len(alien) == 1 else ("attributes", "have")
         request.findings.warn(

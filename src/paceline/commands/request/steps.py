@@ -19,8 +19,14 @@ from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
 NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
 """The warning for a file. It is not shown for a step, whose nodes come from the cluster."""
-_NEEDLESS_ENDINGS = (NODE_NOT_CHECKED, " are not validated")
-"""Of warnings about typing mistakes, which a generated command does not have."""
+_NEEDLESS_ENDINGS = (
+    NODE_NOT_CHECKED,
+    " are not validated",
+    " before deletion because the command does not run on a live cluster",
+    " may result in orphaned resources being present in the cluster.",
+)
+"""Of warnings about typing mistakes, which a generated command does not have, and about a file,
+which is only the copy that the steps work on."""
 _CLOSING_LINE = "Error: Errors have occurred"
 
 

@@ -18,8 +18,15 @@ from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
-from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
-from paceline.commands.service.settings import bans, correct_check, failover, group_settings, record
+from paceline.commands.service.recipe import Job, Plan, Recipe, addresses_in
+from paceline.commands.service.settings import (
+    bans,
+    correct_check,
+    failover,
+    group_settings,
+    planned_check,
+    record,
+)
 from paceline.commands.service.state import (
     has_given_up,
     retry_failed_starts,
@@ -30,7 +37,7 @@ from paceline.commands.service.take_over import (
     Found,
     agree_on_units,
     put_back,
-    take_over,
+    taking_over,
     was_serving,
 )
 from paceline.commands.service.verify import examine_standbys
@@ -126,23 +133,24 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     hosts = check_nodes(job, plan)
     job.request.findings.stop_if_errors()
-    check = Check(plan.check, plan.check_host, plan.is_check_strict)
     commands = (
         *plan.commands,
         *bans(job, plan),
         *group_settings(job, plan),
         *failover(job, plan),
-        record(recipe, job, plan, check if plan.check else None),
+        record(recipe, job, plan, planned_check(plan)),
     )
     job.steps.check_configure(commands)
     found = agree_on_units(job, hosts)
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
     prepare_nodes(job, plan)
-    take_over(job, found)
-    if plan.prepare is not None:
+    with taking_over(job, found):
+        if plan.prepare is None:
+            job.steps.configure(commands)
+    if plan.prepare is not None:  # From here on, the units may not find their data again.
         plan.prepare()
-    job.steps.configure(commands)
+        job.steps.configure(commands)
     return found
 
 

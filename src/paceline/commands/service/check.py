@@ -1,14 +1,8 @@
-"""`service check add`, `remove` and `failover`: the end-to-end check of any resource."""
+"""`service check add`, `remove` and `failover`: the end-to-end checks of any resource."""
 
-from itertools import zip_longest
+import shlex
 
-from paceline.cib.options.service_meta import (
-    CHECK,
-    CHECK_HOST,
-    CHECK_INTERVAL,
-    CHECK_STRICT,
-    CHECK_TIMEOUT,
-)
+from paceline.cib.options.service_meta import CheckMeta, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import (
     Alias,
@@ -23,11 +17,18 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.recipe import Words
+from paceline.commands.service.settings import keep_choice
 from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
 from paceline.model.resource_tree import with_inner
 from paceline.model.rights import Right
-from paceline.services.checks.configured import make_check, read_checks
+from paceline.model.service.check_settings import CHECKS_MAX, INTERVAL_MS, TIMEOUT_MS, ServiceCheck
+from paceline.services.checks.configured import (
+    has_address,
+    is_failover_chosen,
+    make_check,
+    read_all_checks,
+)
 from paceline.services.databases import database_in
 from paceline.services.failover.rule import (
     failover_rule,
@@ -36,53 +37,114 @@ from paceline.services.failover.rule import (
 )
 from paceline.services.records import check_unambiguous, read_services
 
-_SETTINGS = (CHECK, CHECK_INTERVAL, CHECK_TIMEOUT, CHECK_HOST, CHECK_STRICT)
+_STRICT = {None: "", "": "true", "yes": "true", "no": "false"}
+"""The stored value for each value of `--strict`."""
 
 
 def add_check(request: Request, ports: Ports) -> Outcome:
-    """Add a check, or replace it."""
+    """Add a check, or replace the one with the same name."""
     if len(request.arguments) != 2:
-        raise UsageError()
-    resource = _find_resource(read_configuration(read_cib(ports)), request.arguments[0])
-    url = request.arguments[1]
-    interval, timeout = request.value("interval") or "", request.value("timeout") or ""
-    host = request.value("host") or ""
-    if fault := make_check(resource, url, interval, timeout, host).fault:
-        raise refusal("invalid-check", f"invalid check: {fault}")
-    if request.has("strict") and not url.lower().startswith("http"):
-        raise refusal("invalid-check", "invalid check: --strict is only for HTTP and HTTPS")
-    strict = "true" * request.has("strict")
-    return _apply(request, ports, _settings(resource, url, interval, timeout, host, strict))
-
-
-def remove_check(request: Request, ports: Ports) -> Outcome:
-    """Remove a check."""
-    if len(request.arguments) != 1:
         raise UsageError()
     configuration = read_configuration(read_cib(ports))
     resource = _find_resource(configuration, request.arguments[0])
-    if resource not in read_checks(configuration):
+    name, settings = request.value("name") or "", _read_settings(request)
+    check = make_check(resource, settings, name)
+    if check.fault:
+        raise refusal("invalid-check", f"invalid check: {check.fault}")
+    present = {each.name: each for each in read_all_checks(configuration).get(resource, ())}
+    if name not in present and len(present) >= CHECKS_MAX:
+        raise refusal("too-many-checks", f"'{resource}' already has {CHECKS_MAX} checks, the limit")
+    said = _say_replaced(request, present[name], check) if name in present else ""
+    return _apply(request, ports, _store(resource, name, settings), text=said)
+
+
+def _read_settings(request: Request) -> CheckMeta:
+    url, strict = request.arguments[1], request.value("strict")
+    if strict not in _STRICT:
+        raise refusal("invalid-check", f"invalid check: --strict is yes or no, not '{strict}'")
+    if strict is not None and not url.lower().startswith("http"):
+        raise refusal("invalid-check", "invalid check: --strict is only for HTTP and HTTPS")
+    interval, timeout, host = (request.value(x) or "" for x in ("interval", "timeout", "host"))
+    return CheckMeta(url, interval, timeout, host, _STRICT[strict])
+
+
+def _say_replaced(request: Request, old: ServiceCheck, new: ServiceCheck) -> str:
+    if old.fault or _as_arguments(old) == _as_arguments(new):
+        return ""
+    text = f"This replaces the check {_as_arguments(old)}"
+    if (old.url, old.host) == (new.url, new.host):
+        return text
+    command = f"{request.program} service check add {request.arguments[0]} {_as_arguments(old)}"
+    return f"{text}\n  To keep both, add that one again under a name: {command} --name NAME"
+
+
+def _as_arguments(check: ServiceCheck) -> str:
+    words = [check.shown_url]
+    if check.host:
+        words += ["--host", check.host]
+    if check.interval_ms != INTERVAL_MS:
+        words += ["--interval", f"{check.interval_ms}ms"]
+    if check.timeout_ms != TIMEOUT_MS:
+        words += ["--timeout", f"{check.timeout_ms}ms"]
+    if check.is_strict:
+        words.append("--strict")
+    return shlex.join(words)
+
+
+def remove_check(request: Request, ports: Ports) -> Outcome:
+    """Remove one check. An address goes on following its network."""
+    if len(request.arguments) != 1:
+        raise UsageError()
+    configuration, name = read_configuration(read_cib(ports)), request.value("name") or ""
+    resource = _find_resource(configuration, request.arguments[0])
+    names = [each.name for each in read_all_checks(configuration).get(resource, ())]
+    if not names:
         return Outcome(text=f"'{resource}' has no end-to-end check.")
-    return _apply(request, ports, _settings(resource), *_rule_removal(configuration, resource))
+    others = ", ".join(each or "the one without a name" for each in names if each != name)
+    if name not in names:
+        which = f"named '{name}'" if name else "without a name"
+        advice = f"  Its checks, for --name: {others}"
+        raise refusal("check-unknown", f"'{resource}' has no check {which}", advice=advice)
+    removal, of_rule = _store(resource, name, CheckMeta()), _rule_removal(configuration, resource)
+    if others:
+        return _apply(request, ports, removal, text=f"Remaining checks: {others}")
+    if not has_address(configuration, resource):
+        return _apply(request, ports, removal, *of_rule)
+    text = (
+        f"'{resource}' still leaves a node that loses its network. To turn that off: "
+        f"{request.program} service check failover {request.arguments[0]} off"
+    )
+    choice = _choice(configuration, resource)
+    return _apply(request, ports, removal, *choice, text=text if of_rule else "")
 
 
 def switch_failover(request: Request, ports: Ports) -> Outcome:
-    """Let a check move its service, or make it only observe."""
+    """Let a service move to where clients reach it, or only observe it."""
     if len(request.arguments) != 2 or request.arguments[1] not in ("on", "off"):
         raise UsageError()
     configuration = read_configuration(read_cib(ports))
     name, is_on = request.arguments[0], request.arguments[1] == "on"
     resource = _find_resource(configuration, name)
     removal = _rule_removal(configuration, resource)
-    if is_on and resource not in read_checks(configuration):
-        advice = f"  To add one: {request.program} service check add {name} URL"
-        raise refusal("no-check", f"'{name}' has no end-to-end check", advice=advice)
+    has_check = resource in read_all_checks(configuration)
+    if is_on and not has_check and not has_address(configuration, resource):
+        advice = f"  To add a check: {request.program} service check add {name} URL"
+        message = f"'{name}' has no end-to-end check and no virtual IP"
+        raise refusal("no-check", message, advice=advice)
+    choice = () if has_check else _choice(configuration, resource)
+    if not is_on and choice and not is_failover_chosen(configuration, resource):
+        return _apply(request, ports, *choice)
     if is_on == bool(removal):
         return Outcome(text=f"Failover by the check of '{name}' is already {request.arguments[1]}.")
     if is_on and (why := why_check_cannot_move(configuration, resource)):
         raise refusal("check-cannot-move", f"the check cannot move '{name}': {why}")
     rule = failover_rule(resource, database_in(configuration, resource))
-    return _apply(request, ports, *(removal or (rule,)))
+    return _apply(request, ports, *(removal or (rule,)), *choice)
+
+
+def _choice(configuration: Configuration, resource: str) -> tuple[Words, ...]:
+    is_service = any(x.resources[0] == resource for x in read_services(configuration).values())
+    return (keep_choice(resource),) if is_service else ()
 
 
 def _rule_removal(configuration: Configuration, resource: str) -> tuple[Words, ...]:
@@ -99,16 +161,16 @@ def _find_resource(configuration: Configuration, name: str) -> str:
     return name
 
 
-def _settings(resource: str, *values: str) -> Words:
-    """Set the meta attributes in the order of `_SETTINGS`, and remove those without a value."""
-    pairs = zip_longest(_SETTINGS, values, fillvalue="")
+def _store(resource: str, name: str, settings: CheckMeta) -> Words:
+    """Set the meta attributes of a check, and remove those without a value."""
+    pairs = zip(check_attributes(name), settings, strict=True)
     return ("resource", "meta", resource, *map("=".join, pairs))
 
 
-def _apply(request: Request, ports: Ports, *commands: Words) -> Outcome:
+def _apply(request: Request, ports: Ports, *commands: Words, text: str = "") -> Outcome:
     steps = Steps(request, ports)
     steps.configure(commands)
-    return Outcome(text=DRY_RUN_NOTICE if steps.is_dry_run else "")
+    return Outcome(text=f"{text}\n{DRY_RUN_NOTICE}".lstrip() if steps.is_dry_run else text)
 
 
 COMMANDS = (
@@ -118,14 +180,23 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<service or resource> <url>",
-        options=("interval=<duration>", "timeout=<duration>", "host=<name>", "strict"),
+        options=(
+            "name=<name>",
+            "interval=<duration>",
+            "timeout=<duration>",
+            "host=<name>",
+            "strict[=yes|no]",
+        ),
         help="Have another node check a service as a client would, or replace that check.",
         details="The URL is http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or "
         "postgresql://ADDRESS[:PORT]. By default it is checked every 2 seconds, and may take 5 "
-        "seconds to answer. --host names the site, for a web server that serves by name. With "
-        "--strict, the HTTP statuses 403 and 404 are failures too. The "
-        "result appears in the status, alerts, metrics and history. It "
-        "moves the service only after 'service check failover' has allowed that.",
+        "seconds to answer. A service can have several checks, which must all pass: give each "
+        "further one a --name. A check with the same name, or the one without, is replaced. "
+        "--host names the site, for a web server that serves by name. Redirects within the site "
+        "are followed, always at the same address. With --strict, the HTTP statuses 403 and 404 "
+        "are failures too. The check of a web service becomes strict once it has seen a page, "
+        "unless it has --strict=no. The result appears in the status, alerts, metrics and "
+        "history. It moves the service only if 'service check failover' is on.",
     ),
     Command(
         words="service check failover",
@@ -135,8 +206,10 @@ COMMANDS = (
         arguments="<service or resource> on|off",
         help="Let the end-to-end check move a service to a node that can serve its clients.",
         details="The service then leaves a node that has no carrier on its network, or on which "
-        "the check keeps failing. Each node is tried once, and the service is never stopped. This "
-        "adds or removes one location constraint. 'service add' turns it on.",
+        "a check keeps failing, if another node may do better. Overload, a maintenance page and a "
+        "check that has never passed move nothing, and the service is never stopped. Without a "
+        "check, only the network of its virtual IPs counts. This adds or removes one location "
+        "constraint. 'service add' turns it on for every service with an address.",
     ),
     Command(
         words="service check remove",
@@ -144,7 +217,10 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<service or resource>",
+        options=("name=<name>",),
         help="Remove an end-to-end check.",
+        details="It removes the check with this --name, or else the one without a name. A service "
+        "with a virtual IP keeps its setting of 'service check failover'.",
         aliases=(Alias(words="service check delete"),),
     ),
 )

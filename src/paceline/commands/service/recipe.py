@@ -84,6 +84,8 @@ class OwnFile(NamedTuple):
     node: str
     path: str
     text: str
+    outdated: str = ""
+    """What an earlier release wrote there. A repair replaces that too."""
 
 
 class Check(NamedTuple):

@@ -1,18 +1,34 @@
 """What every service gets beside its recipe's resources: bans, stickiness, its record and check."""
 
+from collections.abc import Mapping
+
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
-from paceline.cib.options.service_meta import CHECK, CHECK_HOST, CHECK_STRICT, CHECK_TIMEOUT
+from paceline.cib.options.service_meta import FAILOVER_CHOSEN, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.answers import NODES
-from paceline.commands.service.recipe import Check, Job, Plan, Recipe, Words, ban, ban_id
+from paceline.commands.service.recipe import (
+    Check,
+    Job,
+    Plan,
+    Recipe,
+    Words,
+    addresses_in,
+    ban,
+    ban_id,
+)
 from paceline.display.services import serving_nodes
 from paceline.model.service.services import Service
-from paceline.services.checks.configured import read_checks
+from paceline.services.checks.configured import (
+    find_lacking_failover,
+    is_failover_chosen,
+    read_checks,
+)
+from paceline.services.databases import database_in
 from paceline.services.failover.rule import failover_rule, why_check_cannot_move
 from paceline.services.records import record_of
 
@@ -41,43 +57,60 @@ def group_settings(job: Job, plan: Plan) -> list[Words]:
     configuration = read_configuration(read_cib(job.ports))
     given = {name for each in configuration.resource_defaults for name, _ in each.pairs}
     pairs = [] if has_default_stickiness(configuration) else [f"{STICKINESS}={GROUP_STICKINESS}"]
-    if given.isdisjoint(_AFTER_FAILURES):
-        pairs += [f"{name}={value}" for name, value in _AFTER_FAILURES.items()]
+    pairs += [f"{name}={value}" for name, value in _AFTER_FAILURES.items() if name not in given]
     return [("resource", "meta", job.name, *pairs)] if pairs and _is_group(job, plan) else []
 
 
 def failover(job: Job, plan: Plan) -> list[Words]:
-    """Let the check move the service's group, or its primary."""
-    main = plan.resources[0]
-    if not plan.check or not (plan.database or (main == job.name and _is_group(job, plan))):
+    """Let the service's group, or its primary, go where clients reach it, unless that is off."""
+    main, configuration = plan.resources[0], read_configuration(read_cib(job.ports))
+    can_move = plan.database or (main == job.name and _is_group(job, plan))
+    if not can_move or not addresses_in(job.answers):
         return []
-    is_refused = why_check_cannot_move(read_configuration(read_cib(job.ports)), main)
-    return [] if is_refused else [failover_rule(main, plan.database)]
+    if why_check_cannot_move(configuration, main) or is_failover_chosen(configuration, main):
+        return []
+    return [failover_rule(main, plan.database), *([] if plan.check else [keep_choice(main)])]
+
+
+def keep_choice(resource: str) -> Words:
+    """Return the command after which `add_missing_failover` leaves a service alone."""
+    return ("resource", "meta", resource, f"{FAILOVER_CHOSEN}=true")
+
+
+def add_missing_failover(job: Job, service: Service) -> None:
+    """Give a service of 0.4.0 that has an address and no check the failover rule, once."""
+    main, configuration = service.resources[0], read_configuration(read_cib(job.ports))
+    if main in find_lacking_failover(configuration):
+        rule = failover_rule(main, database_in(configuration, main))
+        job.steps.configure([rule, keep_choice(main)])
 
 
 def _is_group(job: Job, plan: Plan) -> bool:
     return any(words[-2:] == ("group", job.name) for words in plan.commands)
 
 
-def record(recipe: Recipe, job: Job, plan: Plan, check: Check | None) -> Words:
-    """Return the command that records the service, and sets its check if one is given."""
+def record(recipe: Recipe, job: Job, plan: Plan, of_checks: Mapping[str, str]) -> Words:
+    """Return the command that records the service, and sets these attributes of its checks."""
     names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
     answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
-    return ("resource", "meta", plan.resources[0], *record_of(service), *_pairs(job, plan, check))
+    return ("resource", "meta", plan.resources[0], *record_of(service), *_pairs(of_checks))
 
 
-def _pairs(job: Job, plan: Plan, check: Check | None) -> list[str]:
-    if check is None:
-        return []
-    if job.is_configured:
-        return [f"{name}={value}" for name, value in _meta_of(check).items()]
-    values = _meta_of(check) | {CHECK_TIMEOUT: plan.check_timeout}
-    return [f"{name}={value}" for name, value in values.items() if value]
+def _pairs(meta: Mapping[str, str]) -> list[str]:
+    return [f"{name}={value}" for name, value in meta.items()]
+
+
+def planned_check(plan: Plan) -> dict[str, str]:
+    """Return the meta attributes of the check that a service begins with."""
+    check = Check(plan.check, plan.check_host, plan.is_check_strict)
+    meta = _meta_of(check) | {check_attributes().timeout: plan.check_timeout}
+    return {name: value for name, value in meta.items() if value}
 
 
 def _meta_of(check: Check) -> dict[str, str]:
-    return {CHECK: check.url, CHECK_HOST: check.host, CHECK_STRICT: "true" * check.is_strict}
+    names, strict = check_attributes(), "true" if check.is_strict else ""
+    return {names.url: check.url, names.host: check.host, names.strict: strict}
 
 
 def correct_check(job: Job, plan: Plan) -> None:
@@ -85,7 +118,11 @@ def correct_check(job: Job, plan: Plan) -> None:
     read, main = job.ports.cib.read(), plan.resources[0]
     nodes = serving_nodes(view_of_snapshot(read, job.ports.now_ms()), plan.resources)
     present = read_checks(read_configuration(read.document)).get(main)
-    found = plan.find_check(nodes[0]) if plan.find_check and nodes and present else None
-    if found and present and found != (present.url, present.host, present.is_strict):
-        words = (f"{name}={value}" for name, value in _meta_of(found).items())
-        job.steps.configure([("resource", "meta", main, *words)])
+    if present is None or present.name or plan.find_check is None or not nodes:
+        return
+    found = plan.find_check(nodes[0])
+    if found and found != (present.url, present.host, present.is_strict):
+        meta = _meta_of(found)
+        if present.url.startswith("http") and not (present.is_strict or present.becomes_strict):
+            del meta[check_attributes().strict]  # The user has said --strict=no.
+        job.steps.configure([("resource", "meta", main, *_pairs(meta))])

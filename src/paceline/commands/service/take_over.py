@@ -1,11 +1,16 @@
 """Take units over that run outside the cluster, and put them back if the service does not start."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from posixpath import basename
 
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.service.recipe import Job
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.host_calls import HostInspected, RunProgram, UnitState
+
+_FOLDER = "/etc/systemd/system"
+_LIST_LINKS = ("find", _FOLDER, "-maxdepth", "1", "-lname", "*/*", "-printf", r"%f %l\n")
 
 Found = Mapping[str, Mapping[str, UnitState]]
 """By node: the units that were enabled or running."""
@@ -36,10 +41,56 @@ def agree_on_units(job: Job, hosts: Mapping[str, HostInspected]) -> Found:
     return found
 
 
-def take_over(job: Job, found: Found) -> None:
-    """Stop and disable the units."""
-    for node, units in found.items():
-        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--now", *units)))
+@contextmanager
+def taking_over(job: Job, found: Found) -> Iterator[None]:
+    """Stop and disable the units. Put them back if that fails, or what follows is refused."""
+    touched = {}
+    try:
+        for node, units in found.items():
+            touched[node] = units
+            disable(job, node, tuple(units), stops=True)
+        yield
+    except InvalidRequestError as error:
+        try:
+            put_back(job, touched)
+        except InvalidRequestError as further:
+            raise InvalidRequestError(*error.reports, *further.reports) from error
+        raise
+
+
+def disable(job: Job, node: str, units: Sequence[str], *, stops: bool) -> None:
+    """Keep units from starting at boot.
+
+    `systemctl disable` also removes the link through which systemd finds a unit file outside its
+    own folders (systemctl(1)). Such a link is made again before systemd notices.
+    """
+    words = ("systemctl", "disable", "--now") if stops else ("systemctl", "disable")
+    if not (links := _read_unit_links(job, node, units)):
+        job.hosts.change(node, RunProgram(argv=(*words, *units)))
+        return
+    if stops:
+        job.hosts.change(node, RunProgram(argv=("systemctl", "stop", *units)))
+    try:
+        job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--no-reload", *units)))
+    finally:
+        for path, target in sorted(links - _read_unit_links(job, node, units)):
+            job.hosts.change(node, RunProgram(argv=("ln", "-s", "--", target, path)))
+    job.hosts.change(node, RunProgram(argv=("systemctl", "daemon-reload")))
+
+
+def _read_unit_links(job: Job, node: str, units: Sequence[str]) -> set[tuple[str, str]]:
+    """Return the links that units need to be found, each with its target.
+
+    The link of an alias or of a template's instance is none of them: it counts as "enabled".
+    """
+    found = set()
+    for line in job.hosts.query(node, RunProgram(argv=_LIST_LINKS)).out.splitlines():
+        name, _, target = line.partition(" ")
+        if "@" in name and "@." in basename(target):
+            name = basename(target)
+        if name == basename(target) or name.removesuffix(".service") in units:
+            found.add((f"{_FOLDER}/{name}", target))
+    return found
 
 
 def was_serving(found: Found) -> bool:

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
+from paceline.cib.options.service_meta import CheckMeta, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -35,19 +36,20 @@ from paceline.commands.service.recipe import (
     Plan,
     Recipe,
     Words,
+    address_of,
     addresses_in,
 )
-from paceline.commands.service.settings import bans, correct_check, failover, record
+from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
 from paceline.commands.service.state import wait_for_check, wait_until_running
-from paceline.commands.service.take_over import Found, agree_on_units, take_over
+from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.check_settings import parse_target
+from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
-from paceline.services.checks.configured import make_check, read_checks
+from paceline.services.checks.configured import make_check, read_all_checks
 
 _OPTIONS = {
     declared.partition("=")[0]: declared
@@ -90,8 +92,8 @@ def update(request: Request, ports: Ports) -> Outcome:
         *(plan.adjust() if plan.adjust else ()),
         *_resource_changes(job, old, plan),
         *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
-        *(() if old.check else failover(job, plan)),
-        record(recipe, job, plan, _choose_check(job, plan, old, had, is_port_new=is_port_new)),
+        *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
+        record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
     job.steps.check_configure(commands)
     found = (
@@ -169,35 +171,53 @@ def _differing(wanted: Mapping[str, str], present: Mapping[str, str]) -> list[st
     return [f"{name}={value}" for name, value in wanted.items() if value != present[name]]
 
 
-def _choose_check(
-    job: Job, plan: Plan, old: Plan, had: set[str], *, is_port_new: bool
-) -> Check | None:
-    """Return the new check; None keeps it. One that asks the virtual IP follows it."""
+def _change_checks(job: Job, plan: Plan, old: Plan, before: Job, recorded: Job) -> dict[str, str]:
+    """Return the meta attributes of the checks that change."""
     main = plan.resources[0]
-    present = read_checks(read_configuration(read_cib(job.ports))).get(main)
-    if (url := job.request.value("check")) is not None:
-        host = present.host if present and url.startswith("http") else ""
-        if fault := make_check(main, url, host=host).fault:
-            raise refusal("invalid-check", f"invalid check: {fault}")
-        is_strict = bool(present and present.is_strict and url.startswith("http"))
-        return _try_check(job, main, Check(url, host, is_strict))
-    if present is None:
-        return Check(plan.check) if plan.check and not old.check else None
-    former = {*had, *([parse_target(old.check).host] if old.check else ())}
-    if present.fault or not plan.check or parse_target(present.url).host not in former:
-        return None
-    parts, planned = urlsplit(present.url), urlsplit(plan.check)
-    netloc = planned.netloc
-    if not is_port_new:
-        netloc = netloc.rpartition(":")[0] + (f":{parts.port}" if parts.port else "")
-    scheme = planned.scheme if is_port_new and parts.scheme.startswith("http") else parts.scheme
-    return Check(
-        parts._replace(scheme=scheme, netloc=netloc).geturl(), present.host, present.is_strict
-    )
+    checks = read_all_checks(read_configuration(read_cib(job.ports))).get(main, ())
+    changes = {
+        check_attributes(each.name).url: url
+        for each in checks
+        if not each.fault and (url := _carry_along(each, job, plan, before, recorded)) != each.url
+    }
+    first = next((each for each in checks if not each.name), None)
+    if (given := job.request.value("check")) is not None:
+        return changes | _replace_url(job, main, first, given)
+    return changes if first or old.check else changes | planned_check(plan)
 
 
-def _try_check(job: Job, main: str, check: Check) -> Check:
-    """Refuse a check that the running service fails: a typing mistake would move the service."""
+def _carry_along(check: ServiceCheck, job: Job, plan: Plan, before: Job, recorded: Job) -> str:
+    """Return a check's URL after the update. One that asks a virtual IP follows the service."""
+    target, parts = parse_target(check.url), urlsplit(check.url)
+    if target.host not in _hosts(before) | _hosts(recorded) or not address_of(job):
+        return check.url
+    stays = target.host in _hosts(job) and target.host != address_of(before).lower()
+    host, port, scheme = target.host if stays else address_of(job), parts.port, parts.scheme
+    is_at_port = not check.name or str(target.port) == before.answers["port"]
+    if plan.check and is_at_port and job.answers["port"] != before.answers["port"]:
+        planned = parse_target(plan.check)
+        port = planned.port
+        if scheme.startswith("http") and planned.scheme.startswith("http"):
+            scheme = planned.scheme
+    netloc = (f"[{host}]" if ":" in host else host) + (f":{port}" if port else "")
+    return parts._replace(scheme=scheme, netloc=netloc).geturl()
+
+
+def _hosts(job: Job) -> set[str]:
+    return {each.partition("/")[0].lower() for each in addresses_in(job.answers)}
+
+
+def _replace_url(job: Job, main: str, present: ServiceCheck | None, url: str) -> dict[str, str]:
+    names, kept = check_attributes(), present if url.startswith("http") else None
+    check = Check(url, kept.host, kept.is_strict) if kept else Check(url)
+    if fault := make_check(main, CheckMeta(url=url, host=check.host)).fault:
+        raise refusal("invalid-check", f"invalid check: {fault}")
+    _try_check(job, main, check)
+    return {names.url: url, names.host: check.host} | ({} if kept else {names.strict: ""})
+
+
+def _try_check(job: Job, main: str, check: Check) -> None:
+    """Refuse a check that the running service fails: it is probably a typing mistake."""
     request = job.request
     nodes = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (main,))
     can_try = nodes and not request.is_forced and not any(map(request.has, _OPTIONS))
@@ -207,7 +227,6 @@ def _try_check(job: Job, main: str, check: Check) -> Check:
             f"the new check fails on {nodes[0]} ({problem}), so nothing was changed",
             advice="  Correct the URL. If it is right, add --force.",
         )
-    return check
 
 
 def _apply(
@@ -216,8 +235,8 @@ def _apply(
     if offers_ports or job.request.has("open-ports"):
         offer_ports(job, plan)
     prepare_nodes(job, plan)
-    take_over(job, found)
-    job.steps.configure(commands)
+    with taking_over(job, found):
+        job.steps.configure(commands)
 
 
 def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
@@ -257,7 +276,7 @@ COMMANDS = (
             "dry-run", "force",
         ),
         help="Change the addresses, port, nodes, replication or end-to-end check of a service.",
-        details="All that depends on the change follows in the same step, such as the check and "
+        details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
         "further addresses; 'none' removes them. Before --port, change the server's own "
         "configuration on all nodes; --force goes on if the port is not found there, or if the "

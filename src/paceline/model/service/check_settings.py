@@ -6,11 +6,13 @@ from dataclasses import dataclass
 from functools import lru_cache
 from urllib.parse import urlsplit
 
-from paceline.model.secrecy.secret_names import masked_url
+from paceline.model.secrecy.secret_names import is_secret_name, masked_url
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
 INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
 DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
+CHECKS_MAX = 8
+"""For one resource. In an outage, every node runs all of them."""
 HTTP_STATUS = "HTTP status"
 PAGE_MISSING = (f"{HTTP_STATUS} 403", f"{HTTP_STATUS} 404")
 """What missing or unreadable content causes. Some healthy sites answer so too, as an API does."""
@@ -33,6 +35,15 @@ def parse_host_name(name: str) -> str:
     """Return the name of a web site. Raises ValueError."""
     if not re.fullmatch(r"[\w-]{1,63}(\.[\w-]{1,63}){0,126}", name, re.ASCII):
         raise ValueError(f"'{name}' is not a host name such as www.example.com")
+    return name
+
+
+def parse_check_name(name: str) -> str:
+    """Return the name of a further check. Raises ValueError."""
+    if not re.fullmatch(r"\w[\w.-]{0,63}", name, re.ASCII):
+        raise ValueError("a name has up to 64 letters, digits, dots, hyphens and underscores")
+    if is_secret_name(f"{name}.url"):
+        raise ValueError(f"with the name '{name}', its settings would be masked as secrets")
     return name
 
 

@@ -1,0 +1,87 @@
+"""A service with several checks, or with none."""
+
+import pytest
+from tests.commands.service.test_add import WEB, Cluster
+
+from paceline.cib.parse.document import read_configuration
+from paceline.services.checks.configured import read_checked
+from paceline.services.failover.rule import find_failover_rules
+
+ADD, REMOVE = "paceline service check add web", "paceline service check remove web"
+UNIT = "paceline service add unit app --unit redis-server --address 192.168.222.30/24"
+URL = "http://192.168.222.30/"
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    return Cluster(tmp_path)
+
+
+def configuration(cluster):
+    return read_configuration(cluster.replicas.pcs.read().document)
+
+
+def checks(cluster):
+    return {x.name: x for each in read_checked(configuration(cluster)) for x in each.checks}
+
+
+def moves(cluster):
+    return bool(find_failover_rules(configuration(cluster)))
+
+
+def test_replaced_check_can_be_kept_under_a_name_and_each_is_removed_alone(cluster):
+    cluster.run(WEB)
+    advice = cluster.run(f"{ADD} {URL} --host blog.test").partition("under a name: ")[2]
+    assert "Warning" not in cluster.run(advice.strip().replace("NAME", "shop.test"))
+    found = [(x.name, x.host, x.timeout_ms) for x in checks(cluster).values()]
+    assert found == [("", "blog.test", 5000), ("shop.test", "", 4000)]
+    assert "a name has" in cluster.refused(f"{ADD} {URL} --name a=b")
+    assert "shop.test" in cluster.refused(f"{REMOVE} --name shop")
+    cluster.run(REMOVE)
+    assert list(checks(cluster)) == ["shop.test"]
+    said = cluster.run(f"{ADD} {URL}?token=hunter2hunter2 --name shop.test")
+    assert "hunter2" not in said + cluster.run(f"{ADD} {URL} --name shop.test")
+    cluster.run(f"{REMOVE} --name shop.test")
+    assert (checks(cluster), moves(cluster)) == ({}, True)
+
+
+def test_checks_follow_their_own_address_and_keep_their_strictness(cluster):
+    cluster.run(f"{WEB} --more-addresses 192.168.222.28")
+    cluster.run(f"{ADD} {URL}api --name api --strict=no")
+    cluster.run(f"{ADD} tcp://192.168.222.28:25 --name mail")
+    cluster.run("paceline service update web --address 192.168.222.29")
+    assert [(each.url, each.becomes_strict) for each in checks(cluster).values()] == [
+        ("http://192.168.222.29:80/", True),
+        ("http://192.168.222.29/api", False),
+        ("tcp://192.168.222.28:25", False),
+    ]
+    assert "live cluster" not in cluster.run("paceline service update web --more-addresses none")
+    assert checks(cluster)["mail"].url == "tcp://192.168.222.29:25"
+
+
+def test_address_without_a_check_follows_its_network_unless_that_is_turned_off(cluster):
+    cluster.run(UNIT)
+    assert moves(cluster)
+    cluster.run("paceline service check failover app off")
+    cluster.run("paceline service repair")
+    assert not moves(cluster)
+    cluster.run("paceline service check failover app on")
+    assert moves(cluster)
+    cluster.run("paceline constraint delete location-app-serves-clients")
+    cluster.run("paceline resource meta app paceline-failover-chosen=")  # As 0.4.0 has made it.
+    cluster.run("paceline service repair")
+    assert moves(cluster)
+
+
+def test_failover_stays_off_when_the_check_is_removed(cluster):
+    cluster.run(f"{UNIT} --port 6379")
+    cluster.run("paceline service check failover app off")
+    cluster.run("paceline service check remove app")
+    cluster.run("paceline service repair")
+    assert not moves(cluster)
+
+
+def test_failures_expire_also_with_the_users_own_threshold(cluster):
+    cluster.run("paceline resource defaults update migration-threshold=1")
+    said = cluster.run(f"{UNIT} --dry-run")
+    assert ("failure-timeout=60s" in said, "migration-threshold" in said) == (True, False)
