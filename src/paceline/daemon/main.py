@@ -25,6 +25,7 @@ from paceline.adapters.alerts.agents import AlertSender
 from paceline.adapters.clock import DaemonLife, SystemClock, read_boot_id
 from paceline.adapters.corosync.engine import CorosyncEngine
 from paceline.adapters.corosync.ring_sampler import RingWatch
+from paceline.adapters.executor.address_repair import AddressRepair
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.executor import AgentExecutor
 from paceline.adapters.history.messages import Limits
@@ -48,6 +49,7 @@ from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
+from paceline.daemon.addresses import repair_policy
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import check_configuration, check_watchdog_timeout
 from paceline.daemon.device_checks import DeviceChecks
@@ -282,6 +284,7 @@ class Daemon:
                 trial=planner.find_plan_error,
                 reporter=reporter,
                 devices=devices,
+                addresses=executor.addresses,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -494,6 +497,7 @@ class Daemon:
         trial: PlanTrial,
         reporter: Reporter,
         devices: DeviceChecks,
+        addresses: AddressRepair,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -528,6 +532,7 @@ class Daemon:
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
             asyncio.ensure_future(devices.run(driver)),
+            asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]
         if self._start_state:

@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Callable
 from functools import partial
 
+from paceline.adapters.executor.address_repair import AddressRepair
 from paceline.adapters.executor.agent_log import AgentLog, without_times
 from paceline.adapters.executor.device_turns import DeviceTurns
 from paceline.adapters.executor.environment import AgentFolders
@@ -62,6 +63,7 @@ class AgentExecutor:
         self._runner = AgentRunner(
             folders=folders, clock=clock, incarnation=incarnation, node_id=node_id, loop=self._loop
         )
+        self.addresses = AddressRepair(self._runner.run, self._hurry)
         self._agent_log = AgentLog(folders.diagnosis.parent)
         self._devices = DeviceTurns(self._loop)
         self._recurring: dict[RecurringKey, Recurring] = {}
@@ -200,8 +202,10 @@ class AgentExecutor:
     def _ask_once(self, operation: Operation) -> None:
         asked_ms = self._clock.now_ms()
         self._single_operations += 1
+        self.addresses.give_up(operation.action.resource)
 
         def begin(turn: Turn) -> None:
+            self.addresses.give_up(operation.action.resource)  # A monitor may have ended since.
             queue_ms, began_ms = self._clock.now_ms() - asked_ms, self._clock.wall_ms()
 
             def ended(answer: Answer) -> None:
@@ -214,7 +218,14 @@ class AgentExecutor:
 
         self._ask(operation, begin, is_recurring=False)
 
+    def _hurry(self, recurring: Recurring) -> None:
+        recurring.is_hurried = True
+        if recurring.timer is not None:
+            recurring.timer.cancel()
+            self._ask_recurring(recurring)
+
     def _ask_recurring(self, recurring: Recurring) -> None:
+        recurring.timer, recurring.is_hurried = None, False
         operation, asked_ms = recurring.operation, self._clock.now_ms()
         if recurring.is_cancelled or self._is_closing:
             return
@@ -234,10 +245,10 @@ class AgentExecutor:
                 if recurring.take(answer.outcome, answer.rc, run_ms=began_ms):
                     changed_ms = recurring.last_rc_change_ms
                     self._say(operation, answer, began_ms, changed_ms, queue_ms)
-                wait = wait_ms(recurring.key, self._clock.now_ms())
+                wait = 0 if recurring.is_hurried else wait_ms(recurring.key, self._clock.now_ms())
                 recurring.timer = self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
 
-            self._runner.run(operation, ended)
+            self.addresses.run(recurring, ended)
 
         self._ask(operation, begin, is_recurring=True)
 

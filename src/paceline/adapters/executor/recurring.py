@@ -25,6 +25,9 @@ class Recurring:
     last_output_crc: int | None = None
     is_cancelled: bool = False
     timer: TimerHandle | None = None
+    """None while a run waits for its turn, or is under way."""
+    is_hurried: bool = False
+    """Something has changed since that run was asked for, so the next one follows at once."""
 
     @property
     def key(self) -> RecurringKey:

@@ -50,7 +50,12 @@ from paceline.adapters.executor.shortage import PATIENCE_MS, SHORT_PATIENCE_MS, 
 from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.executor.unit_journal import journal_commands
-from paceline.adapters.executor.virtual_ip import may_miss_address, with_address_located
+from paceline.adapters.executor.virtual_ip import (
+    as_local_failure,
+    find_missing_interface,
+    may_miss_address,
+    with_address_located,
+)
 from paceline.adapters.node_paths import STARTED_FOLDER
 from paceline.adapters.process import tool_calls
 from paceline.adapters.process.diagnosis import DiagnosisFolder
@@ -356,7 +361,12 @@ class AgentRunner:
             name = f"agent ocf:{agent.provider}:{agent.agent_type}"
             self._later(on_answer, _no_program(Path(path), name))
             return
-        self._run_command(operation, command, secrets, on_answer, is_lsb=False)
+        missing = find_missing_interface(operation.action)
+
+        def answered(answer: Answer) -> None:
+            on_answer(as_local_failure(answer, operation.action, missing))
+
+        self._run_command(operation, command, secrets, answered, is_lsb=False)
 
     async def _run_address(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler

@@ -1,21 +1,60 @@
-"""Tell IPaddr2 where its address is, so that a stop or a probe finds it.
+"""Help IPaddr2 with interfaces that are disabled or missing.
 
 Without `nic` and `cidr_netmask` the agent takes both from the routing table. A disabled interface
 has no route, and neither has one that lost its own address. The agent then reports the virtual IP
-as stopped and leaves it, and two nodes have it once the interface works again.
+as stopped and leaves it, and two nodes have it once the interface works again. So a stop or a
+probe is told where the address is.
 """
 
 import ctypes
+import os
 from collections.abc import Mapping
-from ipaddress import ip_address
+from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from msgspec.structs import replace
 
+from paceline.adapters.executor.results import GENERIC_ERROR, Answer
 from paceline.adapters.interfaces import Interface, read_interfaces
 from paceline.model.health.node_report import interface_of
 from paceline.model.operation import Operation
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.values.booleans import is_true
+
+_NOT_CONFIGURED = 6
+
+
+def _local_parameters(action: PlannedAction) -> dict[str, str]:
+    """Return the parameters of a virtual IP in this network namespace; none for anything else."""
+    agent = action.agent
+    if not agent or agent.provider != "heartbeat" or agent.agent_type not in ("IPaddr", "IPaddr2"):
+        return {}
+    given = dict(action.parameters)
+    return {} if given.get("network_namespace") else given
+
+
+def find_address(monitor: PlannedAction) -> IPv4Address | IPv6Address | None:
+    """Return the virtual IP that a monitor expects on this node, unless it is cloned."""
+    text = _local_parameters(monitor).get("ip")
+    if not text or monitor.target_rc or "clone" in dict(monitor.meta):
+        return None
+    try:
+        return ip_address(text)
+    except ValueError:
+        return None
+
+
+def find_missing_interface(action: PlannedAction) -> str:
+    """Return the `nic` of a virtual IP if this node has no such interface; otherwise ""."""
+    nic = interface_of(_local_parameters(action).get("nic", ""))
+    return nic if nic and not os.path.exists(f"/proc/sys/net/ipv4/conf/{nic}") else ""
+
+
+def as_local_failure(answer: Answer, action: PlannedAction, missing_before: str) -> Answer:
+    """Blame a missing interface on this node. "Not configured" bans an address on all nodes."""
+    if answer.rc == _NOT_CONFIGURED and (nic := missing_before or find_missing_interface(action)):
+        reason = f"network interface {nic} does not exist on this node"
+        return replace(answer, rc=GENERIC_ERROR, exit_reason=reason)
+    return answer
 
 
 def may_miss_address(action: PlannedAction, agent: Agent) -> bool:

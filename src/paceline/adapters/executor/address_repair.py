@@ -1,0 +1,165 @@
+"""Put back a virtual IP that something outside the cluster has removed.
+
+NetworkManager and systemd-networkd remove foreign addresses whenever they apply their settings.
+The usual recovery would wait for the next monitor, and then restart all that depends on the
+address. Instead, the monitor runs at once, and runs the agent's `start` before it answers.
+
+That cannot make a second copy. The cluster counts the address as active here from a successful
+monitor until it gets the result of another operation. The repair takes place within the monitor's
+turn, so any other operation comes after it, and one that is merely waiting prevents it.
+"""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from ipaddress import IPv4Address, IPv6Address
+
+from msgspec.structs import replace
+
+from paceline.adapters.executor.recurring import Recurring
+from paceline.adapters.executor.results import Answer
+from paceline.adapters.executor.virtual_ip import find_address
+from paceline.adapters.interfaces import Interface, InterfaceWatch, network_of
+from paceline.model.identifiers import ResourceId
+from paceline.model.operation import Operation
+from paceline.model.status import OperationOutcome
+
+NETWORK_S_MAX, LOOK_S = 3.0, 0.05
+"""How long a repair waits for the node's own address, and how often it looks. An address that is
+added first becomes the primary one, and the source of all the node's connections."""
+REPAIRS_MAX, REPAIRS_S = 5, 60.0
+"""An address that is removed more often than this counts as failed."""
+
+OnAnswer = Callable[[Answer], None]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RepairPolicy:
+    """Says whether an address may be restored now, and is told when it was."""
+
+    allows: Callable[[ResourceId], Awaitable[bool]]
+    on_restored: Callable[[ResourceId], None]
+
+
+class AddressRepair:
+    """Runs the recurring operations, and follows those that monitor an address."""
+
+    def __init__(
+        self, run: Callable[[Operation, OnAnswer], None], hurry: Callable[[Recurring], None]
+    ) -> None:
+        """`run` runs an agent, and `hurry` makes a recurring operation due."""
+        self._run, self._hurry = run, hurry
+        self._policy: RepairPolicy | None = None
+        self._active: dict[ResourceId, tuple[Recurring, IPv4Address | IPv6Address]] = {}
+        self._interfaces: dict[str, Interface] = {}
+        self._repaired_s: list[tuple[ResourceId, float]] = []
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    async def follow(self, policy: RepairPolicy) -> None:
+        """Follow the kernel's addresses and repair them, until cancelled."""
+        watch, self._policy = InterfaceWatch(), policy
+        try:
+            while True:
+                with suppress(OSError):
+                    if (found := await asyncio.to_thread(watch.read_if_changed)) is not None:
+                        self._take(found)
+                await asyncio.sleep(LOOK_S)
+                await _wait_for_news(watch)
+        finally:
+            self._policy = None
+            watch.close()
+
+    def _take(self, interfaces: dict[str, Interface]) -> None:
+        self._interfaces = interfaces
+        present = {packed for each in interfaces.values() for packed, _ in each.addresses}
+        for monitor, address in self._active.values():
+            if address.packed not in present and self._has_network(address):
+                self._hurry(monitor)
+
+    def _has_network(self, address: IPv4Address | IPv6Address) -> bool:
+        """Say whether an interface that works has another address in this one's network."""
+        return any(
+            address in network_of((packed, mask))
+            for each in self._interfaces.values()
+            for packed, mask in each.addresses
+            if each.has_carrier and packed != address.packed
+        )
+
+    def give_up(self, resource: ResourceId) -> None:
+        """Repair nothing until a monitor has found this resource active again."""
+        self._active.pop(resource, None)
+
+    def run(self, recurring: Recurring, on_answer: OnAnswer) -> None:
+        """Run a recurring operation once. It must have its resource's turn until it answers."""
+        action = recurring.operation.action
+        if (address := find_address(action)) is None:
+            self._run(recurring.operation, on_answer)
+            return
+
+        def answered(answer: Answer) -> None:
+            if _is_success(answer):
+                self._active[action.resource] = recurring, address
+                on_answer(answer)
+            else:
+                task = asyncio.ensure_future(self._repair(recurring, answer, on_answer))
+                self._tasks.add(task)
+                task.add_done_callback(self._tasks.discard)
+
+        self._run(recurring.operation, answered)
+
+    async def _repair(self, monitor: Recurring, failure: Answer, on_answer: OnAnswer) -> None:
+        resource, is_restored = monitor.operation.action.resource, False
+        try:
+            is_restored = failure.outcome is OperationOutcome.DONE and await self._restore(monitor)
+        finally:  # Without an answer, the resource's turn would never end.
+            if is_restored:
+                self.run(monitor, on_answer)
+            else:
+                self.give_up(resource)
+                on_answer(failure)
+
+    async def _restore(self, monitor: Recurring) -> bool:
+        loop, action, policy = asyncio.get_running_loop(), monitor.operation.action, self._policy
+        resource, began_s = action.resource, loop.time()
+        self._repaired_s = [each for each in self._repaired_s if began_s - each[1] < REPAIRS_S]
+        repairs = [each for each, _ in self._repaired_s if each == resource]
+
+        def is_wanted() -> bool:
+            return (
+                self._policy is not None and resource in self._active and not monitor.is_cancelled
+            )
+
+        if policy is None or len(repairs) >= REPAIRS_MAX or action.on_fail not in ("", "restart"):
+            return False
+        if not is_wanted() or not await policy.allows(resource):
+            return False
+        while is_wanted() and not self._has_network(self._active[resource][1]):
+            if loop.time() - began_s > NETWORK_S_MAX:
+                return False
+            await asyncio.sleep(LOOK_S)
+        if not is_wanted():
+            return False
+        self._repaired_s.append((resource, began_s))
+        started: asyncio.Future[Answer] = loop.create_future()
+        start = replace(action, task="start", interval_ms=0)
+        self._run(replace(monitor.operation, action=start), started.set_result)
+        if is_restored := _is_success(await asyncio.shield(started)):
+            policy.on_restored(resource)
+        return is_restored
+
+
+async def _wait_for_news(watch: InterfaceWatch) -> None:
+    if (descriptor := watch.descriptor) is None:
+        await asyncio.sleep(NETWORK_S_MAX)
+        return
+    loop, has_news = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(descriptor, has_news.set)
+    try:
+        await has_news.wait()
+    finally:
+        loop.remove_reader(descriptor)
+
+
+def _is_success(answer: Answer) -> bool:
+    return answer.outcome is OperationOutcome.DONE and answer.rc == 0

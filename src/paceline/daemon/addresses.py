@@ -1,0 +1,50 @@
+"""Decide which virtual IPs this node puts back by itself after they were removed.
+
+Those are the managed addresses of services. Any other fails, and is recovered as in Pacemaker.
+"""
+
+import asyncio
+
+from paceline.adapters.executor.address_repair import RepairPolicy
+from paceline.cib.parse.document import read_configuration
+from paceline.daemon.driver import Driver
+from paceline.daemon.managed import read_unmanaged
+from paceline.daemon.notes import NoteLog
+from paceline.model.identifiers import ResourceId
+from paceline.model.resource_tree import virtual_ips, with_inner
+from paceline.model.status import ClusterStatus
+from paceline.services.failover.rule import find_failover_rules
+from paceline.services.records import read_services
+
+
+def repair_policy(driver: Driver, notes: NoteLog) -> RepairPolicy:
+    """Return the policy that follows the replica's state."""
+    # A network manager removes all addresses at once, and they share one reading.
+    reading: dict[str, asyncio.Future[set[ResourceId]]] = {}
+
+    async def allows(resource: ResourceId) -> bool:
+        await driver.wait_for_whole()
+        replica, version = driver.replica, driver.replica.version
+        status = replica.status_for_client(with_private=False, with_history=False)
+        if driver.is_leaving or not status.is_quorate:
+            return False
+        if version not in reading:
+            work = asyncio.to_thread(_read_restorable, replica.configuration, version, status)
+            reading[version] = asyncio.ensure_future(work)
+            reading[version].add_done_callback(lambda _: reading.pop(version))
+        return resource in await reading[version]
+
+    def on_restored(resource: ResourceId) -> None:
+        message = f"the address of {resource} was removed outside the cluster, and is restored"
+        notes.say("warning", "address-restored", message, resource=resource)
+
+    return RepairPolicy(allows=allows, on_restored=on_restored)
+
+
+def _read_restorable(document: bytes, version: str, status: ClusterStatus) -> set[ResourceId]:
+    configuration = read_configuration(document)
+    names = {name for each in read_services(configuration).values() for name in each.resources}
+    names.update(find_failover_rules(configuration))
+    addresses = virtual_ips(x for x in with_inner(configuration.resources) if x.id in names)
+    unmanaged = read_unmanaged(document, version, status).resources
+    return {each for each in addresses if each not in unmanaged}
