@@ -179,7 +179,7 @@ def test_the_change_before_a_failure_is_named_and_its_undo_comes_first():
     [
         ("changed", "start", "/x: No space left on device", "On n1, free", "Or undo the change"),
         ("changed", "stop", "umount: /x: target is busy", "On n1, stop", "Or undo the change"),
-        ("added", "start", "/b not found", "On n1, create", "Or undo its creation: pcs resource"),
+        ("added", "start", "/b not found", "On n1, create", "On n1, create"),
     ],
 )
 def test_an_undo_that_would_not_cure_comes_after_the_fix(word, task, output, first, last):

@@ -189,6 +189,11 @@ def test_secret_is_masked_and_comes_back_from_the_checkpoint() -> None:
     assert "also undoes 1 later change" in remedy.warning
 
 
+def test_checkpoint_that_lacks_a_new_resource_is_not_offered() -> None:
+    versions = Versions("stonith update power password=hunter2-new --force", NEW)
+    assert undo_remedies(versions.before(failure(1.1, resource="power"))) == ()
+
+
 def test_value_that_cibsecret_took_over_later_is_masked() -> None:
     versions = Versions(
         "resource update web trace_file=sesame", "resource update web trace_file=lrm://"

@@ -192,9 +192,11 @@ def _find(
 ) -> ConfigChange | None:
     """Return only the suspect part of a change. A setting that was changed again does not count."""
     settled: set[tuple[str, str, str]] = set()
+    has_new_resources = False
     for change in changes:
         if change.time_ms < failed_ms - within_ms:
             break
+        has_new_resources |= any((x.change, x.kind) == ("added", "resource") for x in change.things)
         found = []
         for thing in change.things:
             if (thing.kind, thing.name) == (
@@ -207,7 +209,9 @@ def _find(
                 found.append(thing)
             settled.update(values)
         if found and change.time_ms <= failed_ms:
-            return replace(change, things=tuple(found))
+            # Restoring the checkpoint would delete the resources that were created since.
+            checkpoint = 0 if has_new_resources else change.checkpoint
+            return replace(change, things=tuple(found), checkpoint=checkpoint)
     return None
 
 

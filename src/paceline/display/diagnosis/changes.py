@@ -6,7 +6,6 @@ from msgspec.structs import replace
 
 from paceline.display.changes import change_sentence, change_summary, undo_remedies
 from paceline.display.diagnosis.case import Case
-from paceline.display.diagnosis.databases import is_database_agent
 from paceline.model.agents.diagnosis import Diagnosis, FailureKind
 from paceline.model.config_change import ChangedValue, ConfigChange
 from paceline.model.health.problem import Remedy
@@ -31,10 +30,7 @@ def with_change(
         return found
     found = replace(found, change=change_sentence(change, failed_ms))
     if any((each.change, each.kind) == ("added", "resource") for each in change.things):
-        delete = Remedy(text=f"Or undo its creation: {case.command('delete')}")
-        # Even a new database may have clients, and its records say which copy is the newest.
-        is_kept = case.is_device or is_database_agent(case.agent)
-        return found if is_kept else _with_alternatives(found, [delete])
+        return found  # Undoing that deletes a resource that may serve on another node by now.
     undo = list(undo_remedies(change))
     if undo and not all(each.undo for each in change.things):
         text = f"Undo the change ({change_summary(change)}) from this node's checkpoint"
