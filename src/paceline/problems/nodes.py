@@ -219,10 +219,10 @@ def _absent(known: Known, state: NodeState) -> Problem:
         why = Remedy(text="See why", command=join(("paceline", "why", state.container or name)))
         found = _about(state, "node-offline", "is offline", warning, cause, why)
     else:
-        cause = "Cluster services were stopped on this node, or were never started."
+        cause = "It is rebooting or shut down, or the cluster is not started there."
         if name in view.lost:
             cause = "It left the cluster without a clean shutdown."
-        start = replace(start, text="Start it")
+        start = replace(start, text="If it is up and does not rejoin by itself, start it")
         found = _about(state, "node-offline", "is offline", warning, cause, start)
     connection = () if is_member else (problem_id("resource-failed", state.container or name),)
     return replace(found, caused_by=("no-quorum", *connection))
