@@ -4,7 +4,7 @@ import { byId, loadStyle, make, show } from "../core/dom.js";
 import { onOverview } from "../core/live.js";
 import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
 import { command, fold, prose, sign } from "../core/parts.js";
-import { conflictNotice, preview, reportNotices } from "./difference.js";
+import { conflictNotice, preview, reportNotices, withOutageFirst } from "./difference.js";
 import { refreshPending } from "./pending.js";
 
 /** @import { Child } from "../core/dom.js" */
@@ -55,8 +55,8 @@ function tell(level, heading, shown = null, draw = () => null) {
 /** @param {string[]} lines Output in which each step of the command begins with `+`. */
 function withStepsFolded(lines) {
   const steps = lines.filter((line) => line.startsWith("+ "));
-  if (steps.length < STEPS_FOLDED_MIN) return prose(lines);
-  const rest = lines.filter((line) => !line.startsWith("+ "));
+  const rest = withOutageFirst(lines.filter((line) => !line.startsWith("+ ")));
+  if (steps.length < STEPS_FOLDED_MIN) return prose([...rest, ...steps]);
   return [prose(rest), fold("steps", "steps", `${steps.length} steps`, () => prose(steps))];
 }
 

@@ -17,6 +17,18 @@ export const nameOf = (thing) => `${thing.kind} ${thing.name}`.trim();
 export const authorOf = (change) => change.user || "An unknown user";
 
 /**
+ * Return a forecast with its expected outage at the top, where a small dialog shows it.
+ * @param {string[]} lines See foresight/outage.py.
+ */
+export function withOutageFirst(lines) {
+  const from = lines.findIndex((line) => line.startsWith("Expected outage"));
+  if (from < 0) return lines;
+  let to = from + 1;
+  while (lines[to]?.startsWith(" ")) to += 1;
+  return [...lines.slice(from, to), ...lines.slice(0, from), ...lines.slice(to)];
+}
+
+/**
  * @param {ChangedValue} value
  * @param {ChangedThing} thing
  */
@@ -128,7 +140,7 @@ export function preview(result, level) {
       make(
         "div.card.padded.forecast",
         stopped && make("p", `Stopped first, and deleted when they have stopped: ${stopped}.`),
-        prose(result.forecast),
+        prose(withOutageFirst(result.forecast)),
       ),
     ],
     make(level, "Differences"),
