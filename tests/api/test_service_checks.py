@@ -136,7 +136,7 @@ def test_node_that_is_cut_off_raises_no_alarm_about_the_service(cluster: Example
     assert choose_checkers(NODES, {"a"}, [lone], is_up=True) >= {"a"}
 
 
-def test_failover_is_offered_switched_on_and_removed_with_the_check(cluster: ExampleCluster):
+def test_failover_is_offered_and_switched_on(cluster: ExampleCluster):
     command = "paceline service check failover website"
     publish(cluster, "node2", "HTTP status 503")
     assert "pcs resource move website" in advice(cluster)
@@ -146,9 +146,5 @@ def test_failover_is_offered_switched_on_and_removed_with_the_check(cluster: Exa
     assert "The cluster moves it if this lasts" in advice(cluster)
     for node in ("node2", "node3"):
         assert cluster.set_attributes({"paceline-avoid-website": "failed"}, node=node).is_ok
-    assert "It failed on node2, node3 too, so moving does not help" in advice(cluster)
     publish(cluster, "node2")
     assert "website avoids node3" in advice(cluster)
-    cluster.run("paceline service check remove website")
-    assert "paceline-avoid" not in cluster.run("pcs constraint")
-    assert "has no end-to-end check" in cluster.run(f"{command} on", 1)

@@ -85,8 +85,8 @@ def cut(number: int, *unreachable: int) -> dict:
     return {"broken_links": (link,)}
 
 
-def dead(name: str, networks: tuple[str, ...], *, is_disabled: bool = False) -> dict:
-    interface = DeadInterface(name=name, networks=networks, is_disabled=is_disabled)
+def dead(name: str, networks: tuple[str, ...], **state: bool) -> dict:
+    interface = DeadInterface(name=name, networks=networks, **state)
     return {"dead_interfaces": (interface,)}
 
 
@@ -140,6 +140,16 @@ TROUBLES: dict[str, tuple[list[dict], str, str]] = {
         [{}, dead("eth0", CLIENTS)],
         "shop is at risk: network interface eth0 of n2 has no carrier",
         "Check the cable, switch port and VLAN of eth0 on n2",
+    ),
+    "a deleted interface": (
+        [{}, dead("eth0", CLIENTS, is_missing=True)],
+        "shop is at risk: network interface eth0 of n2 does not exist",
+        "On n2, bring eth0 back with ifup or 'nmcli connection up'",
+    ),
+    "a lost address": (
+        [{}, dead("eth0", CLIENTS, lacks_address=True)],
+        "shop is at risk: network interface eth0 of n2 has lost its own address in 192.0.2.0/24",
+        "On n2, restore the address of eth0, or check its DHCP",
     ),
     "a dead quorum device": (
         [device(is_running=True)] * 2,

@@ -16,6 +16,7 @@ from paceline.commands.request.history import AT, get_moment
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
+from paceline.display.decisions import rule_lines
 from paceline.display.reasons.collectives import group_text, without_siblings_nodes
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import last_tries
@@ -41,6 +42,7 @@ from paceline.model.values.json import JsonRecord
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
 from paceline.scheduler.explain.explanation import explain_all, score_tables
+from paceline.services.failover.rule import find_failover_rules
 
 DIAGNOSIS = "/var/log/paceline/diagnosis"
 
@@ -102,6 +104,9 @@ def why(request: Request, ports: Ports) -> Outcome:
         for each in members:
             lines += _troubles(each, view, node, "Its" if len(told) == 1 else f"{each.id}: Its")
         blocks.append("\n".join(lines))
+    for main, rule in find_failover_rules(known.snapshot.configuration).items():
+        if Subject(Kind.RESOURCE, main) in subjects:
+            blocks.append("\n".join(rule_lines(known.snapshot, main, rule)))
     blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
     return Outcome(text=with_program("\n\n".join(filter(None, blocks)), request.program))
 

@@ -1,10 +1,9 @@
-"""Services and their end-to-end checks, for `service list`, `service show` and the status."""
+"""Where services run, for `service list`, `service show` and the status."""
 
 from collections.abc import Sequence
 
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.identifiers import base_name
-from paceline.model.service.check_result import CheckResult
 from paceline.model.serving import is_serving
 
 
@@ -32,13 +31,3 @@ def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]
 def is_disabled(view: StatusView, resource: str) -> bool:
     """Say whether a resource, or part of it, was stopped on purpose."""
     return any(each.is_disabled for each in primitives(find_resources(view.resources, resource)))
-
-
-def check_text(result: CheckResult) -> str:
-    """Return what a node saw, as a clause."""
-    if result.is_cut_off:
-        return f"{result.node} cannot check {result.url}: no host answers on that network"
-    if result.problem:
-        return f"{result.url} fails from {result.node} ({result.problem})"
-    itself = ", which runs it" if result.is_local else ""
-    return f"{result.url} answers from {result.node}{itself}"

@@ -41,7 +41,8 @@ def objections_before(now: Snapshot, emptied: Snapshot, node: NodeState) -> Iter
             yield Objection(text, is_forceable=True)
     yield from (Objection(text, is_forceable=True) for text in find_lagging(now, node.name))
     for service in read_services(now.configuration).values():
-        others = find_obstacles(now.status.readiness, service.resources[0])
+        examined = find_obstacles(now.status.readiness, service.resources[0])
+        others = {name: [x for x in own if not x.is_shared] for name, own in examined.items()}
         others.pop(node.name, None)
         if (
             serving_nodes(view, service.resources) == (node.name,)

@@ -78,7 +78,9 @@ def _find_unfit(now: Snapshot, service: Service) -> dict[str, str]:
     """Return why each of some nodes could not serve the clients."""
     main = service.resources[0]
     obstacles = find_obstacles(now.status.readiness, main)
-    found = {node: own[0].text for node, own in obstacles.items() if own}
+    found = {
+        node: x.text for node, own in obstacles.items() for x in reversed(own) if not x.is_shared
+    }
     found = find_unfit_successors(now, main) | found
     for node, mark in marks_of(now.status.nodes, main).items():
         if mark in NETWORK_MARKS:

@@ -13,12 +13,18 @@ from msgspec.structs import replace
 
 from paceline.cib.diff.compare import Facts, Thing, differences, things_of
 from paceline.cib.tree import parse_cib
+from paceline.display.checks import check_text
 from paceline.display.dates import length_text
-from paceline.display.services import check_text
 from paceline.foresight.duration import agent_of, task_of, times_of
 from paceline.foresight.outage import outages_by
 from paceline.history import causes
-from paceline.history.client_outages import SAME_INCIDENT_MS_MAX, ClientOutages
+from paceline.history.client_outages import (
+    SAME_INCIDENT_MS_MAX,
+    Began,
+    ClientOutages,
+    Doubted,
+    Ended,
+)
 from paceline.history.episode import DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
@@ -28,7 +34,6 @@ from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
-from paceline.model.service.check_result import CheckResult
 from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
 from paceline.replica.log.entries import Flight
@@ -164,10 +169,8 @@ class HistoryBuilder:
             self._wanted = (self._now_ms, replan_text(glance.wanted))
         for outage in self._services.follow(change, self._get_gone_ms):
             self._tell_outage(outage)
-        for failure, success in (
-            self._clients.follow(status.checks, self._now_ms) if glance.view else ()
-        ):
-            self._tell_check(failure, success)
+        for news in self._clients.follow(status.checks, self._now_ms) if glance.view else ():
+            self._tell_check(news)
         episode = self._episode
         if episode is not None and glance.view:
             episode.had_quorum = status.is_quorate
@@ -360,16 +363,27 @@ class HistoryBuilder:
         else:
             self._tell("service-away", f"{name} is down", resource=outage.resource)
 
-    def _tell_check(self, failure: CheckResult, success: CheckResult | None) -> None:
+    def _tell_check(self, news: Began | Ended | Doubted) -> None:
+        match news:
+            case Began(failure):
+                text = f"{failure.resource} stopped answering clients: {check_text(failure)}"
+                self._tell("check-failed", text, node=failure.node, resource=failure.resource)
+                self._check_events[failure.resource] = self._pages.events[-1]
+            case Doubted(result):
+                self._check_events.pop(result.resource, None)
+                text = f"{result.resource} does not count as down: {check_text(result)}"
+                self._tell("check-doubted", text, node=result.node, resource=result.resource)
+            case Ended():
+                self._tell_recovery(news)
+            case _:
+                assert_never(news)
+
+    def _tell_recovery(self, end: Ended) -> None:
         """An outage belongs to the failover that ended it; without one it is its own episode."""
+        failure = end.failure
         name, node = failure.resource, failure.node
-        if success is None:
-            text = f"{name} stopped answering clients: {check_text(failure)}"
-            self._tell("check-failed", text, node=node, resource=name)
-            self._check_events[name] = self._pages.events[-1]
-            return
         # The checking nodes' clocks may differ.
-        ended_ms = max(success.since_ms, failure.since_ms + 1)
+        ended_ms = max(end.ended_ms, failure.since_ms + 1)
         outage = Outage(resource=name, began_ms=failure.since_ms, ended_ms=ended_ms, node=node)
         cause, last = self._check_events.pop(name), self._last_failover
         is_open = self._episode is not None and bool(self._episode.as_value().outages)
@@ -385,7 +399,7 @@ class HistoryBuilder:
             episode.causes += [] if is_open else [cause]
             episode.client_outages.append(outage)
         text = f"{name} answers clients again after {length_text(ended_ms - outage.began_ms)}"
-        self._tell("check-recovered", text, node=success.node, resource=name)
+        self._tell("check-recovered", text, node=end.node, resource=name)
 
     # Events
 

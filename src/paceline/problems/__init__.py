@@ -8,6 +8,7 @@ Begin with `finder`. The result has a `model.health.problem.Problem` for each ro
     cluster, nodes, fencing, failures, resources    checks of the status
     hosts, network, past_fencing                    checks for lost redundancy
     checks, design                                  end-to-end checks, and design mistakes
+    moves        what the cluster does about a service that clients cannot use
     readiness    nodes that could not run a service
     databases    the replication of PostgreSQL services
     services     which services are up

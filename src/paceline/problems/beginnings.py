@@ -61,7 +61,7 @@ def down_since_ms(known: Known, service: ResourceState) -> int:
     times = (find_down_since_ms(known.episodes, names, is_promotion=each) for each in (False, True))
     # A server that hangs has been down for its clients since before its monitor noticed.
     verdict = verdict_of([x for x in known.snapshot.status.checks if x.resource == service.id])
-    checked_ms = verdict.since_ms if verdict and verdict.problem else 0
+    checked_ms = verdict.since_ms if verdict and verdict.is_outage else 0
     if since_ms := min(filter(None, (*times, checked_ms)), default=0):
         return since_ms
     if not known.situation or any(places(each) for each in primitives((service,))):

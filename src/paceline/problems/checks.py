@@ -1,10 +1,20 @@
 """Services that run according to their agents, and do not answer their end-to-end check."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from shlex import quote
 
-from paceline.display.services import check_text, serving_nodes
-from paceline.display.status.view import find_resources, primitives
+from msgspec.structs import replace
+
+from paceline.display.checks import (
+    check_command,
+    check_of,
+    check_text,
+    first_pass_remedies,
+    listening_remedy,
+)
+from paceline.display.services import serving_nodes
+from paceline.display.status.view import find_resources
 from paceline.model.health.problem import (
     Impact,
     Problem,
@@ -14,57 +24,118 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.check_result import NO_ANSWER, CheckResult
+from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import (
-    HTTP_STATUS,
-    PAGE_MISSING,
     ServiceCheck,
     parse_target,
 )
+from paceline.model.service.decision import DOUBTS, NETWORK_TROUBLES, Condition, find_decision
+from paceline.model.service.observation import Outcome
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
-from paceline.problems.network import dead_interfaces_towards
+from paceline.problems.moves import is_managed, what_follows
+from paceline.problems.network import dead_interfaces_towards, network_remedy
 from paceline.problems.readiness import remedies_after_failure
-from paceline.services.checks.configured import asks_former_address, read_checked, read_checks
+from paceline.services.checks.configured import (
+    asks_former_address,
+    read_all_checks,
+    read_checked,
+)
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.databases import database_in, find_database
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
-from paceline.services.failover.rule import why_check_cannot_move
 from paceline.services.readiness import find_obstacles
 from paceline.services.records import read_services
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""
-_HANDOVER = "only if the network is at fault and a standby can get all of the primary's commits"
 
 
 def check_problems(known: Known) -> Iterator[Problem]:
     """Yield failing and invalid checks. A service that does not run has its own problem."""
     configuration = known.snapshot.configuration
-    for check in read_checks(configuration).values():
+    for check in (each for own in read_all_checks(configuration).values() for each in own):
         if check.fault:
             yield _invalid(check)
         elif asks_former_address(configuration, check):
             yield _outdated(check, read_services(configuration))
-    for check in (each.check for each in read_checked(configuration)):
-        results = results_of(known.snapshot.status, check)
-        failing, verdict = [each for each in results if each.problem], verdict_of(results)
-        marks = marks_of((n for n in known.snapshot.status.nodes if n.has_joined), check.resource)
-        has_marks = any(marks.values())
-        nodes = serving_nodes(known.view, (check.resource,)) if failing or has_marks else ()
-        if verdict is None or not nodes:
-            continue
-        service = next(
-            str(top.id) for top in known.view.resources if find_resources((top,), check.resource)
-        )
-        if verdict.problem:
-            yield _failed(known, check, service, nodes, verdict, marks)
+    for checked in read_checked(configuration):
+        yield from _of_service(known, checked.checks)
+
+
+def _of_service(known: Known, checks: Sequence[ServiceCheck]) -> Iterator[Problem]:
+    status, name = known.snapshot.status, checks[0].resource
+    results = results_of(status, checks[0])
+    failing, verdict = [each for each in results if each.problem], verdict_of(results)
+    marks = marks_of((each for each in status.nodes if each.has_joined), name)
+    avoided = [node for node, mark in marks.items() if mark in FAILED_MARKS]
+    nodes = serving_nodes(known.view, (name,)) if failing or avoided else ()
+    if verdict is None or not nodes:
+        return
+    service = next(str(top.id) for top in known.view.resources if find_resources((top,), name))
+    evidence = tuple(map(check_text, results))
+    agreed_ms = abs(known.now_ms - max(each.since_ms for each in results))
+    if failing and (verdict.problem or failing[0].is_cut_off or agreed_ms >= DISAGREEMENT_MS_MIN):
+        seen = verdict if verdict.problem else failing[0]
+        check = check_of(checks, seen)
+        if doubt := _find_doubt(known, seen):
+            found = _doubted(check, seen, doubt, nodes[0])
+        elif verdict.problem:
+            found = _failed(known, check, service, nodes, verdict)
         else:
-            agreed_ms = abs(known.now_ms - max(each.since_ms for each in results))
-            if failing and (failing[0].is_cut_off or agreed_ms >= DISAGREEMENT_MS_MIN):
-                yield _partly_failed(known, check, service, failing[0])
-            for node in _failed_on(marks):
-                yield _moved_away(check, service, node, database_in(configuration, service))
+            found = _partly_failed(known, check, service, seen)
+        yield replace(found, evidence=evidence, since_ms=seen.since_ms)
+    for node in () if verdict.is_outage else avoided:
+        yield _moved_away(name, service, node, database_in(known.snapshot.configuration, service))
+
+
+def _find_doubt(known: Known, result: CheckResult) -> Condition | None:
+    """The deciding node may know it before the checking node does, and one of 0.4.0 never does."""
+    if result.is_cut_off:
+        return None
+    if result.outcome is Outcome.CHECKER:
+        return Condition.CHECKER_FAILS
+    decision = find_decision(known.snapshot.status.decisions, result.resource)
+    # Any other failure is real also while another check of the service shows an overload.
+    is_unclear = result.outcome in (None, Outcome.NO_ANSWER, Outcome.UNREACHABLE)
+    if decision and decision.condition in DOUBTS and is_unclear:
+        return result.doubt or decision.condition
+    return result.doubt
+
+
+def _doubted(check: ServiceCheck, seen: CheckResult, doubt: Condition, place: str) -> Problem:
+    """Return the warning for a failing check that shows no outage."""
+    name, asked = check.resource, f"{check.shown_url} ({seen.problem})"
+    warning = partial(Problem, severity=Severity.WARNING, subject=resource(name))
+    if doubt is Condition.OVERLOADED:
+        return warning(
+            code="service-overloaded",
+            title=f"{name} is overloaded on {place}",
+            cause=f"The server still completes requests, but too slowly for the check of {asked}. "
+            "It stays where it is, because the load would follow it to another node.",
+            remedies=(
+                Remedy(text=f"On {place}, look in the access log for the source of the load"),
+                Remedy(text="Limit that traffic, or give the server and its backend more capacity"),
+            ),
+        )
+    if doubt is Condition.NEVER_PASSED:
+        return warning(
+            code="check-never-passed",
+            title=f"the check of {name} has never passed: {asked}",
+            cause="Either it asks the wrong thing, or the service has not worked yet. It moves "
+            "nothing and records no downtime until it has passed once.",
+            remedies=tuple(first_pass_remedies(check, seen, place)),
+        )
+    return warning(
+        code="checker-failed",
+        title=f"{seen.node} cannot check {asked}",
+        cause=f"That says nothing about the clients of {name}, so it stays where it is. An outage "
+        "may go unnoticed meanwhile.",
+        remedies=(
+            Remedy(text=f"Check that {seen.node} can resolve and reach the URL's host"),
+            Remedy(text="Exempt the cluster's nodes from rate limits and access rules"),
+        ),
+    )
 
 
 def find_causes_of_unreachable(known: Known, name: str, node: str) -> tuple[str, ...]:
@@ -77,83 +148,45 @@ def find_causes_of_unreachable(known: Known, name: str, node: str) -> tuple[str,
     return problem_id("check-failed", name), problem_id("check-partly-failed", name)
 
 
-def _failed_on(marks: Mapping[str, str]) -> list[str]:
-    return [node for node, mark in marks.items() if mark in FAILED_MARKS]
-
-
-def _is_managed(known: Known, name: str) -> bool:
-    return all(each.is_managed for each in primitives(find_resources(known.view.resources, name)))
-
-
-def _what_follows(
-    known: Known, check: ServiceCheck, place: str, marks: Mapping[str, str]
-) -> tuple[str, tuple[Remedy, ...]]:
-    """Return what the cluster does about a failing check, and how a move may end the outage."""
-    name = check.resource
-    if not _is_managed(known, name):
-        why = Remedy(text="See why, and how to end that", command=f"paceline why {name}")
-        return "It is unmanaged or in maintenance, so the cluster does nothing.", (why,)
-    if why_check_cannot_move(known.snapshot.configuration, name):
-        return "The cluster does not act on this check.", ()
-    database = database_in(known.snapshot.configuration, name)
-    if not check.moves_service:
-        command = (
-            f"paceline service switchover {database}" if database else f"pcs resource move {name}"
-        )
-        move = Remedy(text="Try it on another node", command=command)
-        always = Remedy(
-            text="Let the cluster do that by itself",
-            command=f"paceline service check failover {name} on",
-        )
-        return "The cluster does not act on this check.", (move, always) if len(marks) > 1 else ()
-    others = {node: mark for node, mark in marks.items() if node != place}
-    if marks.get(place):
-        why = Remedy(text="If it stays, see what keeps it there", command=f"paceline why {name}")
-        return "The cluster moves it as soon as another node may run it.", (why,)
-    if any(not mark for mark in others.values()):
-        condition = _HANDOVER if database else "if this lasts"
-        return f"The cluster moves it {condition}, unless it has just moved several times.", ()
-    if tried := ", ".join(_failed_on(others)):
-        return f"It failed on {tried} too, so moving does not help, and it stays.", ()
-    return "No other node could serve the clients, so it stays.", ()
-
-
 def _failed(
-    known: Known,
-    check: ServiceCheck,
-    service: str,
-    nodes: Sequence[str],
-    verdict: CheckResult,
-    marks: Mapping[str, str],
+    known: Known, check: ServiceCheck, service: str, nodes: Sequence[str], verdict: CheckResult
 ) -> Problem:
-    target, place = parse_target(check.url), nodes[0]
-    obstacles = find_obstacles(known.snapshot.status.readiness, check.resource).get(place, ())
-    is_blocked = any(each.code == "firewall" for each in obstacles)
-    is_managed = _is_managed(known, check.resource)
-    holding = (
-        "maintenance-mode",
-        problem_id("node-maintenance", place),
-        problem_id("unmanaged", service),
-    )
-    follows, moves = _what_follows(known, check, place, marks)
-    return Problem(
+    name, place = check.resource, nodes[0]
+    found = Problem(
         code="check-failed",
         severity=Severity.OUTAGE,
-        subject=resource(check.resource),
+        subject=resource(name),
         title=f"{check.shown_url} does not answer clients ({verdict.problem})",
-        cause=f"{check.resource} {'is' if is_managed else 'was'} running on {', '.join(nodes)} "
-        f"according to its {'last ' * (not is_managed)}monitor, but "
-        f"its end-to-end check fails from {verdict.node}. {follows}",
-        evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
-        remedies=(*moves, *_cures(known, check, verdict.problem, place)),
         affected=(Impact(service=service, since_ms=verdict.since_ms),),
-        since_ms=verdict.since_ms,
-        caused_by=(
-            *dead_interfaces_towards(known, target.host, nodes),
-            *_find_halting(known, check.resource),
-            *(() if is_managed else holding),
-            *([problem_id("not-ready", check.resource, place)] if is_blocked else ()),
-        ),
+    )
+    if verdict.outcome is Outcome.MAINTENANCE:
+        return replace(
+            found,
+            title=f"{check.shown_url} shows a maintenance page",
+            cause=f"The server on {place} answers 503 with Retry-After. The cluster does not move "
+            f"{name}, because another node might reopen the site in the middle of the work.",
+            remedies=(
+                Remedy(text=f"When the work is done, end the site's maintenance on {place}"),
+            ),
+        )
+    causes = [
+        *dead_interfaces_towards(known, parse_target(check.url).host, nodes),
+        *_find_halting(known, name),
+    ]
+    state = f"is running on {', '.join(nodes)} according to its monitor"
+    if not is_managed(known, name):
+        state = f"was running on {', '.join(nodes)} according to its last monitor"
+        causes += ("maintenance-mode", problem_id("node-maintenance", place))
+        causes.append(problem_id("unmanaged", service))
+    obstacles = find_obstacles(known.snapshot.status.readiness, name).get(place, ())
+    if any(each.code == "firewall" for each in obstacles):
+        causes.append(problem_id("not-ready", name, place))
+    follows, moves = what_follows(known, name)
+    return replace(
+        found,
+        cause=f"{name} {state}, but its end-to-end check fails from {verdict.node}. {follows}",
+        remedies=(*moves, *_cures(known, check, verdict, place)),
+        caused_by=tuple(causes),
     )
 
 
@@ -166,44 +199,47 @@ def _find_halting(known: Known, top: str) -> list[str]:
     return [problem_id("database-fault", top, key) for key in keys]
 
 
-def _cures(known: Known, check: ServiceCheck, symptom: str, place: str) -> tuple[Remedy, ...]:
+def _cures(known: Known, check: ServiceCheck, seen: CheckResult, place: str) -> tuple[Remedy, ...]:
     """A server that accepts the connection has proved its port and the firewall."""
     name = database_in(known.snapshot.configuration, check.resource) or check.resource
     restart = Remedy(
         text="If the service itself is at fault, restart it",
         command=f"paceline service restart {name}",
     )
-    if symptom in PAGE_MISSING:
-        return (
-            Remedy(text=f"On {place}, check that the page exists and that the server may read it"),
-            Remedy(
-                text="If it is gone on purpose, set another URL with 'paceline service check add'"
-            ),
-        )
-    if symptom.startswith(HTTP_STATUS):
-        return Remedy(text=f"On {place}, check the server's error log and its backend"), restart
-    if symptom.startswith(NO_ANSWER):
-        return (restart,)
-    port = parse_target(check.url).port
-    listening = Remedy(
-        text=f"On {place}, check that it listens on the virtual IP, and that the firewall "
-        f"allows port {port}",
-        command=f"ss -ltnp sport = :{port}",
-    )
-    return listening, restart
+    decision = find_decision(known.snapshot.status.decisions, check.resource)
+    if decision and decision.condition in NETWORK_TROUBLES:
+        return (network_remedy(place),)
+    if decision and decision.condition is Condition.BLOCKED:
+        return (listening_remedy(check, place),)
+    log = Remedy(text=f"On {place}, check the server's error log and its backend")
+    match seen.outcome:
+        case Outcome.MISSING:
+            other = check_command("add", check, "URL")
+            return (
+                Remedy(text=f"On {place}, check that the page exists and the server may read it"),
+                Remedy(text=f"If it is gone on purpose, check another page: {other}"),
+            )
+        case Outcome.ERROR | Outcome.UNAVAILABLE:
+            return log, restart
+        case Outcome.NO_ANSWER:
+            return (restart,)
+        case None:  # A node of 0.4.0 does not say how the request has failed.
+            return log, listening_remedy(check, place), restart
+        case _:
+            return listening_remedy(check, place), restart
 
 
-def _moved_away(check: ServiceCheck, service: str, node: str, database: str) -> Problem:
+def _moved_away(name: str, service: str, node: str, database: str) -> Problem:
     return Problem(
         code="check-moved",
         severity=Severity.WARNING,
-        subject=resource(check.resource),
+        subject=resource(name),
         key=node,
-        title=f"{check.resource} avoids {node}, where it did not answer clients",
-        cause=f"Its end-to-end check failed while it ran on {node}, and may fail again after a "
-        "failover.",
+        title=f"{name} avoids {node}, where it did not answer clients",
+        cause=f"Its end-to-end check failed while it ran on {node}. This warning ends by itself: "
+        "when a warm server answers there again, and otherwise after some minutes.",
         # A primary that no standby reaches could not be moved back.
-        remedies=remedies_after_failure(check.resource, node, may_try=not database),
+        remedies=remedies_after_failure(name, node, may_try=not database),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
     )
 
@@ -216,7 +252,6 @@ def _partly_failed(known: Known, check: ServiceCheck, service: str, failed: Chec
         title=f"{failed.node} cannot reach {check.shown_url}",
         cause=f"The service answers on other nodes, so the network or firewall of {failed.node} is "
         "the likely cause. Clients may not reach the service if it moves there.",
-        evidence=tuple(map(check_text, results_of(known.snapshot.status, check))),
         remedies=(
             Remedy(
                 text=f"On {failed.node}, check the route and the firewall",
@@ -224,7 +259,6 @@ def _partly_failed(known: Known, check: ServiceCheck, service: str, failed: Chec
             ),
         ),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),
-        since_ms=failed.since_ms,
         caused_by=dead_interfaces_towards(known, parse_target(check.url).host, (failed.node,)),
     )
 
@@ -235,6 +269,7 @@ def _outdated(check: ServiceCheck, services: Mapping[str, Service]) -> Problem:
         code="check-invalid",
         severity=Severity.WARNING,
         subject=resource(check.resource),
+        key=check.name,
         title=f"the end-to-end check of {check.resource} asks its former address",
         cause=f"The virtual IP was changed, so the check of {check.shown_url} is not run.",
         remedies=(
@@ -251,12 +286,13 @@ def _invalid(check: ServiceCheck) -> Problem:
         code="check-invalid",
         severity=Severity.WARNING,
         subject=resource(check.resource),
+        key=check.name,
         title=f"the end-to-end check of {check.resource} is invalid",
         cause=f"It is not run: {check.fault}.",
         remedies=(
             Remedy(
                 text="Replace it with 'paceline service check add', or remove it",
-                command=f"paceline service check remove {check.resource}",
+                command=check_command("remove", check),
             ),
         ),
     )

@@ -3,14 +3,15 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.cib.fencing.ability import find_unfenceable
+from paceline.display.dates import date_text
 from paceline.display.diagnosis.operations import diagnose_operation, main_failure
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import failure_text
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import places, primitives
 from paceline.history.changes import find_change_before
-from paceline.model.agents.diagnosis import Diagnosis
-from paceline.model.health.problem import Problem, Severity, problem_id, resource
+from paceline.model.agents.diagnosis import Diagnosis, FailureKind
+from paceline.model.health.problem import Problem, Remedy, Severity, problem_id, resource
 from paceline.model.identifiers import base_name
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.values.scores import INFINITY
@@ -49,6 +50,14 @@ def _count(known: Known, name: str) -> int:
     return sum(each.count for each in known.view.fail_counts if base_name(each.resource) == name)
 
 
+def _find_expiry_ms(known: Known, name: str) -> int:
+    """Return when `failure-timeout` will have cleared all failures; 0 if never or unknown."""
+    parts = (each for each in known.situation.parts if each.name == name) if known.situation else ()
+    counts = (x for each in parts for x in each.reasons.causes if x.code == "fail-count")
+    times = [int(dict(each.facts).get("expires_ms", 0)) for each in counts]
+    return max(times) if times and all(times) else 0
+
+
 def _problem(
     known: Known, name: str, instances: Sequence[ResourceState], failures: Sequence[FailedOperation]
 ) -> Problem:
@@ -71,6 +80,11 @@ def _problem(
         cause += " The cluster is not allowed to recover it."
     elif is_running:
         cause += " It is running now."
+    remedies = diagnosis.remedies
+    if is_running and not is_blocked and (expires_ms := _find_expiry_ms(known, name)):
+        cause += f" The failure expires at {date_text(expires_ms)}, and needs no cleanup."
+        if diagnosis.kind is FailureKind.PROCESS_DIED:
+            remedies = (Remedy(text=f"To find out why, read its own log on {main.node}"),)
     what = f"failed to {main.task}" if main.task in _VERBS else "has failed"
     where = "" if others or main.node in diagnosis.cause else f" on {main.node}"
     is_device = instances[0].agent_class == "stonith"
@@ -83,7 +97,7 @@ def _problem(
         title=f"{'fence device ' * is_device}{name} {what}{where} ({diagnosis.cause})",
         cause=f"{diagnosis.change} {cause}".strip(),
         evidence=diagnosis.evidence,
-        remedies=diagnosis.remedies,
+        remedies=remedies,
         since_ms=min(each.last_rc_change_ms for each in failures if each.task == main.task),
         # The connection to a remote node has the node's name.
         caused_by=_targets(known, name)

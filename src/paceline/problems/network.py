@@ -1,4 +1,4 @@
-"""Broken Corosync links, and dead interfaces under virtual IP addresses."""
+"""Broken Corosync links, and virtual IP addresses that clients cannot reach."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -8,7 +8,7 @@ from shlex import join
 from typing import NamedTuple
 
 from paceline.display.problems import names_text
-from paceline.display.status.view import places, primitives
+from paceline.display.status.view import find_resources, places, primitives
 from paceline.foresight.design.members import members_of
 from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports
 from paceline.model.health.node_report import DeadInterface, Link, NodeReport, interface_of
@@ -21,13 +21,17 @@ from paceline.model.health.problem import (
     Severity,
     node,
     problem_id,
+    resource,
 )
 from paceline.model.identifiers import base_name
+from paceline.model.service.decision import Condition, State, find_decision
 from paceline.problems.known import Known
+from paceline.problems.moves import is_managed, what_follows
 from paceline.services.databases import read_databases
-from paceline.services.failover.rule import find_failover_rules
+from paceline.services.failover.rule import find_failover_rules, why_check_cannot_move
 
 _ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
+_LOST = (Condition.NO_CARRIER, Condition.CUT_OFF)
 
 Pair = frozenset[str]
 
@@ -42,8 +46,14 @@ class _Address(NamedTuple):
     nodes: frozenset[str]
 
     def is_on(self, interface: str, networks: Sequence[str]) -> bool:
-        if self.nic:
-            return self.nic == interface
+        return self.nic == interface if self.nic else self._is_in(networks)
+
+    def needs(self, dead: DeadInterface) -> bool:
+        """An interface that has lost one address still serves its other networks."""
+        is_spared = dead.lacks_address and not self._is_in(dead.networks)
+        return self.is_on(dead.name, dead.networks) and not is_spared
+
+    def _is_in(self, networks: Sequence[str]) -> bool:
         with suppress(ValueError):
             return any(ip_address(self.ip) in ip_network(each) for each in networks)
         return False
@@ -51,16 +61,47 @@ class _Address(NamedTuple):
 
 def network_problems(known: Known) -> Iterator[Problem]:
     """Yield the problems of the networks, as the members report them."""
+    yield from _unreachable_services(known)
     reports = {each.node: each for each in known.snapshot.status.reports}
     if not any(each.broken_links or each.dead_interfaces for each in reports.values()):
         return
     addresses = tuple(_addresses(known))
     for report in reports.values():
         for dead in report.dead_interfaces:
-            if used := [each for each in addresses if each.is_on(dead.name, dead.networks)]:
+            if used := [each for each in addresses if each.needs(dead)]:
                 yield _interface_down(known, report.node, dead, used)
     for number in sorted({link.number for each in reports.values() for link in each.broken_links}):
         yield from _link_problems(known, number, reports, addresses)
+
+
+def network_remedy(name: str) -> Remedy:
+    """Return what to look at if a node is cut off from a service's network."""
+    return Remedy(text=f"Check the interface, cable, switch port, VLAN and routes of {name}")
+
+
+def _unreachable_services(known: Known) -> Iterator[Problem]:
+    """No check may ask the address, and a dead path can keep its carrier."""
+    decisions = known.snapshot.status.decisions
+    for name in sorted({each.resource for each in decisions}):
+        decision = find_decision(decisions, name)
+        if decision is None or decision.state is State.MOVING or decision.condition not in _LOST:
+            continue
+        holder = decision.holder
+        dead = (dead_interfaces_under(known, x.resource, (holder,)) for x in _addresses(known))
+        if decision.condition is Condition.NO_CARRIER and any(dead):
+            continue  # `interface-down` says more.
+        tops = (top.id for top in known.view.resources if find_resources((top,), name))
+        follows, moves = what_follows(known, name)
+        yield Problem(
+            code="address-unreachable",
+            severity=Severity.OUTAGE,
+            subject=resource(name),
+            title=f"{holder} is cut off from a network of {name}",
+            cause=f"Clients probably cannot reach its address in that network. {follows}",
+            remedies=(*moves, network_remedy(holder)),
+            affected=tuple(Impact(service=top, state=ServiceState.UNKNOWN) for top in tops),
+            caused_by=(problem_id("check-failed", name),),
+        )
 
 
 def dead_interfaces_under(known: Known, name: str, nodes: Collection[str]) -> tuple[str, ...]:
@@ -71,7 +112,7 @@ def dead_interfaces_under(known: Known, name: str, nodes: Collection[str]) -> tu
         for report in reports
         for dead in report.dead_interfaces
         for address in _addresses(known)
-        if address.resource == name and address.is_on(dead.name, dead.networks)
+        if address.resource == name and address.needs(dead)
     )
 
 
@@ -98,10 +139,18 @@ def _impacts(used: Sequence[_Address], state: ServiceState, since_ms: int) -> tu
 
 
 def _state_text(dead: DeadInterface) -> str:
+    if dead.is_missing:
+        return "does not exist"
+    if dead.lacks_address:
+        return f"has lost its own address in {names_text(dead.networks)}"
     return "is disabled" if dead.is_disabled else "has no carrier"
 
 
 def _repair(name: str, interface: str, dead: DeadInterface | None) -> Remedy:
+    if dead is not None and dead.is_missing:
+        return Remedy(text=f"On {name}, bring {interface} back with ifup or 'nmcli connection up'")
+    if dead is not None and dead.lacks_address:
+        return Remedy(text=f"On {name}, restore the address of {interface}, or check its DHCP")
     if dead is not None and dead.is_disabled:
         command = join(("ip", "link", "set", interface, "up"))
         return Remedy(text=f"On {name}, enable the interface", command=command)
@@ -142,21 +191,22 @@ def _what_follows(
     services = {databases.get(each.ip.lower(), each.service) for each in addresses}
     switches = tuple(
         Remedy(
-            text="Let the check move the primary",
+            text="Let the cluster move it by itself",
             command=f"paceline service check failover {top} on",
         )
-        for top in databases.values()
-        if top not in moved
+        for top in sorted(services)
+        if top not in moved and not why_check_cannot_move(configuration, top)
     )
     # Standby mode would stop a primary before another node has fetched its last WAL.
-    remedies = switches if databases else _evacuation(known, name, dead.networks)
+    remedies = switches if databases else (*_evacuation(known, name, dead.networks), *switches)
     if not services <= moved.keys():
         return "Its agent does not notice that, so nothing fails over.", remedies
-    tops = tuple(each for each in known.view.resources if each.id in services)
-    if not all(each.is_managed for each in primitives(tops)):
-        return "It is unmanaged or in maintenance, so the cluster does not move it.", ()
-    condition = " and can get all commits" if databases else ""
-    return f"The cluster moves it if another node has that network{condition}.", remedies
+    follows = {each: what_follows(known, each) for each in sorted(services)}
+    texts = {text for text, _ in follows.values()}
+    said = texts if len(texts) == 1 else [f"{x}: {text}" for x, (text, _) in follows.items()]
+    steps = tuple(step for _, own in follows.values() for step in own)
+    can_leave = all(is_managed(known, each) for each in services)
+    return " ".join(said), (*remedies, *steps) if can_leave else steps
 
 
 def _interface_down(known: Known, name: str, dead: DeadInterface, used: list[_Address]) -> Problem:

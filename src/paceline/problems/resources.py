@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from paceline.display.overview.situation import Part
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
-from paceline.display.status.view import places, primitives
+from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.health.problem import (
     Impact,
     Problem,
@@ -19,12 +19,15 @@ from paceline.model.health.problem import (
     resource,
 )
 from paceline.model.identifiers import base_name
+from paceline.model.resource_tree import own_meta, with_inner
 from paceline.model.state import ResourceState
 from paceline.problems.beginnings import down_since_ms, faults_behind
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
 from paceline.problems.placement import Blame, blame_for_no_node, blame_for_no_promotion, waits_for
 from paceline.problems.services import lacks_promoted, missing_parts, services
+from paceline.services.checks.configured import read_checks
+from paceline.services.records import read_services
 
 _BY_PROPERTY = {
     "no-quorum": "no-quorum",
@@ -54,6 +57,40 @@ def service_problems(known: Known) -> Iterator[Problem]:
             yield from _down(known, top, first, parts)
         elif lacks_promoted(top):
             yield from _not_promoted(known, top, parts)
+
+
+def disabled_parts(known: Known) -> Iterator[Problem]:
+    """Yield each service that is disabled only in part: it looks alive, and may serve nobody."""
+    configuration = known.snapshot.configuration
+    if not any(each.is_disabled for each in primitives(known.view.resources)):
+        return
+    found = {name: (name, [name]) for name in read_checks(configuration)}
+    for service in read_services(configuration).values():
+        found[service.resources[0]] = service.name, list(service.resources)
+    stopped = {
+        str(each.id)
+        for each in with_inner(configuration.resources)
+        if own_meta(each).get("target-role", "").lower() == "stopped"
+    }
+    for main, (name, ids) in found.items():
+        tops = (each for each in with_inner(configuration.resources) if each.id in ids)
+        disabled = [str(each.id) for each in with_inner(tuple(tops)) if each.id in stopped]
+        parts = (x for top in ids for x in primitives(find_resources(known.view.resources, top)))
+        if disabled and main not in stopped and not all(each.is_disabled for each in parts):
+            yield Problem(
+                code="part-disabled",
+                severity=Severity.WARNING,
+                subject=resource(main),
+                title=f"a part of {name} is disabled: {names_text(disabled)}",
+                cause="Clients that need this part are not served.",
+                remedies=(
+                    Remedy(
+                        text="Enable it", command=join(("pcs", "resource", "enable", *disabled))
+                    ),
+                    Remedy(text=f"If all of {name} is to be stopped, use 'paceline service stop'"),
+                ),
+                caused_by=tuple(problem_id("dependency-disabled", each) for each in disabled),
+            )
 
 
 def _down(

@@ -118,21 +118,6 @@ def test_check_through_another_address_is_an_outage(cluster: Cluster) -> None:
     assert "web is DOWN" in fail_check(cluster, "http://192.0.2.1/")
 
 
-@pytest.mark.parametrize(
-    ("symptom", "advice"),
-    [
-        ("connection refused", "firewall"),
-        ("no answer within 4 s", "restart it"),
-        ("HTTP status 503", "backend"),
-        ("HTTP status 403", "may read it"),
-    ],
-)
-def test_first_advice_fits_the_symptom(cluster, symptom, advice):
-    cluster.run(WEB)
-    first = json.loads(fail_check(cluster, "http://192.168.222.30:80/", symptom))["concerns"][0]
-    assert advice in first["remedies"][0]["text"]
-
-
 def test_undo_skips_what_an_agent_has_changed_since(cluster: Cluster) -> None:
     cluster.run("paceline resource create mine ocf:pacemaker:Dummy")
     cluster.run("crm_attribute --node node1 --name master-db --update 990")

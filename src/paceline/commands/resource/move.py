@@ -23,7 +23,7 @@ from paceline.cib.edit.resources import (
     outer_clone,
     parent_resource,
 )
-from paceline.cib.tree import Element, parse_cib, remove
+from paceline.cib.tree import Element, parse_cib, remove, serialize
 from paceline.commands.node import unknown_node
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
@@ -46,7 +46,6 @@ from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
-from paceline.services.readiness import find_obstacles
 
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState
@@ -273,6 +272,8 @@ def move(request: Request, ports: Ports) -> Outcome:
 
     if request.has("dry-run"):
         edit_cib(request, ports, change, then=clear_constraint if lifetime_ms is None else None)
+        if lifetime_ms is None:
+            _warn_of_target(request, ports, resource_id, node)
         return Outcome()
 
     def is_there(states: States) -> bool:
@@ -334,9 +335,20 @@ def _moved(
     return after
 
 
+def _warn_of_target(request: Request, ports: Ports, resource_id: str, node: str) -> None:
+    """A dry run warns only about the last configuration, in which the constraint is gone again."""
+    from paceline.commands.request.service_changes import move_warnings  # slow to load
+
+    snapshot = ports.cib.read()
+    if (after := _moved(request, ports, snapshot, resource_id, node)) is not None:
+        for text in move_warnings(request, ports, snapshot, serialize(after)):
+            request.findings.warn("not-ready", text)
+
+
 def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node: str) -> None:
     """End the request where the resource would come back at once: two outages for nothing."""
     from paceline.commands.resource.move_return import foresee_return  # brings the scheduler
+    from paceline.display.decisions import explain_marks
 
     snapshot = ports.cib.read()
     after = _moved(request, ports, snapshot, resource_id, node)
@@ -345,12 +357,25 @@ def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node
     now = cluster_of(snapshot, ports.now_ms())
     element = find_resource(parse_cib(snapshot.document), resource_id)
     back = foresee_return(now, with_configuration(now, after), element)
-    if back:
-        for name, obstacles in find_obstacles(now.status.readiness, resource_id).items():
-            if obstacles and name != back and node in ("", name):
-                request.findings.error("not-ready", f"{name} is not ready: {obstacles[0].text}")
+    if not back:
+        return
+    while element is not None and (parent := parent_resource(element)) is not None:
+        element = parent
+    top = resource_id if element is None else element.get("id", "")
+    avoided = explain_marks(now, top) | explain_marks(now, resource_id)
+    targets = [node] if node else [x.name for x in now.status.nodes if x.has_joined]
+    targets = [each for each in targets if each != back]
+    if back not in avoided and targets and all(each in avoided for each in targets):
+        request.findings.error(
+            "not-ready",
+            f"Resource '{resource_id}' was not moved: it avoids {targets[0]}, because "
+            f"{avoided[targets[0]]}",
+            advice=f"'{request.program} why {resource_id}' shows what to do; "
+            f"'{request.program} {_lasting_move(request, resource_id, node)}' moves it anyway.",
+        )
+    else:
         _report_return(request, resource_id, node, back)
-        request.findings.refuse_if_errors()
+    request.findings.refuse_if_errors()
 
 
 def _find_return(ports: Ports, resource_id: str) -> str:
@@ -364,9 +389,13 @@ def _find_return(ports: Ports, resource_id: str) -> str:
     return find_return_of_role(with_configuration(now, free), find_resource(free, resource_id))
 
 
-def _report_return(request: Request, resource_id: str, node: str, back: str) -> None:
+def _lasting_move(request: Request, resource_id: str, node: str) -> str:
     words = [resource_id, node, "--promoted" if _counted_role(request) else ""]
-    line = " ".join(("resource move-with-constraint", *filter(None, words)))
+    return " ".join(("resource move-with-constraint", *filter(None, words)))
+
+
+def _report_return(request: Request, resource_id: str, node: str, back: str) -> None:
+    line = _lasting_move(request, resource_id, node)
     request.findings.error(
         "would-return",
         f"Resource '{resource_id}' would not stay there: the configuration would move it back to "

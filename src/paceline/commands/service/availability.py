@@ -78,7 +78,7 @@ def _subject(shown: Shown) -> Subject:
     return Subject(
         needs=needs_of(shown.states),
         ids=frozenset(shown.service.resources),
-        failing_since_ms=verdict.since_ms if verdict and verdict.problem else 0,
+        failing_since_ms=verdict.since_ms if verdict and verdict.is_outage else 0,
     )
 
 

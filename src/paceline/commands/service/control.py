@@ -12,7 +12,7 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, unknown_service
-from paceline.commands.service.marks import clear_mark
+from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.state import retry_failed_starts
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, primitives
@@ -22,7 +22,7 @@ from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle
 from paceline.model.service.services import Service
 from paceline.services.checks.configured import read_checks
-from paceline.services.failover.marks import BONUS
+from paceline.services.failover.marks import BONUS, Mark
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.readiness import find_obstacles
 from paceline.services.records import check_unambiguous, read_services
@@ -148,6 +148,8 @@ def move(request: Request, ports: Ports) -> Outcome:
     if service.answers.get("warm"):
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
         _check_answers(request, ports, service, target or sorted(standbys))
+    elif Mark.NOT_READY in read_marks(ports, main).values():
+        Steps(request, ports).read("service", "verify", service.name)  # It may be repaired by now.
     target = target or _choose_ready(request, ports, service)
     for node in target:
         if clear_mark(request, ports, service.name, main, node) and request.has("dry-run"):

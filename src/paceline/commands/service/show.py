@@ -1,6 +1,6 @@
 """`service list`, `service show` and `service kinds`."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 
 from paceline.commands.peers.failovers import read_failovers
@@ -18,9 +18,11 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import NODES
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job, unknown_service
+from paceline.display.checks import caveat_text, check_state, check_text
 from paceline.display.dates import length_text
+from paceline.display.decisions import decision_text
 from paceline.display.paragraphs import columns
-from paceline.display.services import check_text, is_disabled, serving_nodes
+from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
 from paceline.model.plan import Agent
@@ -28,11 +30,12 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.rights import Right
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
+from paceline.model.service.decision import Decision, find_decision
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
 from paceline.model.values.json import Json
-from paceline.services.checks.configured import read_checks
+from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.records import present_answers, read_services
 
@@ -46,19 +49,32 @@ class Shown:
     nodes: tuple[str, ...]
     states: tuple[ResourceState, ...]
     primitives: tuple[tuple[str, str], ...]
-    check: ServiceCheck | None
+    checks: tuple[ServiceCheck, ...]
     results: Sequence[CheckResult]
+    decision: Decision | None
     failover: Failover | None = None
 
     @property
+    def check(self) -> ServiceCheck | None:
+        """The first end-to-end check."""
+        return next(iter(self.checks), None)
+
+    @property
     def check_state(self) -> str:
-        """One word for the end-to-end check."""
-        if self.check is None:
+        """One word for all end-to-end checks."""
+        if not self.checks:
             return "none"
-        if self.check.fault:
-            return "invalid"
         verdict = verdict_of(self.results)
-        return "waiting" if verdict is None else "failing" if verdict.problem else "passing"
+        if any(each.fault for each in self.checks) and not (verdict and verdict.problem):
+            return "invalid"
+        return check_state(verdict)
+
+    @property
+    def notes(self) -> list[str]:
+        """What the cluster does about a trouble, and what a passing check does not prove."""
+        valid = [each for each in self.checks if not each.fault]
+        texts = decision_text(self.decision), caveat_text(valid, verdict_of(self.results))
+        return [each for each in texts if each]
 
 
 def _read(ports: Ports) -> dict[str, Shown]:
@@ -72,7 +88,7 @@ def _read(ports: Ports) -> dict[str, Shown]:
 def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict[str, Shown]:
     """Return the services by name: those of recipes, resources with a check, and `more`."""
     configuration = cluster.configuration
-    services, checks = read_services(configuration), read_checks(configuration)
+    services, checks = read_services(configuration), read_all_checks(configuration)
     taken = {*services, *(each.resources[0] for each in services.values())}
     parts = {part for each in services.values() for part in each.resources}
     for name in (checks.keys() | (set(more) - parts)) - taken:
@@ -81,14 +97,15 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
     for name, service in sorted(services.items()):
         main, nodes = service.resources[0], serving_nodes(view, service.resources)
         own = (each for each in configured if each.id in service.resources)
-        check = checks.get(main)
+        check = next((each for each in checks.get(main, ()) if not each.fault), None)
         found[name] = Shown(
             service=replace(service, answers=present_answers(configuration, service)),
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
             nodes=nodes,
             states=tuple(s for r in service.resources for s in find_resources(view.resources, r)),
             primitives=tuple((each.id, _agent_name(each.agent)) for each in primitives_in(own)),
-            check=check,
+            checks=checks.get(main, ()),
+            decision=find_decision(cluster.status.decisions, main),
             results=results_of(cluster.status, check) if check else (),
         )
     return found
@@ -108,6 +125,11 @@ def service_record(shown: Shown) -> dict[str, Json]:
             "problem": each.problem,
             "is_local": each.is_local,
             "is_cut_off": each.is_cut_off,
+            "check": each.check,
+            "outcome": each.outcome,
+            "doubt": each.doubt,
+            "caveat": each.caveat,
+            "text": check_text(each),
         }
         for each in shown.results
     ]
@@ -129,6 +151,9 @@ def service_record(shown: Shown) -> dict[str, Json]:
         }
         if check
         else None,
+        "checks": [{**asdict(each), "url": each.shown_url} for each in shown.checks],
+        "condition": shown.decision.condition if shown.decision else None,
+        "notes": list(shown.notes),
     }
 
 
@@ -146,11 +171,20 @@ def list_services(request: Request, ports: Ports) -> Outcome:
     rows = [("NAME", "KIND", "STATE", "NODE", "CHECK", "URL")]
     rows += [
         (each.service.name, each.service.kind or "-", each.state, ",".join(each.nodes) or "-",
-         each.check_state, each.check.shown_url if each.check else "")
+         each.check_state, " ".join(dict.fromkeys(check.shown_url for check in each.checks)))
         for each in found
     ]  # fmt: skip
-    outlooks = [f"{each.service.name} {each.failover.text}." for each in found if each.failover]
-    return Outcome(text="\n".join((*columns(rows), *[""] * bool(outlooks), *outlooks)))
+    notes = [note for each in found for note in _list_notes(each)]
+    return Outcome(text="\n".join((*columns(rows), "", *notes)).rstrip())
+
+
+def _list_notes(shown: Shown) -> Iterator[str]:
+    name, verdict = shown.service.name, verdict_of(shown.results)
+    if verdict and verdict.problem:
+        yield f"{name}: {check_text(verdict)}."
+    yield from (f"{name}: {note}" for note in shown.notes)
+    if shown.failover:
+        yield f"{name} {shown.failover.text}."
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -173,6 +207,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     if shown.failover:
         lines.append(f"Failover: it {shown.failover.text}")
     lines += _check_lines(shown, ports.now_ms())
+    lines += [f"Note: {note}" for note in shown.notes]
     if service.answers:
         lines.append("Options:")
         lines += [f"  --{name} {value}" for name, value in service.answers.items()]
@@ -181,19 +216,32 @@ def show(request: Request, ports: Ports) -> Outcome:
 
 
 def _check_lines(shown: Shown, now_ms: int) -> list[str]:
-    check = shown.check
-    if check is None or check.fault:
-        return [f"End-to-end check: {f'invalid: {check.fault}' if check else 'none'}"]
+    check, has_several = shown.check, len(shown.checks) > 1
+    if check is None or (check.fault and not has_several):
+        return [f"End-to-end check: {_settings_text(check) if check else 'none'}"]
     acts = "moves the service if it fails" if check.moves_service else "only observes"
-    every = f"every {length_text(check.interval_ms)}{f', as {check.host}' * bool(check.host)}"
-    every += ", strict" * check.is_strict
-    lines = [f"End-to-end check: {shown.check_state} ({every}), {acts}"]
+    if has_several:
+        lines = [f"End-to-end checks: {shown.check_state}, {acts}"]
+        lines += [f"  {x.name or '-'}: {x.shown_url} ({_settings_text(x)})" for x in shown.checks]
+    else:
+        lines = [f"End-to-end check: {shown.check_state} ({_settings_text(check)}), {acts}"]
     lines += [
         f"  {check_text(each)}, for {length_text(max(0, now_ms - each.since_ms))}"
         for each in shown.results
     ]
     waiting = f"  {check.shown_url} is checked while the service runs"
     return lines if shown.results else [*lines, waiting]
+
+
+def _settings_text(check: ServiceCheck) -> str:
+    if check.fault:
+        return f"invalid: {check.fault}"
+    parts = [f"every {length_text(check.interval_ms)}"]
+    if check.host:
+        parts.append(f"as {check.host}")
+    if check.is_strict or check.becomes_strict:
+        parts.append("strict" if check.is_strict else "strict once it has seen a page")
+    return ", ".join(parts)
 
 
 def list_kinds(request: Request, _ports: Ports) -> Outcome:

@@ -9,14 +9,16 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps
 from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
 from paceline.commands.service.recipe import Job
-from paceline.display.problems import problem_line
-from paceline.display.services import check_text, is_disabled, serving_nodes
+from paceline.display.checks import caveat_text, check_of, check_text, first_pass_remedies
+from paceline.display.problems import problem_line, remedy_text
+from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import find_resources, primitives
 from paceline.model.errors import refusal
 from paceline.model.health.problem import ServiceState
 from paceline.model.identifiers import base_name
+from paceline.model.service.decision import Condition
 from paceline.problems.finder import find_problems
-from paceline.services.checks.configured import read_checks
+from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
 
 CHECK_WAIT_MS_MAX = 15_000
@@ -87,23 +89,27 @@ def wait_until_running(job: Job, resources: Sequence[str], advice: str = "") -> 
 def wait_for_check(job: Job, resource: str) -> str:
     """Wait until the check passes and return a line about it, or warn that it does not."""
     ports, program = job.ports, job.request.program
-    check = read_checks(read_configuration(ports.cib.read().document)).get(resource)
-    if check is None:
+    checked = read_checked(read_configuration(ports.cib.read().document))
+    checks = next((each.checks for each in checked if each.check.resource == resource), ())
+    if not checks:
         return ""
+    check = checks[0]
     deadline_ms = ports.monotonic_ms() + CHECK_WAIT_MS_MAX
     with job.request.waits.saying("The end-to-end check has not passed yet."):
         while True:
             verdict = verdict_of(results_of(status_of(ports.cib.read(), ports.now_ms()), check))
             if verdict is not None and not verdict.problem:
-                return f"End-to-end check: {check_text(verdict)}."
+                caveat = caveat_text(checks, verdict)
+                return f"End-to-end check: {check_text(verdict)}.\n{caveat}".rstrip()
             if ports.monotonic_ms() >= deadline_ms:
                 break
             ports.pause(CHECK_POLL_MS)
     if verdict is None:
         return f"The end-to-end check has no result yet: {program} service show {job.name}"
-    job.request.findings.warn(
-        "check-failed",
-        f"the end-to-end check fails: {check_text(verdict)}. Check that the firewall on each node "
-        "allows this port, and that the service listens on the virtual IP.",
-    )
+    steps = [f"To see what to do:  {program} overview"]
+    if verdict.doubt is Condition.NEVER_PASSED:
+        remedies = first_pass_remedies(check_of(checks, verdict), verdict, "its node")
+        steps = [remedy_text(each) for each in remedies]
+    lines = (f"the end-to-end check fails: {check_text(verdict)}.", *steps)
+    job.request.findings.warn("check-failed", "\n  ".join(lines))
     return ""

@@ -2,8 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 
+from paceline.display.checks import check_state
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.history import Episode
+from paceline.model.service.decision import Condition
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
@@ -17,8 +19,17 @@ def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[F
     ]
     yield gauge(
         "paceline_check_up",
-        "1 if the end-to-end check of the resource passes.",
-        (({"resource": each.resource}, not each.problem) for each in verdicts),
+        "1 if the end-to-end check finds that the resource serves clients, even if slowly.",
+        (
+            ({"resource": each.resource}, not each.is_outage)
+            for each in verdicts
+            if each.doubt in (None, Condition.OVERLOADED)  # Otherwise nobody knows.
+        ),
+    )
+    yield gauge(
+        "paceline_check_state",
+        "1 for the present state of the end-to-end check.",
+        (({"resource": each.resource, "state": check_state(each)}, 1) for each in verdicts),
     )
     yield gauge(
         "paceline_check_change_timestamp_seconds",

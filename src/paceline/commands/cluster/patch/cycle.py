@@ -24,6 +24,7 @@ from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.snapshots import cluster_of, status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps
 from paceline.commands.request.waiting import wait_until_idle
+from paceline.display.checks import check_of
 from paceline.display.dates import length_text
 from paceline.foresight.draining import Objection, objections_before, objections_when_empty
 from paceline.model.configuration import Configuration
@@ -34,7 +35,7 @@ from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.host_calls import RunProgram
 from paceline.problems.finder import find_problems
-from paceline.services.checks.configured import read_checks
+from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.records import read_services
 
@@ -219,7 +220,8 @@ def _watch_checks(run: Run, configuration: Configuration, moved: Sequence[str]) 
     Return the failure of one that would have moved its service by now, had there been a node.
     """
     ports, passed_ms = run.ports, dict[str, int]()
-    checks = [each for name, each in read_checks(configuration).items() if name in moved]
+    checked = [each for each in read_checked(configuration) if each.check.resource in moved]
+    checks = [check for each in checked for check in each.checks]
     wait_ms = max((each.interval_ms + 2 * each.timeout_ms for each in checks), default=0)
     began_ms, is_failing = ports.monotonic_ms(), False
     with run.request.waits.saying("Watching the end-to-end checks."):
@@ -227,12 +229,14 @@ def _watch_checks(run: Run, configuration: Configuration, moved: Sequence[str]) 
             wait_ms, SETTLE_MS_MAX
         ) or is_failing:
             status, is_failing = status_of(ports.cib.read(), ports.now_ms()), False
-            for check in (each for each in checks if each.moves_service):
+            for own in (each for each in checked if each.check.moves_service):
+                check = own.check
                 verdict = verdict_of(results_of(status, check))
-                if verdict is None or not verdict.problem:
+                if verdict is None or not verdict.is_outage:
                     passed_ms[check.resource] = now_ms
                 elif now_ms - passed_ms.get(check.resource, began_ms) > FAILING_MS_MAX:
-                    return f"{check.shown_url} does not answer clients ({verdict.problem})"
+                    url = check_of(own.checks, verdict).shown_url
+                    return f"{url} does not answer clients ({verdict.problem})"
                 else:
                     is_failing = now_ms - began_ms < SETTLE_MS_MAX
             ports.pause(POLL_MS)

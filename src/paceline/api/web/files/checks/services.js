@@ -15,6 +15,7 @@ import { setting } from "./setting.js";
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
 /** @import { Period, State, Window } from "./chart.js" */
+/** @typedef {{name: string, url: string, host: string, is_strict: boolean, becomes_strict: boolean, interval_ms: number, timeout_ms: number}} Check */
 /**
  * @typedef {object} Service See commands/service/availability.py.
  * @property {string} name
@@ -23,7 +24,10 @@ import { setting } from "./setting.js";
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {Record<string, string>} options
- * @property {{url: string, host: string, is_strict: boolean, interval_ms: number, timeout_ms: number, state: string, results: {node: string, problem: string}[]} | null} check
+ * @property {Check & {state: string, results: {problem: string, text: string}[]} | null} check The first, with the results of all.
+ * @property {Check[]} checks
+ * @property {string | null} condition
+ * @property {string[]} notes
  * @property {string} seen_by
  * @property {string | null} availability
  * @property {Record<State, number>} totals_ms
@@ -36,7 +40,9 @@ const BY_NAME = new Intl.Collator([], { numeric: true });
 // A standby that catches up does not change the overview.
 const REFRESH_MS = 10000;
 const LISTED_MAX = 50;
-const ORDER = ["broken", "well", "off"];
+const ORDER = ["broken", "warning", "well", "off"];
+const DOUBTS = ["overloaded", "never-passed", "checker-fails", "invalid"];
+const CUT_OFF = ["no-carrier", "cut-off"];
 
 /** @type {import("../core/router.js").Open} */
 export function open(place, { name, query }, signal) {
@@ -66,13 +72,20 @@ export function open(place, { name, query }, signal) {
 }
 
 /** @type {(service: Service) => Level} */
-const levelOf = ({ state, check }) =>
-  state === "disabled" ? "off" : state === "down" || check?.state === "failing" ? "broken" : "well";
+function levelOf({ state, check, condition }) {
+  if (state === "disabled") return "off";
+  if (state === "down" || check?.state === "failing" || CUT_OFF.includes(condition ?? ""))
+    return "broken";
+  return DOUBTS.includes(check?.state ?? "") ? "warning" : "well";
+}
 
 /** @param {Service} service */
-function stateText({ state, nodes, check }) {
+function stateText({ state, nodes, check, condition }) {
   if (!nodes.length) return state;
   const where = `running on ${nodes.join(", ")}`;
+  if (condition === "maintenance") return `showing a maintenance page, ${where}`;
+  if (CUT_OFF.includes(condition ?? "")) return `cut off from a network, though ${where}`;
+  if (check?.state === "overloaded") return `overloaded, ${where}`;
   return check?.state === "failing" ? `not answering clients, though ${where}` : where;
 }
 
@@ -174,8 +187,11 @@ function openOne(place, name, words, tabs) {
   };
 }
 
+/** @param {Check | null} check */
+const nameOption = (check) => (check?.name ? [`--name=${check.name}`] : []);
+
 /** @param {Service} service */
-const checkSetting = ({ name, check }) =>
+const checkSetting = ({ name, kind, check }) =>
   setting({
     title: `Set the end-to-end check of ${name}`,
     fields: [
@@ -194,15 +210,17 @@ const checkSetting = ({ name, check }) =>
       const isHttp = url.trim().startsWith("http");
       const host = check?.host && isHttp ? [`--host=${check.host}`] : [];
       const strict = check?.is_strict && isHttp ? ["--strict"] : [];
-      const options = [...times, ...host, ...strict];
+      const isLenient = kind === "web" && check?.url.startsWith("http") && !check.becomes_strict;
+      if (isHttp && isLenient && !check?.is_strict) strict.push("--strict=no");
+      const options = [...nameOption(check), ...times, ...host, ...strict];
       return withValues(["service", "check", "add", ...options], name, url.trim());
     },
-    remove: check && withValues(["service", "check", "remove"], name),
+    remove: check && withValues(["service", "check", "remove", ...nameOption(check)], name),
   });
 
 /** @param {Service} service */
 function factsOf(service) {
-  const { kind, check, resources, options } = service;
+  const { kind, check, checks, notes, resources, options } = service;
   const level = levelOf(service);
   const failover = live.overview?.failovers?.find((each) => each.service === service.name);
   const given = Object.entries(options).map(([name, value]) => `${name}=${value}`);
@@ -216,9 +234,9 @@ function factsOf(service) {
     fact(
       "End-to-end check",
       check ? [`${check.state}: `, make("code", check.url)] : "none",
-      check?.results.map(
-        ({ node, problem }) => problem && make("p.why", `From ${node}: ${problem}`),
-      ),
+      checks.slice(1).map(({ name, url }) => make("p", `and ${name}: `, make("code", url))),
+      check?.results.map(({ problem, text }) => problem && make("p.why", text)),
+      notes.map((each) => make("p.why", each)),
     ),
     fact("Kind", kind ?? "made by hand", given.length > 0 && make("p.why", given.join(", "))),
     fact(
