@@ -203,6 +203,10 @@ class Judge:
             return True
         if not holder:
             return not sample.possible
+        # A node without a route still serves its own network.
+        has_clients = sample.served > 0 or _has(sample, holder, Kind.NO_ROUTE)
+        if has_clients and not layout.is_warm and _has(sample, node, Kind.NOT_READY):
+            return True  # By all that is known, a trial would break the first rule.
         if _has(sample, holder, Kind.CABLE):
             return False
         if _has(sample, node, Kind.API_DOWN):

@@ -8,7 +8,7 @@ from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.check_result import NO_ANSWER, REFUSED
 from paceline.model.service.check_settings import Target
 from paceline.model.service.observation import Answer, Hearing, Outcome, Traffic
-from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness, Setup
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 from paceline.sim.chance import Chance
 from paceline.sim.failover.layout import ADDRESSES, NETWORKS, PAGES, SERVICE
 from paceline.sim.failover.site import BACKLOG, REQUESTS_PER_S, WORKERS, Response, Site
@@ -155,14 +155,16 @@ class Replies:
         site, node = self._site, self._node
         is_asked = site.layout.is_warm and site.servers[node].is_started
         is_silent = is_asked and site.response(node, 0) not in (Response.PAGE, Response.NOT_FOUND)
-        found = {SERVER_SILENT: is_silent, "mistaken": site.has(node, Kind.NOT_READY)}
+        found = {
+            SERVER_SILENT: is_silent,
+            "content-missing": any(
+                x.kind is Kind.CONTENT and x.node == node for x in site.troubles
+            ),
+            "mistaken": site.has(node, Kind.NOT_READY),
+        }
         return Readiness(
             resource=SERVICE,
             node=node,
             obstacles=tuple(Obstacle(code=x, text=f"{node}: {x}") for x in found if found[x]),
-            setup=Setup(
-                folders=(("/var/www/html", not site.has(node, Kind.CONTENT)),),
-                backends=(("8001", not site.has(node, Kind.BACKEND)),),
-            ),
             has_default_route=site.layout.has_gateway and not site.has(node, Kind.NO_ROUTE),
         )

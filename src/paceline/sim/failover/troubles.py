@@ -56,7 +56,7 @@ class Kind(StrEnum):
 PATHS = (Kind.CABLE, Kind.DEAD_PATH, Kind.ISLAND)
 SPIKES = (Kind.SPIKE, Kind.SHEDDING)
 SETTINGS = (Kind.STANDBY, Kind.BAN, Kind.UNMANAGED)
-_WEIGHTS = {Kind.BACKEND: 6, Kind.CABLE: 4, Kind.SPIKE: 3, Kind.NOT_READY: 2, Kind.API_DOWN: 2}
+_WEIGHTS = {Kind.BACKEND: 6, Kind.CABLE: 4, Kind.SPIKE: 3, Kind.NOT_READY: 3, Kind.API_DOWN: 2}
 _NEED_GATEWAY = (Kind.ISLAND, Kind.GATEWAY, Kind.NO_ROUTE)
 _MAY_BE_SHARED = (
     *(Kind.CABLE, Kind.GATEWAY, Kind.BACKEND, Kind.STUCK),
@@ -96,10 +96,12 @@ def draw_troubles(seed: int, layout: Layout) -> list[Trouble]:
     """Return the troubles of a seed. Most of them overlap."""
     chance, found, at_ms = Chance(seed, "troubles"), list[Trouble](), 0
     kinds = [each for each in Kind if layout.has_gateway or each not in _NEED_GATEWAY]
-    for _ in range(chance.between(1, 5)):
-        kind = chance.weighted([(each, _WEIGHTS.get(each, 1)) for each in kinds])
-        if kind is Kind.POWER:
-            kinds.remove(kind)  # A second loss would end the quorum.
+    weighted = [(each, _WEIGHTS.get(each, 1)) for each in kinds]
+    # With only a few kinds, the same trouble often strikes several nodes.
+    chosen = [chance.weighted(weighted) for _ in range(chance.pick([1, 2, 2, 3, 5]))]
+    for kind in (*chosen, *(chance.pick(chosen) for _ in range(chance.between(0, 2)))):
+        if kind is Kind.POWER and any(each.kind is kind for each in found):
+            continue  # A second loss would end the quorum.
         trouble = _draw_one(chance, layout, kind, at_ms)
         length_ms = trouble.until_ms - at_ms
         is_flapping = kind in _MAY_FLAP and length_ms < 15_000 and chance.percent(30)

@@ -106,7 +106,7 @@ class Watcher:
             self._clock.after_ms(ROUTE_MS, self._examine)
         if kind is Kind.CABLE:
             self._clock.after_ms(self._chance.between(0, CARRIER_MS), self._read_interfaces)
-        elif kind is Kind.NO_ROUTE:
+        elif kind in (Kind.NO_ROUTE, Kind.NOT_READY):
             self._clock.after_ms(self._chance.between(0, ROUTE_MS), self._examine)
         self._clock.after_ms(self._chance.between(0, REPORT_MS), self._report)
 

@@ -1,0 +1,157 @@
+"""Stories of a service's failover, with the real watch and scheduler. The judge sees each too."""
+
+import pytest
+
+from paceline.sim.cli import main
+from paceline.sim.failover.cli import format_story
+from paceline.sim.failover.layout import Layout
+from paceline.sim.failover.run import run_history, run_seed
+from paceline.sim.failover.troubles import Kind, Trouble
+
+COLD = {"is_warm": False}
+
+
+def read_script(script):
+    """Read troubles like "cable node1 0 10": kind, node or "all", seconds, and perhaps a part."""
+    return [
+        Trouble(
+            kind=Kind(kind),
+            node="" if node == "all" else node,
+            at_ms=int(at_s) * 1000,
+            until_ms=int(until_s) * 1000,
+            part=int(part[0]) if part else None,
+            visitors=600,
+        )
+        for kind, node, at_s, until_s, *part in map(str.split, script.split(","))
+    ]
+
+
+def play(script, **layout):
+    result = run_history(Layout(**layout), read_script(script), seed=1)
+    print(format_story(result))
+    assert not result.violations
+    return result
+
+
+def path(result):
+    return " ".join(each.target for each in result.moves)
+
+
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.long)
+
+
+@pytest.mark.parametrize(
+    ("script", "layout", "downtime_s"),
+    [
+        ("cable node1 0 6", {}, 2),
+        ("cable node1 0 6", {"checks": 0}, 2),
+        ("cable node1 0 6 1", {"networks": 2}, 3),
+        ("not-ready node2 0 45, cable node1 35 45", {}, 2),
+        slow("not-ready node2 0 45, cable node1 35 45", COLD, 4),
+        ("dead-path node1 0 20", {}, 13),
+        slow("island node1 0 20", {}, 13),
+        slow("gateway node1 0 25", {}, 18),
+        ("no-route node1 0 15", {}, 10),
+        ("port-drops node1 0 20", {}, 15),
+        slow("frozen node1 0 25", COLD, 20),
+        slow("content node1 0 15", {}, 8),
+        ("backend node1 0 10 1", {"checks": 2}, 5),
+        slow("backend node1 0 20, api-down node1 3 4", {}, 12),
+    ],
+)
+def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, downtime_s):
+    result = play(script, **layout)
+    assert path(result) == "node2"
+    assert result.downtime_ms <= downtime_s * 1000
+
+
+@pytest.mark.parametrize(
+    ("script", "layout"),
+    [
+        ("spike all 0 60", {}),
+        slow("spike all 0 120", COLD),
+        slow("shedding all 0 120", {}),
+        ("maintenance node1 0 15", {}),
+        ("backend all 0 15", {}),
+        ("backend node2 0 20, backend node1 2 15", {}),
+        ("island node2 0 25", {}),
+        slow("island node2 0 40", COLD),
+        slow("cable node2 0 40, backend node1 10 30", COLD),
+        slow("dead-path node2 0 40, backend node1 10 30", COLD),
+        ("cable all 0 5", {}),
+        ("dns node2 0 15", COLD),
+        ("denied node2 0 15", COLD),
+        ("not-ready node1 0 40", {}),
+        ("deaf node1 0 2", COLD),
+        ("unmanaged all 0 16, deaf node1 1 15", {}),
+        slow("backend all 0 18", {"has_rate_limit": True}),
+        slow("not-ready node1 0 40", {**COLD, "has_wrong_check": True}),
+        slow("no-route node1 0 30, no-route node2 2 30", {}),
+        slow("no-route node1 0 30, cable node2 3 35", {}),
+        slow("not-ready node2 0 70, no-route node1 35 60", COLD),
+    ],
+)
+def test_service_stays_if_a_move_would_not_help(script, layout):
+    result = play(script, **layout)
+    assert (path(result), result.downtime_ms) == ("", result.downtime_without_ms)
+
+
+def test_trial_of_a_cold_standby_is_taken_back():
+    assert path(play("backend node1 0 10, backend node2 3 40", **COLD)) == "node2 node1"
+
+
+def test_service_returns_to_a_node_that_failed_earlier_when_it_needs_it():
+    assert path(play("backend node1 0 10, backend node2 12 25")) == "node2 node1"
+
+
+def test_crash_loop_moves_the_service():
+    assert path(play("deaf node1 0 3, deaf node1 8 11, deaf node1 16 19")) == "node2"
+
+
+@pytest.mark.long
+def test_node_that_is_not_ready_gets_the_service_only_as_the_last_resort():
+    result = play("not-ready node2 0 90, backend node1 35 90, backend node3 60 90", size=3)
+    assert path(result) == "node3 node2"
+
+
+@pytest.mark.long
+def test_service_goes_to_the_next_best_node_if_the_best_is_banned():
+    result = play("ban node2 0 60, not-ready node3 0 60, backend node1 35 60", size=3)
+    assert path(result) == "node3"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("trouble", ["no-route node1 0 50", "port-rejects node1 0 15"])
+def test_service_that_is_sent_back_stays(trouble):
+    assert path(play(f"{trouble}, ban node2 20 35")) == "node2 node1"
+
+
+@pytest.mark.long
+def test_slow_server_is_given_time_to_start():
+    assert path(play("ban node1 0 5", start_ms=45_000, **COLD)) == "node2"
+
+
+@pytest.mark.long
+def test_each_cold_node_is_tried_once_before_a_pause():
+    assert path(play("backend all 0 70", size=3, **COLD)) == "node2 node3 node1"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("layout", "moves_max"), [({}, 0), (COLD, 6)])
+def test_moves_are_limited_when_a_shared_backend_flaps(layout, moves_max):
+    script = ",".join(f"backend all {at_s} {at_s + 8}" for at_s in range(0, 288, 32))
+    assert len(play(script, **layout).moves) <= moves_max
+
+
+@pytest.mark.seeds
+def test_command_runs_seeds_and_prints_their_stories(capsys):
+    assert main(["services", "--seeds", "4..6", "--story"]) == 0
+    out = capsys.readouterr().out
+    assert format_story(run_seed(5)) in out
+    assert all(each in out for each in ("TROUBLE", "decides", "marks", "0 of 3 seeds"))
+
+
+@pytest.mark.long
+def test_more_seeds_pass():
+    assert main(["services", "--seeds", "1..120"]) == 0
