@@ -2,9 +2,10 @@
 
 import ctypes
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
-from ipaddress import ip_address, ip_network
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 
 from paceline.model.health.node_report import DeadInterface, interface_of
 
@@ -18,6 +19,13 @@ NEWS_MAX = 1000
 
 Address = tuple[bytes, bytes]
 """An address and its netmask, packed."""
+Network = IPv4Network | IPv6Network
+
+
+def network_of(address: Address) -> Network:
+    """Return the network that an address is in."""
+    packed, mask = address
+    return ip_network((packed, int.from_bytes(mask).bit_count()), strict=False)
 
 
 class _Entry(ctypes.Structure):
@@ -44,10 +52,7 @@ class Interface:
     @property
     def networks(self) -> tuple[str, ...]:
         """Its networks, without link-local ones."""
-        found = (
-            ip_network((address, int.from_bytes(mask).bit_count()), strict=False)
-            for address, mask in self.addresses
-        )
+        found = map(network_of, self.addresses)
         return tuple(sorted({str(each) for each in found if not each.is_link_local}))
 
 
@@ -102,6 +107,11 @@ class InterfaceWatch:
         except OSError:
             self.close()
 
+    @property
+    def descriptor(self) -> int | None:
+        """It is readable after a change. None if the kernel cannot report changes."""
+        return self._news.fileno() if self._news else None
+
     def read_if_changed(self) -> dict[str, Interface] | None:
         """Return the interfaces, or None if they are as last returned. Raises OSError."""
         if not self._has_news() and self._is_read:
@@ -134,12 +144,42 @@ class InterfaceMemory:
     """The interfaces, with the addresses that each had when it last worked.
 
     The kernel drops IPv6 addresses from a disabled interface, and NetworkManager drops all
-    addresses from one without a carrier.
+    addresses from one without a carrier. `ifdown` deletes a VLAN or bond altogether.
     """
 
     def __init__(self) -> None:
         """Know none yet."""
         self._known: dict[str, Interface] = {}
+        self._virtual: set[IPv4Address | IPv6Address] = set()
+        self._ever_virtual: set[bytes] = set()
+        """A deleted resource's address stays on its interface until it is stopped."""
+        self._homes: dict[IPv4Address | IPv6Address, tuple[str, Address]] = {}
+        """For each virtual IP, the node's own address in its network, and where that was last."""
+
+    def follow_virtual(self, addresses: Iterable[str]) -> None:
+        """Take the virtual IPs. They come and go, but the node needs an address beside each."""
+        virtual = set()
+        for each in addresses:
+            with suppress(ValueError):
+                virtual.add(ip_address(each))
+        if virtual != self._virtual:
+            self._virtual = virtual
+            self._ever_virtual.update(each.packed for each in virtual)
+            self._find_homes()
+
+    def _find_homes(self) -> None:
+        present = ((name, x) for name, each in self._known.items() for x in sorted(each.addresses))
+        own = {
+            network_of(address): (name, address)
+            for name, address in (*self._homes.values(), *present)
+            if address[0] not in self._ever_virtual
+        }
+        # An address that is there comes last, and so replaces one that is only remembered.
+        ranked = sorted(own.items(), key=lambda x: (self._is_present(*x[1]), x[0].prefixlen))
+        self._homes = {x: home for network, home in ranked for x in self._virtual if x in network}
+
+    def _is_present(self, name: str, address: Address) -> bool:
+        return name in self._known and address in self._known[name].addresses
 
     def update(self, interfaces: dict[str, Interface]) -> None:
         """Take the interfaces as they are now."""
@@ -148,19 +188,28 @@ class InterfaceMemory:
             if not now.has_carrier and name in before:
                 addresses = now.addresses | before[name].addresses
                 self._known[name] = replace(now, addresses=addresses)
+        self._find_homes()
 
     def dead(self) -> tuple[DeadInterface, ...]:
-        """Return the interfaces without a carrier, with the networks that no other one serves."""
-        dead = {
-            n: each for n, each in self._known.items() if each.addresses and not each.has_carrier
-        }
-        if not dead:
-            return ()
-        served = {net for each in self._known.values() if each.has_carrier for net in each.networks}
+        """Return the interfaces that have lost networks which no other one serves."""
+        known = self._known
+        lost = {n: set(x.networks) for n, x in known.items() if x.addresses and not x.has_carrier}
+        if lost:
+            served = {net for each in known.values() if each.has_carrier for net in each.networks}
+            lost = {name: networks - served for name, networks in lost.items()}
+        for name, address in self._homes.values():
+            if not self._is_present(name, address):
+                lost.setdefault(name, set()).add(str(network_of(address)))
         return tuple(
-            DeadInterface(name=name, networks=networks, is_disabled=not each.is_enabled)
-            for name, each in sorted(dead.items())
-            if (networks := tuple(net for net in each.networks if net not in served))
+            DeadInterface(
+                name=name,
+                networks=tuple(sorted(networks)),
+                is_disabled=name in known and not known[name].is_enabled,
+                is_missing=name not in known,
+                lacks_address=name in known and known[name].has_carrier,
+            )
+            for name, networks in sorted(lost.items())
+            if networks
         )
 
     def addresses(self) -> tuple[str, ...]:

@@ -35,6 +35,7 @@ from paceline.model.health.node_report import (
     NodeReport,
     SharedFile,
 )
+from paceline.model.resource_tree import virtual_ips
 from paceline.ports.node_calls import FileName, Service
 
 NETWORK_HOLD_MS = 1_500
@@ -319,5 +320,7 @@ class SelfCheck:
         if is_new:
             self._parsed, self._needs = configuration, None
             with contextlib.suppress(InvalidRequestError):
-                self._needs = needs_of(read_configuration(parse_cib(configuration)))
+                read = read_configuration(parse_cib(configuration))
+                self._interfaces.follow_virtual(virtual_ips(read.resources).values())
+                self._needs = needs_of(read)
         return is_new

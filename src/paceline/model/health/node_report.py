@@ -42,11 +42,17 @@ class Link(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class DeadInterface(Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """An interface that has had an address, and now has no carrier or is disabled."""
+    """An interface that has had an address, and can no longer serve these networks.
+
+    Unless a field says otherwise, it has no carrier.
+    """
 
     name: str
     networks: tuple[str, ...] = ()
     is_disabled: bool = False
+    is_missing: bool = False
+    lacks_address: bool = False
+    """It works, but the node's own address in the network of a virtual IP is gone."""
     since_ms: int = 0
 
 
