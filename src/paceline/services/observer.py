@@ -88,7 +88,7 @@ class Observer:
 
     def learn(self, more: Passes) -> None:
         """Take over what another node, or an earlier process, knows of passed checks."""
-        if more == self.passes:
+        if more == self.passes or not more.passed:
             return
         served = (*self.passes.served, *more.served)
         own = sorted(

@@ -28,6 +28,7 @@ from paceline.services.failover.decide import Verdict, decide, recall
 from paceline.services.failover.diagnosis import address_of, diagnose_check, diagnose_server
 from paceline.services.failover.evidence import Evidence, on_own_clock
 from paceline.services.observer import Attention, Observer
+from paceline.services.older_nodes import OlderWitnesses
 from paceline.services.questions import AskServer, Question, Reply
 from paceline.services.survey import Survey, Watched
 
@@ -61,6 +62,7 @@ class ServiceWatch:
         self.due_ms = 0
         self._standing = survey.standing_of(watched)
         self._others: dict[str, tuple[str, Observation]] = {}
+        self._older = OlderWitnesses(watched.checks)
         self._alarms: frozenset[object] = frozenset()
         self._alarm_ms: int | None = None
         self._reporter: Reporter | None = None
@@ -77,6 +79,7 @@ class ServiceWatch:
         self._survey, self._standing, self._others = survey, standing, {}
         self._decision = standing.decision or self._decision
         self.observer.follow_holder(standing.holder if standing.is_up else "", now_ms)
+        self.observer.learn(self._older.passes(standing))
         for node, text in standing.published.items():
             if node in known and known[node][0] == text:
                 self._others[node] = known[node]
@@ -131,8 +134,9 @@ class ServiceWatch:
             watched=self.watched,
             standing=self._standing,
             observations=dict(sorted(observations.items())),
+            older=self._older.sightings(self._standing, now_ms),
         )
-        alarms = _find_failing(evidence) | _find_lost_networks(evidence)
+        alarms = _find_failing(evidence) | _find_lost_networks(evidence) | set(evidence.older)
         if self._decision and self._decision.state is not State.STAYING:
             alarms |= {self._decision.condition}
         if not alarms <= self._alarms or not alarms:

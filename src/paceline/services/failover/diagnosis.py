@@ -12,6 +12,7 @@ from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import TROUBLES, Condition
 from paceline.model.service.observation import Outcome, Sighting, Streak, Traffic
 from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
+from paceline.services.older_nodes import passes_on_older_node
 
 REPLY_MS_MAX = 15_000
 """A server that has answered no client for this long no longer counts as completing requests."""
@@ -93,7 +94,8 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if not able and own and (not witnesses or not own.outcome.passes):
         able = {evidence.holder: own}
     if not evidence.standing.is_up or not (able or witnesses):
-        return Finding(condition=Condition.UNCONFIRMED)
+        is_serving = evidence.standing.is_up and passes_on_older_node(evidence.standing)
+        return Finding(condition=Condition.SERVING if is_serving else Condition.UNCONFIRMED)
     outcomes = {each.outcome for each in able.values()}
     if any(each.passes for each in outcomes):
         return Finding(condition=Condition.SERVING)
@@ -106,7 +108,11 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     witness = min(able, key=lambda node: able[node].streak.first_ms)
     seen = able[witness]
     condition = _compare(evidence, seen, own)
-    if condition is Condition.BLOCKED and address and witness != evidence.holder:
+    if (
+        condition is Condition.BLOCKED
+        and address
+        and witness not in (evidence.holder, *evidence.older)
+    ):
         return _confirm_block(evidence, witness, address, seen.streak)
     return Finding(condition=condition, streak=seen.streak)
 

@@ -20,6 +20,8 @@ class Evidence:
     watched: Watched
     standing: Standing
     observations: Mapping[str, Observation]
+    older: Mapping[str, tuple[Sighting, ...]]
+    """What the nodes of 0.4.0 report."""
     is_managed: bool = True
 
     @cached_property
@@ -43,9 +45,10 @@ class Evidence:
     def find_sighting(self, node: str, check: str, place: str = AT_SERVICE) -> Sighting | None:
         """Return what a node has seen. What it saw of the service on another node is left out."""
         seen = self.observations.get(node)
-        if seen is None or (place == AT_SERVICE and seen.holder != self.holder):
+        if seen is not None and place == AT_SERVICE and seen.holder != self.holder:
             return None
-        return next((x for x in seen.sightings if (x.check, x.place) == (check, place)), None)
+        known = seen.sightings if seen else self.older.get(node, ())
+        return next((x for x in known if (x.check, x.place) == (check, place)), None)
 
     def reaches_holder(self, node: str, trouble: Streak) -> bool:
         """Say whether a standby has reached the active node's own address during a trouble."""

@@ -2,6 +2,7 @@
 
 from paceline.model.service.decision import NETWORK_TROUBLES, Condition, Prospect
 from paceline.model.service.observation import Outcome, Sighting, Streak
+from paceline.model.service.readiness import INTERVAL_MS
 from paceline.services.failover.diagnosis import Finding
 from paceline.services.failover.evidence import Evidence, overlap
 from paceline.services.failover.marks import NETWORK_MARKS, Mark
@@ -80,13 +81,22 @@ def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> P
     if not checks or finding.streak is None or (seen is not None and not seen.address):
         return Prospect.READY
     if seen is None:
-        # It cannot be asked. Only an application's errors are likely to be the same there.
-        return Prospect.UNASKED if finding.condition is Condition.ERRORS else Prospect.DOUBTFUL
+        return _without_asking(evidence, finding.condition, node, now_ms - finding.streak.first_ms)
     found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
     return max((min(gained, key=order.index), *kept), key=order.index)
+
+
+def _without_asking(evidence: Evidence, trouble: Condition, node: str, lasts_ms: int) -> Prospect:
+    """An application's errors may be the same on all nodes, so wait for the node's examination."""
+    if trouble is not Condition.ERRORS:
+        return Prospect.DOUBTFUL
+    if node in evidence.standing.not_ready:
+        return Prospect.FAILS
+    is_examined = node in evidence.standing.routes and lasts_ms >= INTERVAL_MS + ANSWER_MS_MAX
+    return Prospect.READY if is_examined else Prospect.UNASKED
 
 
 def _ask_check(
