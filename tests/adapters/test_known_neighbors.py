@@ -1,5 +1,6 @@
 """Who answers ARP and neighbor discovery, with the real kernel in network namespaces."""
 
+import time
 from ipaddress import ip_address
 
 import pytest
@@ -116,6 +117,12 @@ def test_guest_on_the_own_bridge_does_not_count(net):
 def test_network_without_arp_or_beyond_a_router_cannot_be_asked(net, change):
     net.node.run(change)
     assert net.hear() is None
+
+
+def test_many_questions_stay_below_the_rate_that_switches_allow(net):
+    began_s = time.monotonic()
+    assert all(net.hear().address for _ in range(16))
+    assert time.monotonic() - began_s > 1
 
 
 def test_hardware_address_of_another_host_is_found(net):

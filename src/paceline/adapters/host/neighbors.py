@@ -12,10 +12,13 @@ from paceline.adapters.host.network_tables import Address, Device, LocalAddress,
 from paceline.adapters.host.solicitation import Solicitor
 from paceline.model.service.observation import Hearing
 
-WAITS_S = (0.1, 0.4, 0.7)
+WAITS_S = (0.3, 0.4, 0.5)
 """How long an answer is awaited after each request."""
 SHARED_S = 0.25
 """For this long, the answer of a gateway or host counts for all addresses in its network."""
+PACE_S, BURST = 0.125, 4
+"""The time between requests for virtual IPs on one interface, after the first few. A switch with
+ARP inspection shuts down a port that sends more than 15 packets a second."""
 TABLES_S = 4.0
 """How often the kernel's routes and neighbors are read, at most."""
 KNOWN_MAX = 4
@@ -44,6 +47,26 @@ class _Place:
         return best.address if best else _NO_SENDER
 
 
+class _Pace:
+    """Delays new questions on an interface. Retries are counted, but never wait."""
+
+    def __init__(self) -> None:
+        self._queue, self._lock = threading.Lock(), threading.Lock()
+        self._free_s = 0.0
+
+    def wait(self) -> None:
+        """Wait until another request may be sent, and count it."""
+        with self._queue:
+            while (early_s := self._free_s - (BURST - 1) * PACE_S - time.monotonic()) > 0:
+                time.sleep(early_s)
+            self.count()
+
+    def count(self) -> None:
+        """Count a request."""
+        with self._lock:
+            self._free_s = max(self._free_s, time.monotonic()) + PACE_S
+
+
 class _Segment:
     """The gateways and hosts that were met in one network.
 
@@ -54,6 +77,7 @@ class _Segment:
         self._gateways: list[Address] = []
         self._hosts: list[Address] = []
         self._answered_s: dict[Address, float] = {}
+        self._asked_s: dict[Address, float] = {}
         self._guests: set[Address] = set()
         self._bridge = 0
         self._uplinks: set[int] = set()
@@ -102,6 +126,7 @@ class _Segment:
         known = [each for each in (service, *self._gateways, *self._hosts) if each in answers]
         ports = self._ports() if known else {}
         for host in known:
+            self._asked_s.pop(host, None)
             port, is_outside = ports.get(answers[host]), not self._bridge
             # In a container the uplink looks like a guest's port. It is where these answer.
             if not self._has_real_uplink and (host == service or host in self._gateways):
@@ -131,14 +156,23 @@ class _Segment:
             return self._gateways if hearing.gateway is False else []
         return self._gateways + self._hosts if is_retry else self._gateways or self._hosts[:1]
 
+    def claim(self, hosts: Sequence[Address]) -> list[Address]:
+        """Return those that have no fresh request open. Every caller gets the answer to one."""
+        now_s = time.monotonic()
+        self._asked_s = {x: at_s for x, at_s in self._asked_s.items() if now_s - at_s < WAITS_S[0]}
+        due = [each for each in hosts if each not in self._asked_s]
+        self._asked_s.update(dict.fromkeys(due, now_s))
+        return due
+
 
 class Neighbors:
     """This machine's addresses, and the hosts beside it. Any thread may call it."""
 
-    def __init__(self, _run_ip: object = None) -> None:
+    def __init__(self) -> None:
         """Know no hosts yet."""
         self._lock = threading.Lock()
         self._segments: dict[tuple[str, Network], _Segment] = {}
+        self._paces: dict[str, _Pace] = {}
         self._virtual: set[Address] = set()
 
     def addresses(self) -> dict[str, str]:
@@ -169,12 +203,15 @@ class Neighbors:
         """Ask for a virtual IP, and for the gateways and hosts in its network.
 
         Returns as soon as no further answer would change the result. None means that the network
-        is not local, or cannot be asked.
+        is not local, or cannot be asked. Many questions at once wait for their turns.
         """
         with self._lock:
             self._virtual.add(address)
         try:
-            if (place := self._find_place(address)) is None:
+            if (place := self._find_place(address)) and address not in place.local:
+                self._pace(place).wait()
+                place = self._find_place(address)
+            if place is None:
                 return None
             with self._lock:
                 segment = self._segments.setdefault((place.device.name, place.network), _Segment())
@@ -184,27 +221,29 @@ class Neighbors:
         except OSError:
             return None
 
+    def _pace(self, place: _Place) -> _Pace:
+        with self._lock:
+            return self._paces.setdefault(place.device.name, _Pace())
+
     def _listen(
         self, link: Solicitor, place: _Place, segment: _Segment, address: Address
     ) -> Hearing:
         since_s, is_heard = time.monotonic() - SHARED_S, False
-        is_elsewhere = address not in place.local
-
-        def progress(*, is_retry: bool) -> tuple[Hearing, list[Address]]:
+        is_awaited = address not in place.local
+        for attempt, wait_s in enumerate(WAITS_S):
             with self._lock:
                 hearing = segment.hearing(since_s, hears_address=is_heard)
-                hosts = segment.awaited(hearing, is_retry=is_retry)
-                return hearing, [*hosts, address] if is_elsewhere and not is_heard else [*hosts]
-
-        for attempt, wait_s in enumerate(WAITS_S):
-            hearing, awaited = progress(is_retry=attempt > 0)
-            for answers in _ask(link, place, awaited, wait_s):
-                is_heard = is_heard or (is_elsewhere and address in answers)
+                hosts = segment.claim(segment.awaited(hearing, is_retry=attempt > 0))
+            if is_awaited and attempt > 0:
+                self._pace(place).count()
+            for answers in _ask(link, place, [*hosts, address] if is_awaited else hosts, wait_s):
+                if is_awaited and address in answers:
+                    is_awaited, is_heard = False, True
                 with self._lock:
                     segment.take(answers, address)
-                hearing, awaited = progress(is_retry=True)
-                if not awaited:
-                    return hearing
+                    hearing = segment.hearing(since_s, hears_address=is_heard)
+                    if not is_awaited and not segment.awaited(hearing, is_retry=True):
+                        return hearing
         return hearing
 
     def _find_place(self, address: Address) -> _Place | None:
@@ -243,6 +282,7 @@ def _ask(
     for target in targets:
         link.ask(target, place.sender_for(target))
     end_s = time.monotonic() + wait_s
-    while targets and wait_s > 0:
+    yield link.receive(0)
+    while wait_s > 0:
         wait_s = end_s - time.monotonic()
         yield link.receive(wait_s)
