@@ -35,12 +35,12 @@ def test_client_is_served_and_the_logs_rotate(name):
         pytest.skip(why)
     server = SERVERS[name]
     with open_site(server) as site, closing(Client(site.entering, f"http://{ADDRESS}/")) as client:
-        rounds = Rounds(site, client)
+        rounds = Rounds(site, client, server)
         rounds.wait_until_green()
         for trouble in (x for x in troubles_of(server) if (x.place, x.name) in CHOSEN):
             result = rounds.play(replace(trouble, limit_s=GENEROUS_S))
             assert result.violations == []
             assert trouble.place is Place.ACTIVE or "is invalid" in result.said
-        (active,) = (x for x in site.nodes if ADDRESS in site.run(x, "ip address"))
+        (active,) = site.find_holders()
         written = f"until test -s /var/log/{server.unit}/access.log; do sleep 0.2; done"
         site.run(active, f"logrotate -f /etc/logrotate.d/{server.unit} && {written}")

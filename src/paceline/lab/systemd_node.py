@@ -28,6 +28,7 @@ set -e
 mount --bind "$1" /mnt
 overlay() {
     mkdir -p "$2/up" "$2/work"
+    [ "$3" != /tmp ] || chmod 1777 "$2/up"
     mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/up,workdir=$2/work" "$3"
 }
 if [ -z "$4" ]; then

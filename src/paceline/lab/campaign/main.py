@@ -3,6 +3,7 @@
 import argparse
 import math
 import signal
+from dataclasses import replace
 from pathlib import Path
 from random import SystemRandom
 
@@ -46,6 +47,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--troubles", choices=tuple(SERVERS), metavar="apache|nginx",
         help="instead, cause everyday troubles under this web server, and judge by a client",
     )  # fmt: skip
+    parser.add_argument(
+        "--warm", action="store_true", help="with --troubles: run the server on the standby too"
+    )
     parser.add_argument("--seed", type=int, default=0, metavar="S", help="random seed; 0 picks one")
     parser.add_argument("--fencing", choices=("on", "off"), default="on")
     parser.add_argument(
@@ -70,10 +74,13 @@ def run(words: argparse.Namespace) -> int:
     if words.troubles:
         has_others = words.faults is not None or words.real_time or words.output != FOLDER_DEFAULT
         if has_others or words.nodes != 2 or not is_fencing_on or words.steps < 1:
-            raise LabError("--troubles takes only --steps (at least 1), --seed and --only")
+            raise LabError("--troubles takes only --steps (at least 1), --seed, --only and --warm")
         # These nodes would outlive the process, so `kill` must remove them as Ctrl-C does.
         signal.signal(signal.SIGTERM, signal.default_int_handler)
-        return 0 if troubles.run(words.troubles, seed, words.steps, names, _say) else 1
+        server = replace(SERVERS[words.troubles], is_warm=words.warm)
+        return 0 if troubles.run(server, seed, words.steps, names, _say) else 1
+    if words.warm:
+        raise LabError("--warm needs --troubles")
     if words.beside_pacemaker:
         return _compare(words, seed)
     if words.faults is None:

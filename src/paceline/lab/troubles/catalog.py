@@ -1,6 +1,6 @@
 """What goes wrong with a web site on an ordinary day. Pure."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from random import Random
 
@@ -10,6 +10,10 @@ CARRIER_S, FAILOVER_S = 3.0, 20.0
 """The longest downtime after a lost carrier, and after any other trouble of the active node."""
 UNNOTICED_S = 2.0
 """The client's own timeout. A trouble that should not concern it may cost one request."""
+TRIAL_S = 20.0
+"""What the trial of a cold standby may add, if that standby fails too."""
+BACKEND_PORT, SLOW_PATH, MAINTENANCE_FILE = 8001, "/slow", "/run/maintenance"
+_BACKEND = f"http://127.0.0.1:{BACKEND_PORT}/"
 
 
 class Place(StrEnum):
@@ -31,6 +35,18 @@ class Server:
     folder: str
     overloaded: str
     """A directive that makes it answer 503, as if its backend were down."""
+    proxy: str
+    """Directives that pass all requests to the backend."""
+    https: str
+    """The same on port 443, with a redirect from port 80."""
+    preparation: str
+    is_warm: bool = False
+
+    def configure(self, directives: str) -> str:
+        """Return the shell line that adds these directives, or for "" removes them."""
+        file, unit = f"{self.folder}/setting.conf", self.unit
+        change = f"echo '{directives}' >{file}" if directives else f"rm {file}"
+        return f"{change}; if systemctl -q is-active {unit}; then systemctl reload {unit}; fi"
 
 
 SERVERS = {
@@ -40,6 +56,19 @@ SERVERS = {
         packages=("apache2", "apache2-bin", "apache2-data", "apache2-utils", "logrotate"),
         folder="/etc/apache2/conf-enabled",
         overloaded="Redirect 503 /",
+        proxy=f"ProxyPass / {_BACKEND} retry=0",
+        https=f"""
+            Listen 443
+            <VirtualHost *:80>
+                Redirect 301 / https://{ADDRESS}/
+            </VirtualHost>
+            <VirtualHost *:443>
+                SSLEngine on
+                SSLCertificateFile /etc/ssl/site.pem
+                SSLCertificateKeyFile /etc/ssl/site.key
+                ProxyPass / {_BACKEND} retry=0
+            </VirtualHost>""",
+        preparation="a2enmod -q proxy_http ssl && echo Listen 80 >/etc/apache2/ports.conf",
     ),
     "nginx": Server(
         name="nginx",
@@ -47,6 +76,19 @@ SERVERS = {
         packages=("logrotate",),
         folder="/etc/nginx/conf.d",
         overloaded=f"server {{ listen 80; server_name {ADDRESS}; return 503; }}",
+        proxy=f"""
+            server {{
+                listen 80; server_name {ADDRESS};
+                location / {{ proxy_pass {_BACKEND}; }}
+            }}""",
+        https=f"""
+            server {{ listen 80; server_name {ADDRESS}; return 301 https://$host$request_uri; }}
+            server {{
+                listen 443 ssl;
+                ssl_certificate /etc/ssl/site.pem; ssl_certificate_key /etc/ssl/site.key;
+                location / {{ proxy_pass {_BACKEND}; }}
+            }}""",
+        preparation="sed -i 's/worker_connections .*/worker_connections 1000;/' /etc/nginx/*.conf",
     ),
 }
 
@@ -65,39 +107,67 @@ class Trouble:
     limit_s: float | None = UNNOTICED_S
     steady_s: float = 3.0
     """The client counts as served again when it has been for this long."""
+    setting: str = ""
+    """Directives that both servers have during the round."""
+    visitors: int = 0
+    """The size of a crowd that asks for a slow page."""
+    stays: bool = False
+    """A move would only do harm."""
+    second: "Trouble | None" = None
+    """What is already wrong with the standby."""
+    first_cured: Place | None = None
+    """If the two leave no node that can serve: the downtime counts from the cure of this one."""
 
 
-POWER_CUT = Trouble(name="power cut", place=Place.ACTIVE, cause="", limit_s=FAILOVER_S)
+POWER_CUT = "power cut"
+_ROUTE = f"ip route replace default via {GATEWAY}"
+_CHAIN = "add table inet trouble; add chain inet trouble in { type filter hook input priority 0; }"
+# A server that stops waits for this request, and a busy site always has one.
+_BEGIN_REQUEST = f"exec 3<>/dev/tcp/{ADDRESS}/80; printf GET >&3; sleep 0.1"
+_NO_CARRIER = {
+    "cable pulled": (f"bash -c '{_BEGIN_REQUEST}; ip link set $PORT down'", "ip link set $PORT up"),
+    "interface disabled": ("ip link set public0 down", f"ip link set public0 up; {_ROUTE}"),
+    "interface deleted": ("ip link delete public0", "true"),
+    "own address lost": (
+        "ip -4 address flush dev public0",
+        f"ip address add $OWN dev public0; {_ROUTE}",
+    ),
+}
+_ANYWHERE = {
+    POWER_CUT: ("", "true"),
+    "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
+    "default route lost": ("ip route delete default", _ROUTE),
+    "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
+    "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
+    "port blocked": (
+        f"nft '{_CHAIN}; add rule inet trouble in tcp dport 80 drop'",
+        "nft delete table inet trouble",
+    ),
+}
+_BACKEND_STOPPED = ("systemctl stop backend", "systemctl start backend")
+_BACKEND_HANGS = ("systemctl kill -s STOP backend", "systemctl kill -s CONT backend")
 
 
 def troubles_of(server: Server) -> list[Trouble]:
     """Return all troubles for a server."""
-    unit, extra = server.unit, f"{server.folder}/trouble.conf"
-    chain = (
-        "add table inet trouble; add chain inet trouble in { type filter hook input priority 0; }"
-    )
-    reload = f"if systemctl -q is-active {unit}; then systemctl reload {unit}; fi"
+    active, standby = _of_active_node(server), _of_standby(server)
+    return [*active, *standby, *_of_both(server, active, standby)]
+
+
+def _listed(
+    place: Place, limit_s: float, lines: dict[str, tuple[str, str]], setting: str = ""
+) -> list[Trouble]:
+    return [
+        Trouble(name=name, place=place, cause=cause, cure=cure, limit_s=limit_s, setting=setting)
+        for name, (cause, cure) in lines.items()
+    ]
+
+
+def _of_active_node(server: Server) -> list[Trouble]:
+    unit, active = server.unit, Place.ACTIVE
     kill = f"systemctl kill -s KILL {unit}"
-    route = f"ip route replace default via {GATEWAY}"
-    # A server that stops waits for this request, and a busy site always has one.
-    begin_request = f"exec 3<>/dev/tcp/{ADDRESS}/80; printf GET >&3; sleep 0.1"
-    anywhere = {
-        "cable pulled": (
-            f"bash -c '{begin_request}; ip link set $PORT down'",
-            "ip link set $PORT up",
-        ),
-        "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
-        "interface disabled": ("ip link set public0 down", f"ip link set public0 up; {route}"),
-        "default route lost": ("ip route delete default", route),
-        "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
-        "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
-        "port blocked": (
-            f"nft '{chain}; add rule inet trouble in tcp dport 80 drop'",
-            "nft delete table inet trouble",
-        ),
-    }
     failing = {
-        "server hangs": (f"systemctl kill -s STOP {unit}", "true"),
+        "server hangs": (f"systemctl kill -s STOP {unit}", f"systemctl kill -s CONT {unit} || :"),
         "server crashes": (kill, "true"),
         "server stopped by hand": (f"systemctl stop {unit}", "true"),
     }
@@ -106,40 +176,79 @@ def troubles_of(server: Server) -> list[Trouble]:
         "server reloaded": f"systemctl reload {unit}",
         "daemon killed": "systemctl kill --kill-whom=main -s KILL paceline",
         "API service restarted": "systemctl restart paceline-api",
+        "network settings applied": "; ".join(_NO_CARRIER["own address lost"]),
     }
+    staying = Trouble(
+        name="", place=active, cause="true", limit_s=None, setting=server.proxy, stays=True
+    )
+    return [
+        *_listed(active, CARRIER_S, _NO_CARRIER),
+        *_listed(active, FAILOVER_S, _ANYWHERE | failing),
+        *_listed(active, FAILOVER_S, {"backend stopped": _BACKEND_STOPPED}, server.proxy),
+        *_listed(active, FAILOVER_S, {"HTTPS backend stopped": _BACKEND_STOPPED}, server.https),
+        # The waiting requests look like load at first.
+        *_listed(active, 2 * FAILOVER_S, {"HTTPS backend hangs": _BACKEND_HANGS}, server.https),
+        Trouble(
+            name="crash loop", place=active, limit_s=FAILOVER_S, steady_s=12.0,
+            cause=f"systemd-run -q --unit crasher sh -c 'while :; do {kill}; sleep 4; done'",
+            cure="systemctl stop crasher",
+        ),
+        *(Trouble(name=x, place=active, cause=cause, stays=True) for x, cause in harmless.items()),
+        replace(staying, name="spike", visitors=400),
+        replace(staying, name="spike with HTTPS", visitors=400, setting=server.https),
+        replace(
+            staying, name="maintenance page",
+            cause=f"touch {MAINTENANCE_FILE}", cure=f"rm {MAINTENANCE_FILE}",
+        ),
+    ]  # fmt: skip
+
+
+def _of_standby(server: Server) -> list[Trouble]:
+    unit, extra = server.unit, f"{server.folder}/trouble.conf"
     latent = {
         "typo in the configuration": (f"echo 'Lisen 81;' >{extra}", f"rm {extra}"),
         "program missing": (f"chmod -x /usr/sbin/{unit}", f"chmod +x /usr/sbin/{unit}"),
         "unit masked": (f"systemctl mask {unit}", f"systemctl unmask {unit}"),
+        "API service stopped": ("systemctl stop paceline-api", "systemctl start paceline-api"),
+    }
+    cold = {
         "server started by hand": (f"systemctl start {unit}", f"systemctl stop {unit}"),
         "port taken": (
             "systemd-run -q --unit squatter python3 -m http.server -d /nowhere 80",
             "systemctl stop squatter",
         ),
     }
-    active, standby = Place.ACTIVE, Place.STANDBY
+    warm = {"server crashes": (f"systemctl kill -s KILL {unit}", "true")}
+    lines = _NO_CARRIER | _ANYWHERE | latent | (warm if server.is_warm else cold)
+    found = (
+        *_listed(Place.STANDBY, UNNOTICED_S, lines),
+        *_listed(Place.STANDBY, UNNOTICED_S, {"backend stopped": _BACKEND_STOPPED}, server.proxy),
+    )
+    return [replace(each, stays=True) for each in found]
+
+
+def _of_both(server: Server, active: list[Trouble], standby: list[Trouble]) -> list[Trouble]:
+    firsts, seconds = ({each.name: each for each in found} for found in (active, standby))
+    pairs = (
+        ("backend stopped", "backend stopped", Place.ACTIVE),
+        ("backend stopped", "cable pulled", Place.STANDBY),
+        ("cable pulled", "cable pulled", Place.STANDBY),
+        ("dead path", "content missing", Place.ACTIVE),
+        ("cable pulled", "API service stopped", None),
+        ("server crashes", "dead path", None),
+    )
+    return_s = FAILOVER_S if server.is_warm else FAILOVER_S + TRIAL_S
     return [
-        POWER_CUT,
-        *(
-            Trouble(
-                name=name, place=active, cause=cause, cure=cure,
-                limit_s=CARRIER_S if name in ("cable pulled", "interface disabled") else FAILOVER_S,
-            )
-            for name, (cause, cure) in (anywhere | failing).items()
-        ),
-        Trouble(
-            name="crash loop", place=active, limit_s=FAILOVER_S, steady_s=12.0,
-            cause=f"systemd-run -q --unit crasher sh -c 'while :; do {kill}; sleep 4; done'",
-            cure="systemctl stop crasher",
-        ),
-        *(Trouble(name=name, place=active, cause=cause) for name, cause in harmless.items()),
-        *(
-            Trouble(name=name, place=standby, cause=cause, cure=cure)
-            for name, (cause, cure) in (anywhere | latent).items()
-        ),
         Trouble(
             name="backend down", place=Place.BOTH, limit_s=None,
-            cause=f"echo '{server.overloaded}' >{extra}; {reload}", cure=f"rm {extra}; {reload}",
+            cause=server.configure(server.overloaded), cure=server.configure(""),
+        ),
+        *(
+            replace(
+                firsts[first], name=f"{first} + {second}", second=seconds[second],
+                first_cured=cured, limit_s=return_s if cured is Place.ACTIVE else FAILOVER_S,
+            )
+            for first, second, cured in pairs
         ),
     ]  # fmt: skip
 

@@ -31,6 +31,16 @@ _FENCE_AGENT = f"""\
 mkdir -p {layout.NODE_RUN}; ln -sf /mnt/power.sock {layout.NODE_RUN}/power.sock
 exec {sys.executable} -c 'import sys; from paceline.lab.fence import main; sys.exit(main())' "$@"
 """
+_BACKEND_UNIT = f"""\
+[Service]
+ExecStart={sys.executable} -m paceline.lab.troubles.backend
+[Install]
+WantedBy=multi-user.target
+"""
+_CERTIFICATE = (
+    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365"
+    f" -subj /CN={ADDRESS} -keyout site.key -out site.pem"
+)
 _INSTALL = f"""\
 set -e
 rm -f /usr/sbin/policy-rc.d
@@ -40,7 +50,9 @@ echo "served by $(hostname)" >{PAGE}
 {Path(sys.executable).parent}/paceline install
 ln -sf {Path(sys.executable).parent}/pcs /usr/local/bin/pcs
 echo hacluster:secret | chpasswd
-systemctl enable --now paceline-api
+cp /mnt/site.key /mnt/site.pem /etc/ssl
+install -m 644 /mnt/backend.service /etc/systemd/system
+systemctl enable --now paceline-api backend
 """
 _FORM = """\
 set -e
@@ -61,10 +73,13 @@ class Site:
         self._network = network
 
     def run(self, node: str, line: str) -> str:
-        """Run a shell line on a node, or on the switch if it names `$PORT`. Raises LabError."""
+        """Run a shell line on a node, or on the switch if it names `$PORT`. Raises LabError.
+
+        On a node, `$OWN` is its address in the clients' network.
+        """
         if "$PORT" in line:
             return _run(*self.entering, "env", f"PORT={node}", "sh", "-c", line)
-        done = self.nodes[node].run(line)
+        done = self.nodes[node].run(f"OWN=10.20.0.{31 + NAMES.index(node)}/24; {line}")
         if done.returncode:
             raise LabError(f"{node}: {line}\n{done.stdout}{done.stderr}")
         return done.stdout
@@ -74,20 +89,30 @@ class Site:
         ends = f"{name} netns {self._network} type veth peer name public0"
         _run("ip", "link", "add", *ends.split(), "netns", str(self.nodes[name].pid))
         self.run(name, "ip link set $PORT master switch up")
-        own = f"10.20.0.{31 + NAMES.index(name)}/24"
-        self.run(name, f"ip address add {own} dev public0 && ip link set public0 up")
+        self.run(name, "ip address add $OWN dev public0 && ip link set public0 up")
         self.run(name, f"ip route add default via {GATEWAY}")
 
-    def boot_those_off(self) -> None:
-        """Switch on the nodes that have lost power."""
+    def find_holders(self) -> set[str]:
+        """Return the nodes that have the service's address."""
+        found = set()
+        for name, node in self.nodes.items():
+            with suppress(OSError):  # It is off.
+                if f" {ADDRESS}\n" in Path(f"/proc/{node.pid}/net/fib_trie").read_text():
+                    found.add(name)
+        return found
+
+    def repair_hardware(self) -> None:
+        """Switch on the nodes that have lost power, and replace deleted interfaces."""
         for name, node in self.nodes.items():
             if not node.pid:
                 node.boot()
                 self.plug_in(name)
                 self.nodes[NAMES[0]].connect(self.nodes[NAMES[1]])
+            elif node.run("ip link show public0").returncode:
+                self.plug_in(name)
 
     def answer(self, request: wire.Request) -> wire.Answer:
-        """Be the power switch. A fenced node stays off until `boot_those_off`."""
+        """Be the power switch. A fenced node stays off until `repair_hardware`."""
         node = self.nodes.get(request.words[0]) if request.words else None
         if node is not None and request.verb == "status":
             return wire.Answer(out="on") if node.pid else wire.Answer(code=_STATUS_OFF, out="off")
@@ -111,21 +136,23 @@ def open_site(server: Server) -> Iterator[Site]:
             *server.packages,
             cwd=folder,
         )
+        _run(*_CERTIFICATE.split(), cwd=folder)
         site = Site(folder, stack.enter_context(_switch()))
         for name, node in site.nodes.items():
             (folder / name).mkdir()
             (folder / name / "fence_lab").write_text(_FENCE_AGENT)
-            for package in folder.glob("*.deb"):
-                shutil.copy(package, folder / name)
+            (folder / name / "backend.service").write_text(_BACKEND_UNIT)
+            for file in (*folder.glob("*.deb"), *folder.glob("site.*")):
+                shutil.copy(file, folder / name)
             stack.enter_context(node)
             stack.enter_context(_power_switch(site, folder / name / "power.sock"))
             site.plug_in(name)
             site.run(name, _INSTALL)
-            site.run(name, f"systemctl enable --now {server.unit}")
+            site.run(name, f"{server.preparation} && systemctl enable --now {server.unit}")
         site.nodes[NAMES[0]].connect(site.nodes[NAMES[1]])
         site.run(NAMES[0], _FORM)
         add = f"paceline service add web --server {server.name} --address {ADDRESS}/24 --take-over"
-        site.run(NAMES[0], add)
+        site.run(NAMES[0], f"{add} --warm" if server.is_warm else add)
         yield site
 
 
@@ -143,6 +170,8 @@ def _switch() -> Iterator[str]:
             _run("ip", "-n", name, *line.split())
         # ARP requests then come from the gateway's address, as a router's do.
         _run("ip", "netns", "exec", name, "sysctl", "-q", "net.ipv4.conf.switch.arp_announce=2")
+        # A port that is taken out of the bridge would still answer for the gateway.
+        _run("ip", "netns", "exec", name, "sysctl", "-q", "net.ipv4.conf.all.arp_ignore=1")
         # A bridge takes the lowest hardware address of its ports, unless it has its own.
         _run("ip", "-n", name, "link", "set", "switch", "address", "02:00:00:00:00:01")
         yield name
