@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from paceline.adapters.host.replies import ReplyHistory
-from paceline.adapters.host.tcp_sockets import CLOSED, ESTABLISHED, TcpSocket
+from paceline.adapters.host.tcp_sockets import CLOSED, ESTABLISHED, LISTEN, TcpSocket
 
 HANDSHAKE, ALERT, PAGE = 4000, 24, 300
 WAITING = TcpSocket(
@@ -25,6 +25,10 @@ def brief(size, **changes):
 
 REPLIES = {
     "plain page": [[sent(PAGE, port=80)]],
+    "page that arrives later": [[], [sent(50_000, acknowledged=0)], [sent(50_000)]],
+    "page for a proxy on a node": [
+        [sent(50_000 if x == 0 else 0, cookie=x, peer=b"node") for x in range(20)]
+    ],
     "large page": [[sent(50_000)]],
     "slow page": [[sent(HANDSHAKE + PAGE, received_age_ms=3600)]],
     "page and close": [[WAITING], [sent(HANDSHAKE + PAGE, state=CLOSED)]],
@@ -37,6 +41,11 @@ NO_REPLIES = {
     "client gives up between two looks": [[WAITING], [brief(HANDSHAKE + ALERT)]],
     "redirect to the port that hangs": [[WAITING], [WAITING, brief(PAGE, port=80)]],
     "kernel empties its buffer": [[sent(90_000, acknowledged=10)], [sent(90_000)]],
+    "tickets for a slow client": [[sent(HANDSHAKE - 500), sent(HANDSHAKE, cookie=2)], [WAITING]],
+    "redirect from a port with a short queue": [
+        [WAITING, brief(PAGE, port=80), sent(0, cookie=3, port=80, state=LISTEN, unread=1)]
+    ],
+    "page that does not arrive": [[], [sent(50_000, acknowledged=0)]],
     "greeting": [[sent(PAGE, port=80, segments_in=0)]],
     "page for a node": [[sent(50_000, peer=b"node")]],
 }
@@ -53,4 +62,16 @@ def test_only_an_answer_to_a_clients_request_is_a_reply(name):
 def test_first_look_has_the_kernels_ages_and_an_old_connection_is_no_new_client():
     found = [sent(PAGE, port=80, sent_age_ms=2500, received_age_ms=2000)]
     traffic = ReplyHistory((80,)).look(found, (), now_ms=0, is_all=True)
-    assert (traffic.reply_age_ms, traffic.new_client_age_ms, traffic.working) == (2500, None, 1)
+    assert (traffic.reply_age_ms, traffic.new_clients, traffic.working) == (2500, (), 1)
+
+
+def test_idle_connection_is_no_request_in_progress():
+    found = [WAITING, sent(HANDSHAKE, cookie=2, sent_age_ms=20_000, received_age_ms=20_004)]
+    assert ReplyHistory((443,)).look(found, (), now_ms=0, is_all=True).working == 1
+
+
+def test_traffic_is_unknown_until_a_client_comes_and_that_counts_for_its_port():
+    history = ReplyHistory((80, 443))
+    assert history.look([sent(0, state=LISTEN)], (), now_ms=0, is_all=True) is None
+    traffic = history.look([brief(PAGE, port=80)], (), now_ms=1000, is_all=True)
+    assert [(each.port, each.age_ms) for each in traffic.new_clients] == [(80, 1000)]

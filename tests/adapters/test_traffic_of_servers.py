@@ -110,11 +110,12 @@ class Site:
                     link.getresponse().read()
 
 
-def watch(meter, seconds, ignored=()):
+def watch(meter, seconds):
     for _ in range(seconds):
         time.sleep(1)
-        print(traffic := meter.measure([SERVICE], [80, 443], ignored))
-        yield traffic
+        print(traffic := meter.measure([SERVICE], [80, 443], ()))
+        if traffic:
+            yield traffic
 
 
 @pytest.mark.parametrize("connection", ["close", "keep-alive"])
@@ -137,5 +138,5 @@ def test_frozen_server_has_a_queue_and_no_replies(tmp_path):
         site.patience_s = 0.7
         site.invite("http", "close")
         *_, last = watch(TrafficMeter(), 3)
-        assert (last.reply_age_ms, last.new_client_age_ms, last.working) == (None, None, 0)
+        assert (last.reply_age_ms, last.new_clients, last.working) == (None, (), 0)
         assert last.queued >= VISITORS

@@ -54,12 +54,14 @@ class _Pace:
         self._queue, self._lock = threading.Lock(), threading.Lock()
         self._free_s = 0.0
 
-    def wait(self) -> None:
-        """Wait until another request may be sent, and count it."""
+    def wait(self) -> bool:
+        """Wait until another request may be sent, and count it. Say whether that took long."""
+        began_s = time.monotonic()
         with self._queue:
             while (early_s := self._free_s - (BURST - 1) * PACE_S - time.monotonic()) > 0:
                 time.sleep(early_s)
             self.count()
+        return time.monotonic() - began_s > PACE_S
 
     def count(self) -> None:
         """Count a request."""
@@ -208,8 +210,8 @@ class Neighbors:
         with self._lock:
             self._virtual.add(address)
         try:
-            if (place := self._find_place(address)) and address not in place.local:
-                self._pace(place).wait()
+            place = self._find_place(address)
+            if place and address not in place.local and self._pace(place).wait():
                 place = self._find_place(address)
             if place is None:
                 return None

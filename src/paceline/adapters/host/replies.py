@@ -1,27 +1,33 @@
 """Tell from the counters of a server's connections whether it answers requests. No I/O.
 
 The kernel counts bytes, and does not know what they mean. A server whose backend hangs still sends
-TLS handshakes, session tickets and closing alerts. So bytes are a reply only if there are more
-than such a message has, and if one of these holds:
+TLS handshakes, session tickets and closing alerts. So bytes are a reply only if the client has
+acknowledged more than an alert has, and if one of these holds:
 
-- An earlier look saw the connection with its handshake over.
 - They are more than a handshake can be. On a port without TLS, that is any reply.
 - The server took its time for them, and has kept the connection open.
-- The connection was over at once, and got more than those that are kept waiting.
+- They follow a reply, or they follow the handshake and are more than tickets can be.
+- The handshake or the connection is over, and has got more than those that are kept waiting.
 """
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
+from ipaddress import ip_address
 
 from paceline.adapters.host.tcp_sockets import CLOSE_WAIT, CLOSED, ESTABLISHED, LISTEN, TcpSocket
-from paceline.model.service.observation import Traffic
+from paceline.model.service.observation import NewClient, Traffic
 
 CONTROL_BYTES_MAX = 100
 """A closing alert with HTTP/2's GOAWAY is shorter, and so is a ping or `100 Continue`."""
 HANDSHAKE_BYTES_MAX = 9_000
 """A long certificate chain, an OCSP response, a post-quantum key share and two tickets."""
-PAUSE_MS = 250
-"""Beyond the round trips, neither side of a handshake is silent for this long."""
+TICKET_BYTES_MAX = 1_000
+PAUSE_MS, LATE_MS = 250, 1_000
+"""A handshake seldom pauses for the first, beyond its round trips, and a server for the second."""
+IDLE_MS = 8_000
+"""A connection that was silent for this long at the first look was idle before the trouble."""
+CHECKS_MAX = 10
+"""With more requests from the nodes in progress, they are clients: one may run a proxy."""
 PLAIN_PORT = 80
 
 
@@ -40,12 +46,12 @@ class _Port:
 
     def __init__(self, number: int) -> None:
         self.reply_ms: int | None = None
-        self.new_client_ms: int | None = None
-        self.working = self.queued = 0
-        self.keeps_waiting = False
+        self.new_clients_ms: dict[bytes, int] = {}
+        self.working = self.queued = self.waiting = 0
         self._may_have_tls = number != PLAIN_PORT
         self._handshake = None if self._may_have_tls else 0
         """The most bytes that a waiting connection has got; None until one was seen."""
+        self._first_ms: int | None = None
         self._tracks: dict[int, _Track] = {}
         self._older: dict[int, _Track] = {}
         """The news of a connection's end can come one look after it has left the table."""
@@ -54,57 +60,81 @@ class _Port:
         self, found: Sequence[TcpSocket], nodes: Collection[bytes], now_ms: int, last_ms: int | None
     ) -> None:
         """Take the sockets. `last_ms` is the time of the last look, if that has missed none."""
+        self._first_ms = now_ms if self._first_ms is None else self._first_ms
         connections = [each for each in found if each.state != LISTEN]
-        known = self._older | self._tracks
-        self._older, self._tracks = self._tracks, {}
-        self._measure_handshake(connections, known)
+        answered = self._follow(connections, now_ms, last_ms)
+        self._measure_handshake(connections)
+        idle_ms = now_ms - self._first_ms + IDLE_MS
+        working = [x for x in connections if _is_working(x, self._tracks[x.cookie], idle_ms)]
+        unread = [x for x in connections if x.state == ESTABLISHED and x.unread]
         self.queued = sum(each.unread for each in found if each.state == LISTEN)
-        self.working, self.keeps_waiting = 0, self.queued > 0
+        self.working = len(working)
+        self.waiting = len([each for each in (*working, *unread) if _is_quiet(each)])
+        has_proxy = len([each for each in working if each.peer in nodes]) > CHECKS_MAX
+        sent_ms = (
+            _sent_ms(x, now_ms, last_ms) for x in answered if has_proxy or x.peer not in nodes
+        )
+        self.reply_ms = _latest(self.reply_ms, *sent_ms)
+        for each in (
+            x for x in connections if x.written and x.acknowledged and x.peer not in nodes
+        ):
+            if (began_ms := self._tracks[each.cookie].began_ms) is not None:
+                known_ms = self.new_clients_ms.get(each.local, began_ms)
+                self.new_clients_ms[each.local] = max(known_ms, began_ms)
+
+    def _follow(
+        self, connections: Sequence[TcpSocket], now_ms: int, last_ms: int | None
+    ) -> list[TcpSocket]:
+        """Renew the tracks, and return the connections that have got a reply."""
+        known, answered = self._older | self._tracks, []
+        self._older, self._tracks = self._tracks, {}
         for each in connections:
             before = known.get(each.cookie) or _Track(
                 written=0, began_ms=_find_begin_ms(each, now_ms, last_ms)
             )
             is_followed = last_ms is not None or each.cookie in known
-            is_reply = self._is_reply(each, before, is_followed=is_followed)
-            track = self._tracks[each.cookie] = _Track(
+            if (
+                is_followed
+                and each.acknowledged <= before.written + CONTROL_BYTES_MAX < each.written
+            ):
+                self._tracks[each.cookie] = before  # These bytes count once they have arrived.
+                continue
+            if is_reply := self._is_reply(each, before, is_followed=is_followed):
+                answered.append(each)
+            self._tracks[each.cookie] = _Track(
                 written=each.written,
                 began_ms=before.began_ms,
                 is_past_handshake=before.written > 0 or (each.written > 0 and _is_quiet(each)),
                 has_reply=before.has_reply or is_reply,
             )
-            is_working = _is_read(each) and (not track.has_reply or _has_asked_again(each))
-            self.keeps_waiting |= (is_working or each.unread > 1) and _is_quiet(each)
-            if each.peer in nodes:
-                continue
-            if is_working:
-                self.working += 1
-            if is_reply:
-                self.reply_ms = _latest(self.reply_ms, _sent_ms(each, now_ms, last_ms))
-            if each.written and each.acknowledged:
-                self.new_client_ms = _latest(self.new_client_ms, track.began_ms)
+        return answered
 
-    def _measure_handshake(self, found: Sequence[TcpSocket], known: dict[int, _Track]) -> None:
+    def _measure_handshake(self, connections: Sequence[TcpSocket]) -> None:
         sizes = [
             each.written
-            for each in found
+            for each in connections
             if _is_read(each) and _is_quiet(each) and each.written <= HANDSHAKE_BYTES_MAX
-            if not (each.cookie in known and known[each.cookie].has_reply)
+            if not self._tracks[each.cookie].has_reply
         ]
         if sizes and self._may_have_tls:
-            self._handshake = max(sizes)
+            self._handshake = max(self._handshake or 0, *sizes)
 
     def _is_reply(self, each: TcpSocket, before: _Track, *, is_followed: bool) -> bool:
         """Say whether the server has answered a request since the last look, or ever."""
-        if not each.segments_in or each.written - before.written <= CONTROL_BYTES_MAX:
+        added = each.written - before.written
+        if not each.segments_in or added <= CONTROL_BYTES_MAX:
             return False
         if not is_followed and each.written > each.acknowledged + 1:
             return False  # The kernel goes on sending what a frozen server has left behind.
-        if before.is_past_handshake or self._handshake == 0:
+        if before.has_reply or self._handshake == 0:
+            return True
+        has_more = each.written > (self._handshake or 0) + CONTROL_BYTES_MAX
+        if before.is_past_handshake and (has_more or added > TICKET_BYTES_MAX):
             return True
         if each.state != ESTABLISHED:
-            return is_followed and each.written > (self._handshake or 0) + CONTROL_BYTES_MAX
+            return is_followed and has_more
         # A handshake that has waited in the queue is late too, but its client goes on at once.
-        is_late = each.received_age_ms - each.sent_age_ms >= PAUSE_MS and _is_quiet(each)
+        is_late = each.received_age_ms - each.sent_age_ms >= LATE_MS and _is_quiet(each)
         return is_late or each.written > HANDSHAKE_BYTES_MAX
 
 
@@ -114,27 +144,46 @@ class ReplyHistory:
     def __init__(self, ports: Collection[int]) -> None:
         """Begin before the first look."""
         self._ports = {each: _Port(each) for each in ports}
+        self._telling = list(self._ports.values())
         self._last_ms: int | None = None
+        self._is_visible = False
 
     def look(
         self, found: Sequence[TcpSocket], nodes: Collection[bytes], *, now_ms: int, is_all: bool
-    ) -> Traffic:
-        """Take the open sockets, and those closed since the last look. `nodes` are no clients."""
+    ) -> Traffic | None:
+        """Take the open sockets, and those closed since the last look.
+
+        Returns None until there was a connection: without even those of the checks, the server
+        may be in a container. Replies to the checks of `nodes` do not count.
+        """
         latest = {each.cookie: each for each in found}.values()
         for number, port in self._ports.items():
             port.look([x for x in latest if x.port == number], nodes, now_ms, self._last_ms)
         self._last_ms = now_ms if is_all else None
+        self._is_visible |= any(each.state != LISTEN or each.unread for each in found)
+        if not self._is_visible:
+            return None
         ports = self._ports.values()
-        # Redirects from port 80 are no sign of life while all requests wait on port 443.
-        telling = [each for each in ports if each.keeps_waiting] or ports
-        reply_ms = _latest(*(each.reply_ms for each in telling))
-        new_client_ms = _latest(*(each.new_client_ms for each in ports))
+        # Redirects from port 80 are no sign of life while the requests wait on port 443.
+        if most := max(each.waiting for each in ports):
+            self._telling = [each for each in ports if 2 * each.waiting > most]
+        reply_ms = _latest(*(each.reply_ms for each in self._telling))
         return Traffic(
             reply_age_ms=None if reply_ms is None else now_ms - reply_ms,
-            new_client_age_ms=None if new_client_ms is None else now_ms - new_client_ms,
+            new_clients=tuple(
+                NewClient(address=str(ip_address(local)), port=number, age_ms=now_ms - began_ms)
+                for number, port in self._ports.items()
+                for local, began_ms in sorted(port.new_clients_ms.items())
+            ),
             working=sum(each.working for each in ports),
             queued=sum(each.queued for each in ports),
         )
+
+
+def _is_working(each: TcpSocket, track: _Track, idle_ms: int) -> bool:
+    # In TLS 1.3, the tickets follow the first request. So the server may have spoken last.
+    may_be_tickets = not track.has_reply and each.segments_in > 1 and each.sent_age_ms < idle_ms
+    return _is_read(each) and (not each.written or _has_asked_again(each) or may_be_tickets)
 
 
 def _is_read(each: TcpSocket) -> bool:

@@ -38,7 +38,7 @@ class TrafficMeter:
         """Return the traffic at these addresses, or without any at all of them; None if unknown.
 
         Call it about once a second. The first call knows only the connections that are still
-        open. This machine and `ignored` are no clients.
+        open. Replies to the checks of this machine and of `ignored` do not count.
         """
         wanted = frozenset(ip_address(each).packed for each in addresses)
         nodes = {ip_address(each).packed for each in ignored}
