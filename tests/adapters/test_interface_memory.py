@@ -9,7 +9,6 @@ from paceline.model.health.node_report import DeadInterface
 
 OWN, VIRTUAL, NETWORKS = "192.0.2.1/24", "192.0.2.30/24", ("192.0.2.0/24",)
 MISSING = (DeadInterface(name="e", networks=NETWORKS, is_missing=True),)
-BARE = (DeadInterface(name="e", networks=NETWORKS, lacks_address=True),)
 
 
 def working(*addresses):
@@ -28,15 +27,15 @@ def remember(*addresses):
     ("after", "dead"),
     [
         ({}, MISSING),
-        ({"e": working()}, BARE),
-        ({"e": working(VIRTUAL)}, BARE),
+        ({"e": working(VIRTUAL)}, ()),
         ({"e": working(OWN)}, ()),
-        ({"e": working("192.0.2.2/23")}, ()),
-        ({"e": working(), "br0": working(OWN)}, ()),
+        ({"f": working("192.0.2.2/23")}, ()),
+        ({"br0": working(OWN)}, ()),
     ],
 )
-def test_network_is_lost_until_the_node_has_an_own_address_there(after, dead):
+def test_deleted_interface_is_dead_until_another_has_its_network(after, dead):
     memory = remember(OWN, VIRTUAL)
+    memory.update({"e": working()})  # ifdown removes the addresses first.
     for _ in range(2):
         memory.update(after)
         assert memory.dead() == dead
@@ -47,7 +46,7 @@ def test_network_is_lost_until_the_node_has_an_own_address_there(after, dead):
 def test_virtual_ip_that_was_alone_in_its_network_may_leave():
     memory = remember("10.0.0.1/24", VIRTUAL)
     memory.follow_virtual(["192.0.2.31"])
-    memory.update({"e": working("10.0.0.1/24")})
+    memory.update({})
     assert memory.dead() == ()
 
 

@@ -157,7 +157,7 @@ class InterfaceMemory:
         """For each virtual IP, the node's own address in its network, and where that was last."""
 
     def follow_virtual(self, addresses: Iterable[str]) -> None:
-        """Take the virtual IPs. They come and go, but the node needs an address beside each."""
+        """Take the virtual IPs. A deleted interface is remembered only for their networks."""
         virtual = set()
         for each in addresses:
             with suppress(ValueError):
@@ -198,7 +198,8 @@ class InterfaceMemory:
             served = {net for each in known.values() if each.has_carrier for net in each.networks}
             lost = {name: networks - served for name, networks in lost.items()}
         for name, address in self._homes.values():
-            if not self._is_present(name, address):
+            is_working = name in known and known[name].has_carrier
+            if not is_working and not self._is_present(name, address):
                 lost.setdefault(name, set()).add(str(network_of(address)))
         return tuple(
             DeadInterface(
@@ -206,7 +207,6 @@ class InterfaceMemory:
                 networks=tuple(sorted(networks)),
                 is_disabled=name in known and not known[name].is_enabled,
                 is_missing=name not in known,
-                lacks_address=name in known and known[name].has_carrier,
             )
             for name, networks in sorted(lost.items())
             if networks

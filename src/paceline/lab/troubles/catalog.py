@@ -128,14 +128,14 @@ _NO_CARRIER = {
     "cable pulled": (f"bash -c '{_BEGIN_REQUEST}; ip link set $PORT down'", "ip link set $PORT up"),
     "interface disabled": ("ip link set public0 down", f"ip link set public0 up; {_ROUTE}"),
     "interface deleted": ("ip link delete public0", "true"),
-    "own address lost": (
-        "ip -4 address flush dev public0",
-        f"ip address add $OWN dev public0; {_ROUTE}",
-    ),
 }
 _ANYWHERE = {
     POWER_CUT: ("", "true"),
     "dead path": ("ip link set $PORT nomaster", "ip link set $PORT master switch"),
+    "own address lost": (
+        "ip -4 address flush dev public0",
+        f"ip address add $OWN dev public0; {_ROUTE}",
+    ),
     "default route lost": ("ip route delete default", _ROUTE),
     "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
     "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
@@ -176,7 +176,7 @@ def _of_active_node(server: Server) -> list[Trouble]:
         "server reloaded": f"systemctl reload {unit}",
         "daemon killed": "systemctl kill --kill-whom=main -s KILL paceline",
         "API service restarted": "systemctl restart paceline-api",
-        "network settings applied": "; ".join(_NO_CARRIER["own address lost"]),
+        "network settings applied": "; ".join(_ANYWHERE["own address lost"]),
     }
     staying = Trouble(
         name="", place=active, cause="true", limit_s=None, setting=server.proxy, stays=True
