@@ -146,11 +146,6 @@ TROUBLES: dict[str, tuple[list[dict], str, str]] = {
         "shop is at risk: network interface eth0 of n2 does not exist",
         "On n2, bring eth0 back with ifup or 'nmcli connection up'",
     ),
-    "a lost address": (
-        [{}, dead("eth0", CLIENTS, lacks_address=True)],
-        "shop is at risk: network interface eth0 of n2 has lost its own address in 192.0.2.0/24",
-        "On n2, restore the address of eth0, or check its DHCP",
-    ),
     "a dead quorum device": (
         [device(is_running=True)] * 2,
         "the quorum device on arbiter does not vote for any node",

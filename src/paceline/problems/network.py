@@ -46,14 +46,8 @@ class _Address(NamedTuple):
     nodes: frozenset[str]
 
     def is_on(self, interface: str, networks: Sequence[str]) -> bool:
-        return self.nic == interface if self.nic else self._is_in(networks)
-
-    def needs(self, dead: DeadInterface) -> bool:
-        """An interface that has lost one address still serves its other networks."""
-        is_spared = dead.lacks_address and not self._is_in(dead.networks)
-        return self.is_on(dead.name, dead.networks) and not is_spared
-
-    def _is_in(self, networks: Sequence[str]) -> bool:
+        if self.nic:
+            return self.nic == interface
         with suppress(ValueError):
             return any(ip_address(self.ip) in ip_network(each) for each in networks)
         return False
@@ -68,7 +62,7 @@ def network_problems(known: Known) -> Iterator[Problem]:
     addresses = tuple(_addresses(known))
     for report in reports.values():
         for dead in report.dead_interfaces:
-            if used := [each for each in addresses if each.needs(dead)]:
+            if used := [each for each in addresses if each.is_on(dead.name, dead.networks)]:
                 yield _interface_down(known, report.node, dead, used)
     for number in sorted({link.number for each in reports.values() for link in each.broken_links}):
         yield from _link_problems(known, number, reports, addresses)
@@ -112,7 +106,7 @@ def dead_interfaces_under(known: Known, name: str, nodes: Collection[str]) -> tu
         for report in reports
         for dead in report.dead_interfaces
         for address in _addresses(known)
-        if address.resource == name and address.needs(dead)
+        if address.resource == name and address.is_on(dead.name, dead.networks)
     )
 
 
@@ -141,16 +135,12 @@ def _impacts(used: Sequence[_Address], state: ServiceState, since_ms: int) -> tu
 def _state_text(dead: DeadInterface) -> str:
     if dead.is_missing:
         return "does not exist"
-    if dead.lacks_address:
-        return f"has lost its own address in {names_text(dead.networks)}"
     return "is disabled" if dead.is_disabled else "has no carrier"
 
 
 def _repair(name: str, interface: str, dead: DeadInterface | None) -> Remedy:
     if dead is not None and dead.is_missing:
         return Remedy(text=f"On {name}, bring {interface} back with ifup or 'nmcli connection up'")
-    if dead is not None and dead.lacks_address:
-        return Remedy(text=f"On {name}, restore the address of {interface}, or check its DHCP")
     if dead is not None and dead.is_disabled:
         command = join(("ip", "link", "set", interface, "up"))
         return Remedy(text=f"On {name}, enable the interface", command=command)
