@@ -46,6 +46,7 @@ NO_REPLIES = {
         [WAITING, brief(PAGE, port=80), sent(0, cookie=3, port=80, state=LISTEN, unread=1)]
     ],
     "page that does not arrive": [[], [sent(50_000, acknowledged=0)]],
+    "late handshake": [[WAITING], [sent(3500, cookie=2, segments_in=1, received_age_ms=3600)]],
     "greeting": [[sent(PAGE, port=80, segments_in=0)]],
     "page for a node": [[sent(50_000, peer=b"node")]],
 }

@@ -133,8 +133,9 @@ class _Port:
             return True
         if each.state != ESTABLISHED:
             return is_followed and has_more
-        # A handshake that has waited in the queue is late too, but its client goes on at once.
+        # A handshake that has waited in the queue is late too, but its client has only said hello.
         is_late = each.received_age_ms - each.sent_age_ms >= LATE_MS and _is_quiet(each)
+        is_late = is_late and (has_more or each.segments_in > 1)
         return is_late or each.written > HANDSHAKE_BYTES_MAX
 
 
