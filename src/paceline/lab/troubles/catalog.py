@@ -12,8 +12,10 @@ UNNOTICED_S = 2.0
 """The client's own timeout. A trouble that should not concern it may cost one request."""
 TRIAL_S = 20.0
 """What the trial of a cold standby may add, if that standby fails too."""
-BACKEND_PORT, SLOW_PATH, MAINTENANCE_FILE = 8001, "/slow", "/run/maintenance"
-_BACKEND = f"http://127.0.0.1:{BACKEND_PORT}/"
+SLOW_PATH, MAINTENANCE_FILE = "/slow", "/run/maintenance"
+WORKERS = {8001: 150, 8002: 15}
+"""Of the backend, by port. HTTPS has few, as a large crowd's handshakes would overload the lab."""
+_BACKEND, _SMALL_BACKEND = (f"http://127.0.0.1:{port}/" for port in WORKERS)
 
 
 class Place(StrEnum):
@@ -66,7 +68,7 @@ SERVERS = {
                 SSLEngine on
                 SSLCertificateFile /etc/ssl/site.pem
                 SSLCertificateKeyFile /etc/ssl/site.key
-                ProxyPass / {_BACKEND} retry=0
+                ProxyPass / {_SMALL_BACKEND} retry=0
             </VirtualHost>""",
         preparation="a2enmod -q proxy_http ssl && echo Listen 80 >/etc/apache2/ports.conf",
     ),
@@ -86,7 +88,7 @@ SERVERS = {
             server {{
                 listen 443 ssl;
                 ssl_certificate /etc/ssl/site.pem; ssl_certificate_key /etc/ssl/site.key;
-                location / {{ proxy_pass {_BACKEND}; }}
+                location / {{ proxy_pass {_SMALL_BACKEND}; }}
             }}""",
         preparation="sed -i 's/worker_connections .*/worker_connections 1000;/' /etc/nginx/*.conf",
     ),
@@ -195,7 +197,7 @@ def _of_active_node(server: Server) -> list[Trouble]:
         ),
         *(Trouble(name=x, place=active, cause=cause, stays=True) for x, cause in harmless.items()),
         replace(staying, name="spike", visitors=400),
-        replace(staying, name="spike with HTTPS", visitors=400, setting=server.https),
+        replace(staying, name="spike with HTTPS", visitors=50, setting=server.https),
         replace(
             staying, name="maintenance page",
             cause=f"touch {MAINTENANCE_FILE}", cure=f"rm {MAINTENANCE_FILE}",

@@ -4,15 +4,15 @@ One client prints when it was served. A crowd of visitors prints how many reques
 and how many were lost.
 """
 
-import asyncio
 import contextlib
+import socket
 import ssl
 import subprocess
 import sys
 import threading
 import time
-from collections import Counter
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 from urllib.parse import urlsplit
 
@@ -62,53 +62,61 @@ class Client:
         self._process.wait()
 
 
-async def _get(url: str, tls: ssl.SSLContext | None) -> bytes:
+def _get(url: str, tls: ssl.SSLContext | None, patience_s: float) -> bytes:
     """Return the status of a page, which is asked for on port 443 if `tls` is given."""
     parts = urlsplit(url)
-    reader, writer = await asyncio.open_connection(parts.hostname, 443 if tls else 80, ssl=tls)
-    try:
-        writer.write(f"GET {parts.path} HTTP/1.0\r\nHost: {parts.hostname}\r\n\r\n".encode())
-        return (await reader.read()).partition(b" ")[2][:3]
-    finally:
-        writer.transport.abort()
+    with (
+        socket.create_connection((parts.hostname, 443 if tls else 80), patience_s) as plain,
+        tls.wrap_socket(plain) if tls else plain as link,
+        link.makefile("rb") as answer,
+    ):
+        link.sendall(f"GET {parts.path} HTTP/1.0\r\nHost: {parts.hostname}\r\n\r\n".encode())
+        return answer.read().partition(b" ")[2][:3]
 
 
-async def _is_served(url: str, tls: ssl.SSLContext, patience_s: float) -> bool:
+def _is_served(url: str, tls: ssl.SSLContext, patience_s: float) -> bool:
+    end = time.monotonic() + patience_s
     with contextlib.suppress(OSError):
-        async with asyncio.timeout(patience_s):
-            status = await _get(url, None)
-            return (await _get(url, tls) if status == b"301" else status) == b"200"
+        if (status := _get(url, None, patience_s)) == b"301":
+            status = _get(url, tls, patience_s)
+        return status == b"200" and time.monotonic() < end
     return False
 
 
-async def _keep_asking(url: str, tls: ssl.SSLContext) -> None:
-    async def ask() -> None:
-        if await _is_served(url, tls, UNNOTICED_S):
-            print(time.monotonic(), flush=True)
+def _keep_asking(url: str, tls: ssl.SSLContext) -> None:
+    printing = threading.Lock()
 
-    async with asyncio.TaskGroup() as requests:
-        while True:
-            requests.create_task(ask())
-            await asyncio.sleep(INTERVAL_S)
+    def ask() -> None:
+        if _is_served(url, tls, UNNOTICED_S):
+            with printing:
+                print(time.monotonic(), flush=True)
+
+    while True:
+        threading.Thread(target=ask, daemon=True).start()
+        time.sleep(INTERVAL_S)
 
 
-async def _throng(url: str, tls: ssl.SSLContext, visitors: int) -> None:
-    end, results = time.monotonic() + SPIKE_S, Counter[bool]()
+def _throng(url: str, tls: ssl.SSLContext, visitors: int) -> None:
+    end, results = time.monotonic() + SPIKE_S, list[bool]()
 
-    async def visit(delay_s: float) -> None:
-        await asyncio.sleep(delay_s)
+    def visit(number: int) -> None:
+        time.sleep(number / visitors)
         while time.monotonic() < end:
-            results.update([await _is_served(url, tls, VISITOR_PATIENCE_S)])
-            await asyncio.sleep(INTERVAL_S)
+            results.append(_is_served(url, tls, VISITOR_PATIENCE_S))
+            time.sleep(INTERVAL_S)
 
-    await asyncio.gather(*(visit(each / visitors) for each in range(visitors)))
-    print(results[True], results[False])
+    with ThreadPoolExecutor(visitors) as pool:
+        list(pool.map(visit, range(visitors)))
+    print(results.count(True), results.count(False))
 
 
 def _main(url: str, visitors: str = "") -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
-    asyncio.run(_throng(url, tls, int(visitors)) if visitors else _keep_asking(url, tls))
+    if visitors:
+        _throng(url, tls, int(visitors))
+    else:
+        _keep_asking(url, tls)
 
 
 if __name__ == "__main__":
