@@ -72,6 +72,7 @@ def test_first_advice_fits_the_result(cluster):
         assert title in found["what"]
         assert ("DOWN" in found["what"]) is (doubt is None)
         assert advice in found["remedies"][0]["text"]
+    assert 'paceline_check_up{resource="web"} 0' in cluster.run("paceline monitoring metrics")
 
 
 def test_failure_names_its_check_and_quotes_the_decision(cluster):

@@ -21,9 +21,8 @@ def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[F
         "paceline_check_up",
         "1 if the end-to-end check finds that the resource serves clients, even if slowly.",
         (
-            ({"resource": each.resource}, not each.is_outage)
+            ({"resource": each.resource}, not each.problem or each.doubt is Condition.OVERLOADED)
             for each in verdicts
-            if each.doubt in (None, Condition.OVERLOADED)  # Otherwise nobody knows.
         ),
     )
     yield gauge(
