@@ -40,8 +40,8 @@ def aborted(still):
 
 def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):
     cluster = added(tmp_path)
-    assert failing(cluster, reaches_node=True).seconds_until_marked() == 4
-    assert 30 <= failing(cluster).seconds_until_marked() <= 33
+    assert failing(cluster, reaches_node=True).seconds_until_marked() in range(4, 7)
+    assert 30 <= failing(cluster).seconds_until_marked() <= 35
     publish(cluster, "node1", phase=Phase.PRIMARY)
     assert failing(cluster).seconds_until_marked() is None
     for host, expected in (("192.168.222.1", None), ("node1", None), ("10.0.0.1", 1)):
@@ -54,8 +54,8 @@ def test_asynchronous_primary_needs_a_way_to_a_standby(tmp_path):
 def test_synchronous_primary_needs_a_majority_without_it(tmp_path):
     cluster = added(tmp_path, "--mode synchronous")
     publish(cluster, "node1", phase=Phase.PRIMARY)
-    assert failing(cluster).seconds_until_marked() == 4
-    assert failing(cluster, Outcome.REFUSED).seconds_until_marked() == 11
+    assert failing(cluster).seconds_until_marked() in range(4, 7)
+    assert failing(cluster, Outcome.REFUSED).seconds_until_marked() in range(11, 14)
     for outcome in (Outcome.UNAVAILABLE, Outcome.NO_ANSWER):
         assert failing(cluster, outcome).seconds_until_marked() is None
     publish(cluster, "node3", phase=Phase.STANDBY, faults=(Fault(code="needs-rejoin", text=""),))

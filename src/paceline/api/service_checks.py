@@ -8,6 +8,7 @@ import logging
 import threading
 import time
 from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 from ipaddress import ip_address
@@ -133,6 +134,7 @@ class WatchDriver:
         self._news: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._kernel, self._interfaces = InterfaceWatch(), InterfaceMemory()
         self._traffic = TrafficMeter()
+        self._writer = ThreadPoolExecutor(max_workers=1)  # A frozen disk must not stop the watch.
         self._watch: NodeWatch | None = None
         self._configuration: Configuration | None = None
 
@@ -188,7 +190,7 @@ class WatchDriver:
             case AbortConnections():
                 self._system.abort_connections(effect.address)
             case SavePasses():
-                write_passes(self._state, effect.passes)
+                self._writer.submit(write_passes, self._state, effect.passes)
             case _:
                 assert_never(effect)
 

@@ -16,6 +16,7 @@ from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import Condition
 from paceline.model.service.observation import (
     AT_SERVICE,
+    PATIENTLY,
     Answer,
     Hearing,
     Link,
@@ -40,6 +41,10 @@ TURNED_AWAY_MS = 12_000
 """The pause of a node that the server turns away. Rate limits often count over 10 seconds."""
 NETWORK_MS, ROUTINE_MS = 5_000, 30_000
 """How often the network and the warm servers are asked while all is well."""
+PATIENT_MS = 310_000
+"""Longer than the usual timeouts of proxies, of which Apache's is the longest."""
+BEAT_MS = 1_000
+"""While all is well, questions are asked at multiples of this, so that services share wake-ups."""
 WEB_PORTS = (80, 443)
 DESTINATIONS_MAX = 8
 
@@ -53,7 +58,9 @@ class Interfaces:
 
     def has_carrier_for(self, address: str) -> bool:
         """Say whether the way to an address is not known to be dead."""
-        networks = (ip_network(net) for each in self.dead for net in each.networks)
+        networks = (
+            ip_network(net) for each in self.dead if not each.lacks_address for net in each.networks
+        )
         return not any(ip_address(address) in each for each in networks)
 
 
@@ -76,6 +83,8 @@ class Observer:
         self.passes = Passes()
         self.learn(passes)
         self._requests: dict[tuple[str, str], AskServer] = {}
+        self._pauses_ms: dict[Question, int] = {}
+        self._is_calm = self._is_alone = False
         self._asked_ms: dict[Question, int] = {}
         self._answered_ms: dict[Question, int] = {}
         self._sightings: dict[tuple[str, str], Sighting] = {}
@@ -135,25 +144,32 @@ class Observer:
             has_election_link=bool(election) and self._interfaces.has_carrier_for(election),
         )
 
-    def ask(
-        self, evidence: Evidence, attention: Attention, now_ms: int
-    ) -> tuple[list[Question], int]:
-        """Return the questions that are due, and when the next one will be."""
+    def plan(self, evidence: Evidence, attention: Attention, now_ms: int) -> None:
+        """Choose the questions to ask from now on, and forget the answers to all others."""
         pauses_ms = dict(self._questions(evidence, attention, now_ms))
         wanted = {(each.check, each.place) for each in pauses_ms if isinstance(each, AskServer)}
         self._sightings = {key: each for key, each in self._sightings.items() if key in wanted}
         self._answered_ms = {x: at for x, at in self._answered_ms.items() if x in pauses_ms}
         if not any(isinstance(each, AskKernel) for each in pauses_ms):
             self._traffic = None, 0
-        due_ms = {
-            each: self._answered_ms[each] + pause_ms if each in self._answered_ms else now_ms
-            for each, pause_ms in pauses_ms.items()
-            if each not in self._asked_ms
-        }
+        self._pauses_ms, self._is_calm = pauses_ms, attention.alarm_ms is None
+        self._is_alone = len(evidence.standing.published) == 1 or not evidence.standbys
+
+    def ask(self, now_ms: int) -> tuple[list[Question], int]:
+        """Return the questions that are due, and when the next one will be."""
+        due_ms = {x: self._due_ms(x, now_ms) for x in self._pauses_ms if x not in self._asked_ms}
         questions = [each for each, at_ms in due_ms.items() if at_ms <= now_ms]
         self._asked_ms.update(dict.fromkeys(questions, now_ms))
         later = (each for each in due_ms.values() if each > now_ms)
         return questions, min(later, default=now_ms + ROUTINE_MS)
+
+    def _due_ms(self, question: Question, now_ms: int) -> int:
+        if (answered_ms := self._answered_ms.get(question)) is None:
+            return now_ms
+        pause_ms = self._pauses_ms[question]
+        if self._is_calm and pause_ms >= 2 * BEAT_MS:
+            return (answered_ms + pause_ms + BEAT_MS // 2) // BEAT_MS * BEAT_MS
+        return answered_ms + pause_ms
 
     def _questions(
         self, evidence: Evidence, attention: Attention, now_ms: int
@@ -164,20 +180,28 @@ class Observer:
         lasts_ms = 0 if attention.alarm_ms is None else now_ms - attention.alarm_ms
         urgent_ms = [ms for until_ms, ms in PAUSES_MS if is_alarm and lasts_ms < until_ms]
         matters = bool(standing.holders) or standing.marks.get(self._node) in NETWORK_MARKS
+        # A check that passes shows that this node's network works.
+        is_shown = attention.is_checker and not (is_alarm or is_holder) and len(self._links) == 1
+        network_ms = ROUTINE_MS if is_shown else min([NETWORK_MS, *urgent_ms])
         for link in self._links.values():
             if link.has_carrier and (is_alarm or (watched.may_move and matters)):
-                yield AskNetwork(resource=name, address=link.address), min([NETWORK_MS, *urgent_ms])
+                yield AskNetwork(resource=name, address=link.address), network_ms
         for check in watched.checks:
             pause_ms = min([check.interval_ms, *urgent_ms])
             if attention.is_checker or (is_alarm and standing.is_up):
                 retry_ms = self._find_retry_ms(check, attention, now_ms)
                 yield self._request(check, AT_SERVICE, ""), retry_ms or pause_ms
+            elif is_holder and standing.is_up and watched.may_move:  # The checker may hang.
+                yield self._request(check, AT_SERVICE, ""), max(ROUTINE_MS, pause_ms)
+            own = self._sightings.get((check.key, AT_SERVICE))
+            if is_holder and own and own.outcome is Outcome.NO_ANSWER and not standing.database:
+                yield self._request(check, PATIENTLY, ""), pause_ms
             for place, host in self._other_places(evidence, is_alarm=is_alarm):
                 is_needed = is_alarm or standing.marks.get(place) in FAILED_MARKS
                 is_routine = not is_needed or (is_holder and place == self._node)
                 own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
                 yield self._request(check, place, host), own_ms
-        if is_holder and is_alarm and watched.checks:
+        if is_holder and watched.checks and attention.condition is not Condition.SERVING:
             question = AskKernel(
                 resource=name,
                 addresses=watched.addresses,
@@ -210,7 +234,7 @@ class Observer:
                 check=check.key,
                 place=place,
                 target=replace(parse_target(check.url, check.host), via=host),
-                timeout_ms=check.timeout_ms,
+                timeout_ms=PATIENT_MS if place == PATIENTLY else check.timeout_ms,
             )
         return known
 
@@ -259,7 +283,9 @@ class Observer:
         key, outcome = (question.check, question.place), answer.outcome
         if outcome.passes:
             self._passed.add(key)
-        if outcome.passes and question.place == AT_SERVICE:
+        # A node's request to itself passes also if no client could ever connect.
+        is_witness = self._is_alone or self._holder not in ("", self._node)
+        if outcome.passes and question.place == AT_SERVICE and is_witness:
             reached = question.check, _with_destination(question.check, answer)
             served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))
@@ -269,6 +295,8 @@ class Observer:
             check=question.check,
             place=question.place,
             outcome=outcome,
+            status=answer.status,
+            port=(parse_target(answer.destination) if answer.destination else question.target).port,
             streak=streak,
             has_passed=key in self._passed,
         )

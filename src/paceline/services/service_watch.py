@@ -1,6 +1,5 @@
 """One node's part in watching one service: it observes, reports, and may decide."""
 
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 import msgspec
@@ -21,19 +20,19 @@ from paceline.model.service.observation import (
     Outcome,
     Passes,
 )
-from paceline.model.values.stored_json import parse_stored
 from paceline.services.checks.reporter import Reporter
 from paceline.services.checks.results import choose_checkers, verdict_of
 from paceline.services.failover.decide import Verdict, decide, recall
 from paceline.services.failover.diagnosis import address_of, diagnose_check, diagnose_server
-from paceline.services.failover.evidence import Evidence, on_own_clock
+from paceline.services.failover.evidence import Evidence
+from paceline.services.inbox import Inbox
 from paceline.services.observer import Attention, Observer
 from paceline.services.older_nodes import OlderWitnesses
 from paceline.services.questions import AskServer, Question, Reply
 from paceline.services.survey import Survey, Watched
 
-TICK_MS, IDLE_TICK_MS = 200, 2_000
-"""How often the decision is made without news: early in a trouble, and otherwise."""
+TICK_MS, ALARM_TICK_MS, CALM_TICK_MS = 200, 2_000, 10_000
+"""How often a service is looked at without news: early in a trouble, later, and if all is well."""
 URGENT_MS = 15_000
 """For this long after an alarm has begun, every new answer is published."""
 REPEAT_MS = 1_500
@@ -44,12 +43,13 @@ REPEAT_MS = 1_500
 class Wanted:
     """What one look at a service has found necessary."""
 
-    questions: list[Question]
     attributes: dict[str, str | None]
     """This node's private attributes."""
     marks: dict[str, str]
     """By node, in the order in which to set them."""
     dead_addresses: set[str]
+    silent: list[str]
+    """The nodes whose result and decision are outdated, and are to be removed."""
 
 
 class ServiceWatch:
@@ -59,9 +59,10 @@ class ServiceWatch:
         """Call `follow` before the first `look`."""
         self.watched, self._survey, self._node = watched, survey, survey.node
         self.observer = Observer(self._node, watched, passes)
-        self.due_ms = 0
+        self.look_ms = self.ask_ms = 0
+        """When `look` and `ask` are due."""
         self._standing = survey.standing_of(watched)
-        self._others: dict[str, tuple[str, Observation]] = {}
+        self._inbox = Inbox(self._node)
         self._older = OlderWitnesses(watched.checks)
         self._alarms: frozenset[object] = frozenset()
         self._alarm_ms: int | None = None
@@ -73,25 +74,33 @@ class ServiceWatch:
 
     def follow(self, survey: Survey, now_ms: int) -> None:
         """Take a new state of the cluster."""
-        standing, known = survey.standing_of(self.watched), self._others
+        urgent_since_ms = self._alarm_ms if self._is_urgent(now_ms) else None
+        standing = self._inbox.receive(survey.standing_of(self.watched), urgent_since_ms, now_ms)
+        if now_ms - self.look_ms > ALARM_TICK_MS:
+            self._sent = None  # This process has stood still, and may count as silent.
         if standing != self._standing:
-            self.due_ms = now_ms
-        self._survey, self._standing, self._others = survey, standing, {}
+            self.look_ms = now_ms
+        self._survey, self._standing = survey, standing
         self._decision = standing.decision or self._decision
         self.observer.follow_holder(standing.holder if standing.is_up else "", now_ms)
         self.observer.learn(self._older.passes(standing))
-        for node, text in standing.published.items():
-            if node in known and known[node][0] == text:
-                self._others[node] = known[node]
-            elif text and node != self._node:
-                with suppress(ValueError):
-                    seen = on_own_clock(parse_stored(text, Observation), now_ms)
-                    self._others[node] = text, seen
-                    self.observer.learn(seen.passes)
+        for seen in self._inbox.observations.values():
+            self.observer.learn(seen.passes)
+
+    def ask(self, now_ms: int) -> list[Question]:
+        """Return the questions that are due."""
+        questions, self.ask_ms = self.observer.ask(now_ms)
+        return questions
 
     def take(self, question: Question, reply: Reply, now_ms: int, wall_ms: int) -> None:
         """Take the reply to one of this service's questions."""
-        asked_ms, self.due_ms = self.observer.take(question, reply, now_ms), now_ms
+        before = _essence(self.observer.observation(now_ms))
+        asked_ms, self.ask_ms = self.observer.take(question, reply, now_ms), now_ms
+        is_reported = not self._reporter or any(
+            each.node == self._node and not each.problem for each in self._standing.results
+        )
+        if self._alarms or not is_reported or before != _essence(self.observer.observation(now_ms)):
+            self.look_ms = now_ms
         if asked_ms is None or not isinstance(question, AskServer):
             return
         if self._reporter and question.place == AT_SERVICE and isinstance(reply, Answer):
@@ -99,7 +108,7 @@ class ServiceWatch:
             self._reporter.see(question.check, answer, wall_ms - (now_ms - asked_ms))
 
     def look(self, now_ms: int, wall_ms: int) -> Wanted:
-        """Return what is to be asked and published now, and set `due_ms`."""
+        """Weigh all that is known, choose the questions, and return what is to be published."""
         evidence = self._gather(now_ms)
         condition = diagnose_server(evidence).condition if self._alarms else Condition.SERVING
         result = self._report(evidence, wall_ms)
@@ -107,29 +116,26 @@ class ServiceWatch:
         attention = Attention(
             is_checker=self._reporter is not None, alarm_ms=self._alarm_ms, condition=condition
         )
-        questions, due_ms = self.observer.ask(evidence, attention, now_ms)
-        is_timed = self._verdict and self._verdict.decision.state is not State.STAYING
-        tick_ms = TICK_MS if is_timed and self._is_urgent(now_ms) else IDLE_TICK_MS
-        self.due_ms = min(due_ms, now_ms + tick_ms)
+        self.observer.plan(evidence, attention, now_ms)
+        self.ask_ms, self.look_ms = now_ms, now_ms + self._tick_ms(now_ms)
         values = {
             OBSERVATION_PREFIX: self._choose_observation(evidence, condition, now_ms),
             RESULT_PREFIX: result,
             DECISION_PREFIX: self._verdict.decision if self._verdict else None,
         }
         return Wanted(
-            questions=questions,
             attributes={
                 prefix + self.watched.resource: msgspec.json.encode(each).decode() if each else None
                 for prefix, each in values.items()
             },
             marks=marks,
+            silent=sorted(self._inbox.silent) if self._verdict else [],
             dead_addresses=self._find_dead_addresses(evidence),
         )
 
     def _gather(self, now_ms: int) -> Evidence:
         """Return the evidence, and note when the newest reason for an alarm appeared."""
-        observations = {node: seen for node, (_, seen) in self._others.items()}
-        observations[self._node] = self.observer.observation(now_ms)
+        observations = self._inbox.observations | {self._node: self.observer.observation(now_ms)}
         evidence = Evidence(
             watched=self.watched,
             standing=self._standing,
@@ -137,12 +143,19 @@ class ServiceWatch:
             older=self._older.sightings(self._standing, now_ms),
         )
         alarms = _find_failing(evidence) | _find_lost_networks(evidence) | set(evidence.older)
-        if self._decision and self._decision.state is not State.STAYING:
-            alarms |= {self._decision.condition}
+        if (decision := self._standing.decision) and decision.state is not State.STAYING:
+            alarms |= {decision.condition}
         if not alarms <= self._alarms or not alarms:
             self._alarm_ms = now_ms if alarms else None
         self._alarms = alarms
         return evidence
+
+    def _tick_ms(self, now_ms: int) -> int:
+        is_timed = self._verdict is not None and self._verdict.decision.state is not State.STAYING
+        if is_timed and self._is_urgent(now_ms):
+            return TICK_MS
+        is_calm = not (is_timed or self._alarms or any(self._standing.marks.values()))
+        return CALM_TICK_MS if is_calm and self._standing.decision else ALARM_TICK_MS
 
     def _is_urgent(self, now_ms: int) -> bool:
         return self._alarm_ms is not None and now_ms - self._alarm_ms < URGENT_MS
@@ -201,14 +214,17 @@ class ServiceWatch:
         self, evidence: Evidence, condition: Condition, now_ms: int
     ) -> Observation:
         """Return the observation to publish. Every change wakes all that follow the cluster."""
-        seen, sent = self.observer.observation(now_ms), self._sent
-        is_open = condition in (*TROUBLES, Condition.UNCONFIRMED, Condition.OVERLOADED) or (
-            self._alarms and self._decision and self._decision.state is not State.STAYING
-        )
+        is_urgent, sent = self._is_urgent(now_ms), self._sent
+        seen = msgspec.structs.replace(self.observer.observation(now_ms), is_urgent=is_urgent)
         if sent is not None and _essence(seen) == _essence(sent):
             is_same = msgspec.structs.replace(seen, sent_ms=sent.sent_ms) == sent
-            is_due = self._is_urgent(now_ms) or (is_open and now_ms - sent.sent_ms >= REPEAT_MS)
-            if is_same or not is_due or not evidence.standing.is_up:
+            has_news = not is_same and evidence.standing.is_up
+            is_open = condition in (*TROUBLES, Condition.UNCONFIRMED, Condition.OVERLOADED) or (
+                self._decision is not None and self._decision.state is not State.STAYING
+            )
+            is_wanted = is_urgent or self._inbox.is_called(sent.sent_ms) or (has_news and is_open)
+            pause_ms = 0 if is_urgent and has_news else REPEAT_MS
+            if not is_wanted or now_ms - sent.sent_ms < pause_ms:
                 return sent
         self._sent = seen
         return seen

@@ -4,6 +4,7 @@ The driver passes in the cluster's state, the interfaces and the replies. After 
 at `due_ms`, it calls `step` and carries out the effects in order. Questions run side by side.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface
 
@@ -22,7 +23,7 @@ from paceline.services.questions import (
     Reply,
     SavePasses,
 )
-from paceline.services.service_watch import ServiceWatch
+from paceline.services.service_watch import ServiceWatch, Wanted
 from paceline.services.survey import Survey, read_watched
 
 RESEND_MS = 2_000
@@ -50,7 +51,9 @@ class NodeWatch:
     @property
     def due_ms(self) -> int | None:
         """When `step` has work without any news; None if nothing is watched."""
-        return min((each.due_ms for each in self._services.values()), default=None)
+        return min(
+            (min(each.look_ms, each.ask_ms) for each in self._services.values()), default=None
+        )
 
     def follow(self, snapshot: Snapshot, now_ms: int) -> None:
         """Take the cluster's state, with the private attributes among the others.
@@ -86,7 +89,7 @@ class NodeWatch:
         fixed = tuple(x for x in interfaces.addresses if str(ip_interface(x).ip) not in moving)
         for service in self._services.values():
             service.observer.follow_interfaces(replace(interfaces, addresses=fixed), now_ms)
-            service.due_ms = now_ms
+            service.look_ms = now_ms
 
     def take(self, question: Question, reply: Reply, *, now_ms: int, wall_ms: int) -> None:
         """Take the reply to a question. Every question must get one."""
@@ -100,20 +103,29 @@ class NodeWatch:
         self._sent = {key: x for key, x in self._sent.items() if now_ms - x[1] < RESEND_MS}
         effects: list[Effect] = []
         own: dict[str, str | None] = dict.fromkeys(self._leftovers)
-        for name, service in self._services.items():
-            if service.due_ms > now_ms:
-                continue
-            wanted = service.look(now_ms, wall_ms)
-            own |= wanted.attributes
-            effects += wanted.questions
-            for node, mark in wanted.marks.items():
-                values = {AVOID_PREFIX + name: str(mark) or None}
-                effects += self._publish(survey, node, values, now_ms, is_private=False)
-            dead = sorted(wanted.dead_addresses - self._aborted.get(name, set()))
-            effects += (AbortConnections(address=each) for each in dead)
-            self._aborted[name] = wanted.dead_addresses
-            effects += self._save(service.observer.passes)
-        return [*effects, *self._publish(survey, survey.node, own, now_ms, is_private=True)]
+        for service in self._services.values():
+            if service.look_ms <= now_ms:
+                wanted = service.look(now_ms, wall_ms)
+                own |= wanted.attributes
+                effects += self._act(survey, service.watched.resource, wanted, now_ms)
+                effects += self._save(service.observer.passes)
+        due = (each for each in self._services.values() if each.ask_ms <= now_ms)
+        return [
+            *(question for each in due for question in each.ask(now_ms)),
+            *effects,
+            *self._publish(survey, survey.node, own, now_ms, is_private=True),
+        ]
+
+    def _act(self, survey: Survey, name: str, wanted: Wanted, now_ms: int) -> Iterator[Effect]:
+        for node, mark in wanted.marks.items():
+            values = {AVOID_PREFIX + name: str(mark) or None}
+            yield from self._publish(survey, node, values, now_ms, is_private=False)
+        for node in wanted.silent:
+            values = dict.fromkeys((RESULT_PREFIX + name, DECISION_PREFIX + name))
+            yield from self._publish(survey, node, values, now_ms, is_private=True)
+        for address in sorted(wanted.dead_addresses - self._aborted.get(name, set())):
+            yield AbortConnections(address=address)
+        self._aborted[name] = wanted.dead_addresses
 
     def _publish(
         self,

@@ -9,6 +9,8 @@ from http import HTTPStatus
 from string import punctuation
 from urllib.parse import quote, urljoin
 
+from msgspec import structs
+
 from paceline.model.service.check_settings import (
     DEFAULT_PORTS,
     HTTP_STATUS,
@@ -23,7 +25,7 @@ _END_OF_HEAD = re.compile(rb"\r?\n\r?\n")
 _INTERIM = re.compile(rb"\A(?:HTTP/1\.\d 1(?!01)\d\d.*?\n\r?\n)+", re.DOTALL)
 """Answers such as 103 Early Hints, which come before the real one. None follows 101."""
 _REDIRECTS = (301, 302, 303, 307, 308)
-_BROKEN = tuple(f"{HTTP_STATUS} {each}" for each in (500, 502, 504))
+_BROKEN = (500, 502, 504)
 """A server does not answer so for a site that it does not have. haproxy does with 503."""
 _OUTCOMES = {403: Outcome.MISSING, 404: Outcome.MISSING, 429: Outcome.CHECKER}
 
@@ -57,7 +59,7 @@ def read_answer(target: Target, received: bytes) -> Answer | Target:
         outcome = Outcome.MAINTENANCE
     elif status >= HTTPStatus.INTERNAL_SERVER_ERROR:
         outcome = Outcome.ERROR
-    return Answer(outcome=outcome, text=f"{HTTP_STATUS} {status}")
+    return Answer(outcome=outcome, text=f"{HTTP_STATUS} {status}", status=status)
 
 
 def only_redirect(to: Target) -> Answer:
@@ -72,13 +74,14 @@ def after_redirect(first: Target, last: Target, answer: Answer) -> Answer:
     clients never ask for it at this address. So a failure there is only suspected, and counts once
     that destination is known to have served the check.
     """
-    is_own = _is_same_name(first, last) and (first.port == last.port or answer.text in _BROKEN)
+    is_own = _is_same_name(first, last) and (first.port == last.port or answer.status in _BROKEN)
     if answer.outcome.passes or (is_own and answer.outcome is not Outcome.MISSING):
-        return Answer(outcome=answer.outcome, text=answer.text, destination=_origin(last))
+        return structs.replace(answer, destination=_origin(last))
     return Answer(
         outcome=Outcome.SHALLOW,
         text=f"{answer.text} after {only_redirect(last).text}",
         destination=_origin(last),
+        status=answer.status,
         suspected=answer.outcome,
     )
 

@@ -12,6 +12,8 @@ OBSERVATION_PREFIX = "paceline-observed-"
 """Followed by the resource's id, this is the attribute's name."""
 AT_SERVICE = ""
 """The place of a request that goes to the check's own URL."""
+PATIENTLY = "(patiently)"
+"""The place of the same request with a long timeout, which shows how waiting clients fare."""
 
 
 class Outcome(StrEnum):
@@ -47,6 +49,8 @@ class Answer(Struct, frozen=True, kw_only=True):
 
     outcome: Outcome
     text: str = ""
+    status: int = 0
+    """Of an HTTP answer that is not a page."""
     destination: str = ""
     """The scheme, name and port at the end of its redirects; "" if they stay as they were."""
     suspected: Outcome | None = None
@@ -64,13 +68,16 @@ class Streak(Struct, frozen=True, kw_only=True):
 class Sighting(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A run of requests that all passed or all failed, with the outcome of the last.
 
-    `check` is a `ServiceCheck.key`. `place` is `AT_SERVICE`, or the node at whose own address the
-    server was asked. With `has_passed`, such a request has passed at some time.
+    `check` is a `ServiceCheck.key`. `place` is `AT_SERVICE`, `PATIENTLY`, or the node at whose own
+    address the server was asked. With `has_passed`, such a request has passed at some time.
     """
 
     check: str
     place: str = AT_SERVICE
     outcome: Outcome
+    status: int = 0
+    port: int = 0
+    """At the end of its redirects."""
     streak: Streak
     has_passed: bool = False
 
@@ -97,13 +104,20 @@ class Link(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Of `hearing`; None until the network has been asked."""
 
 
+class NewClient(Struct, frozen=True, kw_only=True):
+    """How long ago, at most, the newest connection to a port began that has got an answer."""
+
+    address: str
+    port: int
+    age_ms: int
+
+
 class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What the kernel knows of a server's connections. Those from cluster nodes do not count."""
 
     reply_age_ms: int | None = None
     """How long ago the server last answered a request; None if that is unknown."""
-    new_client_age_ms: int | None = None
-    """How long ago, at most, the newest connection began that has got an answer."""
+    new_clients: tuple[NewClient, ...] = ()
     working: int = 0
     """Requests that the server has read and not yet answered."""
     queued: int = 0
@@ -133,5 +147,7 @@ class Observation(Struct, frozen=True, kw_only=True, omit_defaults=True):
     traffic: Traffic | None = None
     traffic_ms: int = 0
     passes: Passes = Passes()
+    is_urgent: bool = False
+    """Its alarm is new. Every other node answers with its own observation, or counts as silent."""
     has_election_link: bool = False
     """Of a database's primary: the address at which standbys ask it has a carrier."""

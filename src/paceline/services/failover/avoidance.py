@@ -32,6 +32,8 @@ def standby_marks(memory: Memory, evidence: Evidence, now_ms: int) -> dict[str, 
 
 
 def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
+    if node not in evidence.observations and evidence.standing.marks[node] in NETWORK_MARKS:
+        return evidence.standing.marks[node]  # Nothing newer is known.
     lost = [evidence.link(node, each) for each in evidence.lost_addresses(node)]
     if not all(each.has_carrier for each in lost):
         return Mark.NO_CARRIER
@@ -70,7 +72,10 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             excused.add(node)
         else:
             is_drained = now_ms - failure.left_ms >= DRAINED_MS
-            if is_drained and any(is_telling(evidence, x) for x in own_sightings(evidence, node)):
+            # While the active node is blocked, its own requests prove nothing.
+            is_blocked = memory.stay.condition is Condition.BLOCKED
+            seen = own_sightings(evidence, node, with_holders=not is_blocked)
+            if is_drained and any(is_telling(evidence, each) for each in seen):
                 excused.add(node)
             is_open = failure.is_open and (
                 must_stay or not _is_over(failure, evidence, node, now_ms)

@@ -32,7 +32,15 @@ from paceline.services.failover.avoidance import forgive, has_failed, standby_ma
 from paceline.services.failover.diagnosis import Finding, diagnose_network, diagnose_server
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, Mark
-from paceline.services.failover.memory import SETTLED_MS, Failure, Memory, Move, Search
+from paceline.services.failover.memory import (
+    AVOID_MS_MAX,
+    HARMLESS_FACTOR,
+    SETTLED_MS,
+    Failure,
+    Memory,
+    Move,
+    Search,
+)
 from paceline.services.failover.policies import policy_for
 from paceline.services.failover.prospects import assess
 
@@ -80,7 +88,10 @@ def decide(memory: Memory, evidence: Evidence, *, node: str, now_ms: int) -> Ver
         decision = move.decision
     else:
         server = diagnose_server(evidence)
-        memory = replace(memory, stay=memory.stay.follow(evidence, server.condition, now_ms))
+        # A further check that cannot tell anything does not take back what the others show.
+        is_mute = server.condition in (Condition.NEVER_PASSED, Condition.CHECKER_FAILS)
+        condition = Condition.SERVING if is_mute and server.is_partial else server.condition
+        memory = replace(memory, stay=memory.stay.follow(evidence, condition, now_ms))
         memory = forgive(_end_search(memory, now_ms), evidence, now_ms)
         memory, decision = _choose(memory, evidence, server, now_ms)
     marks = memory.move.marks if memory.move else standby_marks(memory, evidence, now_ms)
@@ -119,14 +130,16 @@ def _depart(memory: Memory, evidence: Evidence, decision: Decision, now_ms: int)
     search = memory.search or Search(home=source, trouble=trouble)
     if source != search.home or not policy_for(evidence).takes_trials_back:
         search = search.with_tried(source, now_ms=now_ms)
-    if trouble in NETWORK_TROUBLES:
-        return replace(memory, search=search)
-    # A node that had been cleared has drawn the service back, as by a preference, and failed again.
-    earlier = memory.failures.get(source)
-    is_repeat = earlier is not None and earlier.is_cleared and not memory.stay.has_served
-    repeats = earlier.repeats + 1 if earlier and is_repeat else 0
-    failure = Failure(left_ms=now_ms, trouble=trouble, repeats=repeats)
-    return replace(memory, search=search, failures={**memory.failures, source: failure})
+    failures = {
+        node: replace(each, is_cleared=False) if node in decision.targets else each
+        for node, each in memory.failures.items()
+    }
+    if trouble not in NETWORK_TROUBLES:
+        repeats, earlier = 0, failures.get(source)
+        if earlier and earlier.is_cleared and now_ms - earlier.left_ms < 2 * AVOID_MS_MAX:
+            repeats = earlier.repeats + 1  # It drew the service back, as by a preference.
+        failures[source] = Failure(left_ms=now_ms, trouble=trouble, repeats=repeats)
+    return replace(memory, search=search, failures=failures)
 
 
 def _end_search(memory: Memory, now_ms: int) -> Memory:
@@ -223,7 +236,8 @@ def _find_targets(
     refused = (now_ms - memory.move.decided_ms) // SCHEDULER_MS if memory.move else 0
     if len(ranks) <= refused and search and search.tried:
         next_round = replace(search, tried=frozenset(), rounds=search.rounds + 1)
-        if now_ms - search.tried_ms >= search.pause_ms:
+        factor = HARMLESS_FACTOR if finding.is_partial or finding.may_be_harmless else 1
+        if now_ms - search.tried_ms >= factor * search.pause_ms:
             search, ranks = next_round, _rank(next_round, finding, prospects)
         elif not ranks and _rank(next_round, finding, prospects):
             return search, (), Reason.BACKING_OFF

@@ -7,10 +7,11 @@ kernel shows whether real clients get answers, which tells a busy server from a 
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from http import HTTPStatus
 
 from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import TROUBLES, Condition
-from paceline.model.service.observation import Outcome, Sighting, Streak, Traffic
+from paceline.model.service.observation import PATIENTLY, Link, Outcome, Sighting, Streak, Traffic
 from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
 from paceline.services.older_nodes import passes_on_older_node
 
@@ -18,6 +19,8 @@ REPLY_MS_MAX = 15_000
 """A server that has answered no client for this long no longer counts as completing requests."""
 CROWD = 10
 """With this many requests in progress, load may be the cause of a failing check."""
+QUICK_MS = 1_000
+"""A server that answers its own node within this time is not short of capacity."""
 
 _NOT_CONNECTED = (Outcome.REFUSED, Outcome.UNREACHABLE)
 _TIMED_OUT = (Outcome.NO_ANSWER, Outcome.UNREACHABLE)
@@ -43,7 +46,14 @@ class Finding:
     """The keys of the checks that show the trouble; none for the network."""
     is_partial: bool = False
     """Some clients are still served, so a move to a worse node would harm them."""
-    is_crowded: bool = False
+    outcome: Outcome | None = None
+    """Of the witness's last request."""
+    may_be_load: bool = False
+    """Many requests are in progress, or the kernel cannot tell."""
+    may_be_witness: bool = False
+    """The only witness cannot be reached either, so its own firewall may be the cause."""
+    may_be_harmless: bool = False
+    """Clients may well be served: the kernel shows replies, or only the check's page is denied."""
 
 
 def diagnose_network(evidence: Evidence, now_ms: int) -> Iterator[Finding]:
@@ -72,12 +82,10 @@ def diagnose_server(evidence: Evidence) -> Finding:
     if not found:
         is_up = evidence.standing.is_up
         return Finding(condition=Condition.SERVING if is_up else Condition.UNCONFIRMED)
-    traffic = _traffic(evidence)
     return replace(
         min(found.values(), key=lambda each: _PRECEDENCE.index(each.condition)),
         failing=frozenset(key for key, each in found.items() if each.condition in TROUBLES),
         is_partial=any(each.condition is Condition.SERVING for each in found.values()),
-        is_crowded=traffic.working >= CROWD,
     )
 
 
@@ -91,7 +99,9 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
         if sighting.outcome.passes or address not in evidence.lost_addresses(node)
     }
     able = {node: each for node, each in witnesses.items() if each.outcome is not Outcome.CHECKER}
-    if not able and own and (not witnesses or not own.outcome.passes):
+    could_ask = (x for x in evidence.standbys if address not in evidence.lost_addresses(x))
+    is_awaited = any(node in evidence.observations for node in could_ask)
+    if not able and own and not (own.outcome.passes and (witnesses or is_awaited)):
         able = {evidence.holder: own}
     if not evidence.standing.is_up or not (able or witnesses):
         is_serving = evidence.standing.is_up and passes_on_older_node(evidence.standing)
@@ -107,14 +117,32 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
         return Finding(condition=Condition.NEVER_PASSED)
     witness = min(able, key=lambda node: able[node].streak.first_ms)
     seen = able[witness]
-    condition = _compare(evidence, seen, own)
-    if (
-        condition is Condition.BLOCKED
-        and address
-        and witness not in (evidence.holder, *evidence.older)
-    ):
-        return _confirm_block(evidence, witness, address, seen.streak)
-    return Finding(condition=condition, streak=seen.streak)
+    condition = _compare(evidence, seen, own, address)
+    finding = _qualify(evidence, condition, seen)
+    if condition is not Condition.BLOCKED or witness in (evidence.holder, *evidence.older):
+        return finding
+    back = evidence.find_sighting(evidence.holder, check.key, witness)
+    is_mutual = back and back.has_passed and back.outcome in (*_NOT_CONNECTED, *_TIMED_OUT)
+    if len(able) == 1 and own and own.outcome.passes and is_mutual:
+        finding = replace(finding, may_be_witness=True, may_be_harmless=True)
+    return _confirm_block(finding, evidence.link(witness, address)) if address else finding
+
+
+def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Finding:
+    """Return a finding with the reasons for which it may be mistaken."""
+    traffic, holders = _traffic(evidence), evidence.observations.get(evidence.holder)
+    is_blind = condition is Condition.HUNG and (holders is None or holders.traffic is None)
+    is_crowded = condition in (Condition.HUNG, Condition.ERRORS) and traffic.working >= CROWD
+    has_clients = condition in (Condition.BLOCKED, Condition.HUNG) and _is_since(
+        evidence, traffic.reply_age_ms, seen.streak.first_ms
+    )
+    return Finding(
+        condition=condition,
+        streak=seen.streak,
+        outcome=seen.outcome,
+        may_be_load=is_blind or is_crowded,
+        may_be_harmless=is_blind or has_clients or seen.outcome is Outcome.MISSING,
+    )
 
 
 def address_of(evidence: Evidence, check: ServiceCheck) -> str:
@@ -123,15 +151,15 @@ def address_of(evidence: Evidence, check: ServiceCheck) -> str:
     return host if host in addresses else next(iter(addresses), "")
 
 
-def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None) -> Condition:
+def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: str) -> Condition:
     """Explain a witness's failure with the active node's own request and its traffic."""
     traffic, began_ms = _traffic(evidence), seen.streak.first_ms
-    is_replying = _is_since(evidence, traffic.reply_age_ms, began_ms)
     # A full queue drops new connections as a firewall does.
     is_waiting = seen.outcome is Outcome.NO_ANSWER or (
         seen.outcome is Outcome.UNREACHABLE and traffic.queued > 0
     )
-    if is_waiting and is_replying:
+    is_shedding = seen.status == HTTPStatus.SERVICE_UNAVAILABLE and traffic.working >= CROWD
+    if (is_waiting or is_shedding) and _completes_requests(evidence, seen):
         return Condition.OVERLOADED
     if own is None or own.outcome is Outcome.CHECKER or seen.outcome is Outcome.UNAVAILABLE:
         return Condition.UNCONFIRMED
@@ -142,20 +170,42 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None) -> Condit
     if own.outcome is Outcome.REFUSED and seen.outcome in _NOT_CONNECTED:
         return Condition.REFUSING
     if seen.outcome in _NOT_CONNECTED:
-        has_new_clients = _is_since(evidence, traffic.new_client_age_ms, began_ms)
+        has_new_clients = any(
+            address in ("", each.address) and seen.port in (0, each.port)
+            for each in traffic.new_clients
+            if _is_since(evidence, each.age_ms, began_ms)
+        )
         return Condition.CHECKER_FAILS if has_new_clients else Condition.BLOCKED
-    if own.outcome is Outcome.SERVED:
-        return Condition.OVERLOADED if is_waiting else Condition.CHECKER_FAILS
-    return Condition.HUNG if is_waiting else Condition.ERRORS
+    if own.outcome is not Outcome.SERVED:
+        return Condition.HUNG if is_waiting else Condition.ERRORS
+    if not is_waiting:
+        return Condition.CHECKER_FAILS
+    # The server answers its own node, so it is slow, or its answers get lost as with a wrong MTU.
+    is_idle = own.streak.ended_ms - own.streak.last_ms < QUICK_MS and not traffic.queued
+    return Condition.BLOCKED if is_idle else Condition.OVERLOADED
 
 
-def _confirm_block(evidence: Evidence, witness: str, address: str, failing: Streak) -> Finding:
+def _completes_requests(evidence: Evidence, seen: Sighting) -> bool:
+    """The kernel counts a proxy's timeout page as a reply. A patient request shows which it is."""
+    patient = evidence.find_sighting(evidence.holder, seen.check, PATIENTLY)
+    if patient is not None and patient.streak.last_ms >= seen.streak.first_ms:
+        took_ms = patient.streak.ended_ms - patient.streak.last_ms
+        is_recent = seen.streak.last_ms - patient.streak.ended_ms < max(REPLY_MS_MAX, 2 * took_ms)
+        if patient.outcome.passes and is_recent:
+            return True
+        if patient.outcome is Outcome.ERROR and patient.status != HTTPStatus.SERVICE_UNAVAILABLE:
+            return False
+    return _is_since(evidence, _traffic(evidence).reply_age_ms, seen.streak.first_ms)
+
+
+def _confirm_block(finding: Finding, link: Link) -> Finding:
     """Blame the active node only for the time in which the witness is known to be connected."""
-    link = evidence.link(witness, address)
     is_connected = link.hearing is None or link.hearing.address or link.hearing.gateway
-    if not is_connected or link.streak is None or not overlap(link.streak, failing):
+    if not (
+        is_connected and link.streak and finding.streak and overlap(link.streak, finding.streak)
+    ):
         return Finding(condition=Condition.UNCONFIRMED)
-    return Finding(condition=Condition.BLOCKED, streak=_not_before(failing, link.streak.first_ms))
+    return replace(finding, streak=_not_before(finding.streak, link.streak.first_ms))
 
 
 def _traffic(evidence: Evidence) -> Traffic:

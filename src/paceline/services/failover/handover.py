@@ -51,8 +51,6 @@ class Handover:
 
     def is_possible_after(self, trouble: Condition, lasts_ms: int) -> bool:
         """Say whether the role may move when a trouble has lasted so long."""
-        if trouble is Condition.HUNG:
-            return False  # Too much load would follow the role, and the monitor finds a hang.
         if trouble is Condition.NO_ROUTE:
             return self.is_streaming
         may_have_crashed = trouble is Condition.REFUSING and lasts_ms < MONITOR_MS

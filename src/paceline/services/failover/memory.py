@@ -9,6 +9,8 @@ from paceline.services.failover.handover import Handover
 
 RETRY_MS_MIN, RETRY_MS_MAX = 30_000, 480_000
 """The pause after moves that did not help. It doubles with each round."""
+HARMLESS_FACTOR = 16
+"""The pause is this much longer if the moves interrupt clients that may well be served."""
 SETTLED_MS = 60_000
 """Load takes some time to follow an address. A move has helped once it has held for this long."""
 AVOID_MS_MIN, AVOID_MS_MAX = 120_000, 1_920_000

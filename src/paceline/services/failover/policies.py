@@ -1,8 +1,10 @@
 """When a trouble justifies a move: one policy for plain services, and one for databases."""
 
+from dataclasses import replace
 from typing import Protocol
 
 from paceline.model.service.decision import Condition, Reason
+from paceline.model.service.observation import Outcome
 from paceline.services.databases import Database
 from paceline.services.failover.diagnosis import Finding
 from paceline.services.failover.evidence import Evidence
@@ -88,8 +90,11 @@ class DatabasePolicy:
         """Return why the primary should stay in spite of a trouble."""
         if finding.condition is Condition.CRASHED:
             return None
+        finding = replace(finding, may_be_load=False)  # A database says so if it is too busy.
         if not _is_certain(memory, finding, is_starting=not memory.stay.has_served):
             return Reason.TOO_EARLY
+        if finding.condition is Condition.HUNG or finding.outcome is Outcome.NO_ANSWER:
+            return Reason.NO_SAFE_HANDOVER  # Load would follow the role; the monitor finds a hang.
         is_possible = self.handover(finding).is_possible_after(
             finding.condition, _proved_ms(memory, finding)
         )
@@ -145,7 +150,9 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
             return DOUBT_MS if finding.is_partial else OUTAGE_MS
         case Condition.REFUSING:
             return 0 if is_relapse else OUTAGE_MS  # It is in a crash loop.
-        case _ if finding.is_crowded or is_recent(memory.stay.overloaded_ms):
+        case _ if finding.may_be_witness and memory.search is None:
+            return LOAD_MS  # Any new client within this time clears the active node.
+        case _ if finding.may_be_load or is_recent(memory.stay.overloaded_ms):
             return LOAD_MS
         case _:
             return DOUBT_MS if is_relapse else OUTAGE_MS  # It may be shedding load.

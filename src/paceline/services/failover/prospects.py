@@ -12,9 +12,6 @@ ANSWER_MS_MAX = 4_000
 CARRIER_BACK_MS = 3_000
 """After a switch has restarted, its ports come up one after another."""
 
-_TELLING = (Outcome.ERROR, Outcome.MAINTENANCE)
-"""These come from the application. Other failures may only mean that it needs the virtual IP."""
-
 
 def assess(
     evidence: Evidence, finding: Finding, node: str, *, has_failed: bool, now_ms: int
@@ -34,12 +31,12 @@ def assess(
     return Prospect.DOUBTFUL if prospect is Prospect.READY and has_failed else prospect
 
 
-def own_sightings(evidence: Evidence, node: str) -> list[Sighting]:
+def own_sightings(evidence: Evidence, node: str, *, with_holders: bool = True) -> list[Sighting]:
     """Return what a warm server has answered at its node's address: to itself and to the holder."""
     found = (
         evidence.find_sighting(asker, check, node)
         for check in _proven_checks(evidence)
-        for asker in (node, evidence.holder)
+        for asker in ((node, evidence.holder) if with_holders else (node,))
     )
     return [each for each in found if each is not None]
 
@@ -48,16 +45,17 @@ def is_telling(evidence: Evidence, sighting: Sighting) -> bool:
     """Say whether a request to a node's own address shows a fault of that node."""
     if sighting.outcome.passes or sighting.outcome is Outcome.CHECKER:
         return False
-    if sighting.outcome in _TELLING or sighting.has_passed:
+    if sighting.outcome is Outcome.MAINTENANCE or sighting.has_passed:
         return True
-    alike = evidence.find_sighting(evidence.holder, sighting.check, evidence.holder)
-    # A firewall may allow only the virtual IP, and nothing filters the holder's request to itself.
+    # Some servers have their site only at the virtual IP. Then it has passed on no node.
+    alike = (evidence.find_sighting(each, sighting.check, each) for each in evidence.observations)
+    # A firewall may allow only the virtual IP, and nothing filters a node's request to itself.
     is_filtered = sighting.outcome in (Outcome.UNREACHABLE, Outcome.REFUSED)
-    return alike is not None and alike.has_passed and not is_filtered
+    return not is_filtered and any(each and each.has_passed for each in alike)
 
 
 def _has_network(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> bool:
-    if evidence.is_older_release(node) and evidence.standing.marks[node] in NETWORK_MARKS:
+    if node not in evidence.observations and evidence.standing.marks[node] in NETWORK_MARKS:
         return False
     if finding.condition is Condition.NO_ROUTE and not evidence.standing.routes.get(node):
         return False
