@@ -58,9 +58,7 @@ class Interfaces:
 
     def has_carrier_for(self, address: str) -> bool:
         """Say whether the way to an address is not known to be dead."""
-        networks = (
-            ip_network(net) for each in self.dead if not each.lacks_address for net in each.networks
-        )
+        networks = (ip_network(net) for each in self.dead for net in each.networks)
         return not any(ip_address(address) in each for each in networks)
 
 
