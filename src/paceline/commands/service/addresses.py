@@ -2,11 +2,15 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import lru_cache
 from ipaddress import ip_interface
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
 from paceline.ports.host_calls import HostInspected, InspectHost
+
+_parse_own = lru_cache(maxsize=1024)(ip_interface)
+"""A node has an address for each service, and each service's examination reads them all."""
 
 
 def with_interfaces(job: Job, addresses: Sequence[str]) -> Job:
@@ -27,7 +31,7 @@ def with_interfaces(job: Job, addresses: Sequence[str]) -> Job:
 def find_interface(address: str, host: HostInspected) -> tuple[str, int]:
     """Return the name and the prefix length of the interface in an address's network."""
     wanted = ip_interface(address).ip
-    own = ((ip_interface(text).network, name) for text, name in host.interfaces.items())
+    own = ((_parse_own(text).network, name) for text, name in host.interfaces.items())
     found = [(name, net.prefixlen) for net, name in own if wanted in net and net.num_addresses > 1]
     return max(found, key=lambda each: each[1], default=("", 0))
 
@@ -39,7 +43,7 @@ def find_own_address(job: Job, host: HostInspected) -> str:
     wanted = ip_interface(job.answers["address"]).ip
     agents = (x for x in configured_primitives(job) if x.agent.agent_type.startswith("IPaddr"))
     moving = {str(wanted), *(parameter_of(each, "ip").lower() for each in agents)}
-    fixed = (ip_interface(each) for each in host.addresses if each.partition("/")[0] not in moving)
+    fixed = (_parse_own(each) for each in host.addresses if each.partition("/")[0] not in moving)
     return next((str(each.ip) for each in fixed if wanted in each.network), "")
 
 
@@ -69,7 +73,7 @@ def _is_usable(job: Job, text: str, hosts: Mapping[str, HostInspected]) -> bool:
 
 def find_network_problem(text: str, node: str, host: HostInspected) -> str:
     """Return why a node that does not run the service could not take an address, or ""."""
-    wanted, own = ip_interface(text), [ip_interface(each) for each in host.addresses]
+    wanted, own = ip_interface(text), [_parse_own(each) for each in host.addresses]
     if any(each.ip == wanted.ip for each in own):
         return f"{wanted.ip} is already an address of {node}"
     networks = [each.network for each in own if wanted.ip in each.network]

@@ -56,7 +56,10 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     virtual_ips = {service.resources[0]: address_of(job) for service, job in services}
     results = _with_connections(first.hosts, results, _merge(earlier, results), virtual_ips)
     known = _merge(earlier, results)
-    now, view_now = _evaluate(ports.cib.read(), ports.now_ms())  # A cleanup may have run meanwhile.
+    # A cleanup or a move may have run meanwhile.
+    now, view_now, again = before, view, ports.cib.read()
+    if _essence(again) != _essence(read):
+        now, view_now = _evaluate(again, ports.now_ms())
     results = [with_seen(each, known[each.resource]) for each in results]
     results = [without_moves(each, by_main[each.resource], view, view_now) for each in results]
     results = [with_failure(each, now, view_now) for each in results]
@@ -82,6 +85,10 @@ def _publish(
 def _evaluate(read: CibSnapshot, now_ms: int) -> tuple[Snapshot, StatusView]:
     snapshot = cluster_of(read, now_ms)
     return snapshot, view_of(snapshot, updated_ms=now_ms)
+
+
+def _essence(read: CibSnapshot) -> object:
+    return read.document, read.status and (read.status.nodes, read.status.readiness)
 
 
 def _units_of(snapshot: Snapshot, services: Sequence[Service]) -> tuple[str, ...]:
