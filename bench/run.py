@@ -5,6 +5,7 @@
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
     ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
     ./dev bench web_service              the README's cluster, beside keepalived
+    ./dev bench idle_services            the processor time of 1 to 30 services
     ./dev bench keepalived               a virtual IP, beside keepalived
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
@@ -54,6 +55,7 @@ from whole_report import find_problems, rewrite_report
 PAIRS_DEFAULT = 5
 PROGRAMS = (
     "web_service",
+    "idle_services",
     "keepalived",
     "patroni",
     "machines",
