@@ -35,6 +35,12 @@ def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old
     assert (new.violations, path(new)) == ((), new_path)
 
 
+def test_old_decision_restarts_the_address_without_a_pause(old_watch):
+    script = read_script("not-ready node2 0 70, cable node1 5 70")
+    result = run_history(Layout(is_warm=False), script, 1, old_watch)
+    assert Rule.RESTLESS in {each.rule for each in result.violations}
+
+
 def play_mixed(old_watch, old_node, script, layout):
     def make_watch(node, passes):
         return (old_watch if node == old_node else real_watch)(node, passes)
@@ -67,7 +73,8 @@ def test_mixed_cluster_moves_nothing_needlessly(old_watch, old_node, script, lay
 @pytest.mark.parametrize("old_node", ["node1", "node2"])
 @pytest.mark.parametrize("kind", ["cable", "deaf", "backend", "dead-path", "port-drops"])
 def test_mixed_cluster_moves_once_if_the_active_node_fails(old_watch, old_node, kind, layout):
-    result = play_mixed(old_watch, old_node, f"{kind} node1 0 30", layout)
+    result = play_mixed(old_watch, old_node, f"{kind} node1 0 60", layout)
     assert len(result.moves) == 1
-    # A node of 0.4.0 keeps its mark for ten minutes.
-    assert {each.rule for each in result.violations} <= {Rule.NOT_GREEN}
+    # Only its next examination shows whether a warm standby of 0.4.0 has the same errors.
+    is_unknown = (kind, old_node, layout.is_warm) == ("backend", "node2", True)
+    assert result.downtime_ms <= (45_000 if is_unknown else 20_000)

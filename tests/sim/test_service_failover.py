@@ -52,11 +52,11 @@ def slow(*values):
         ("dead-path node1 0 20", {}, 13),
         slow("island node1 0 20", {}, 13),
         slow("gateway node1 0 25", {}, 18),
-        ("no-route node1 0 15", {}, 10),
-        ("port-drops node1 0 20", {}, 15),
+        slow("no-route node1 0 15", {}, 10),
+        slow("port-drops node1 0 20", {}, 15),
         slow("frozen node1 0 25", COLD, 20),
         slow("content node1 0 15", {}, 8),
-        ("backend node1 0 10 1", {"checks": 2}, 5),
+        slow("backend node1 0 10 1", {"checks": 2}, 5),
         slow("backend node1 0 20, api-down node1 3 4", {}, 12),
     ],
 )
@@ -73,18 +73,18 @@ def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, 
         slow("spike all 0 120", COLD),
         slow("shedding all 0 120", {}),
         ("maintenance node1 0 15", {}),
-        ("backend all 0 15", {}),
+        slow("backend all 0 15", {}),
         ("backend node2 0 20, backend node1 2 15", {}),
         ("island node2 0 25", {}),
         slow("island node2 0 40", COLD),
         slow("cable node2 0 40, backend node1 10 30", COLD),
         slow("dead-path node2 0 40, backend node1 10 30", COLD),
-        ("cable all 0 5", {}),
+        slow("cable all 0 5", {}),
         ("dns node2 0 15", COLD),
-        ("denied node2 0 15", COLD),
-        ("not-ready node1 0 40", {}),
-        ("deaf node1 0 2", COLD),
-        ("unmanaged all 0 16, deaf node1 1 15", {}),
+        slow("denied node2 0 15", COLD),
+        slow("not-ready node1 0 40", {}),
+        slow("deaf node1 0 2", COLD),
+        slow("unmanaged all 0 16, deaf node1 1 15", {}),
         slow("backend all 0 18", {"has_rate_limit": True}),
         slow("not-ready node1 0 40", {**COLD, "has_wrong_check": True}),
         slow("no-route node1 0 30, no-route node2 2 30", {}),
@@ -142,6 +142,11 @@ def test_each_cold_node_is_tried_once_before_a_pause():
 def test_moves_are_limited_when_a_shared_backend_flaps(layout, moves_max):
     script = ",".join(f"backend all {at_s} {at_s + 8}" for at_s in range(0, 288, 32))
     assert len(play(script, **layout).moves) <= moves_max
+
+
+@pytest.mark.long
+def test_trials_back_off_if_the_port_is_blocked_on_all_nodes():
+    assert len(play("port-rejects all 0 80").moves) <= 4
 
 
 @pytest.mark.seeds

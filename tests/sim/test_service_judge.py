@@ -67,7 +67,7 @@ def essence(configuration):
     )
 
 
-@pytest.mark.parametrize("is_warm", [False, True])
+@pytest.mark.parametrize("is_warm", [pytest.param(False, marks=pytest.mark.long), True])
 def test_configuration_is_the_one_that_service_add_makes(tmp_path, is_warm):
     cluster = Cluster(tmp_path)
     cluster.run(f"{WEB} --warm={'yes' if is_warm else 'no'}")

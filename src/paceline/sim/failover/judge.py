@@ -40,6 +40,7 @@ class Rule(StrEnum):
     NEEDLESS_MOVE = "needless-move"
     WORSE_OFF = "worse-off"
     NOT_SERVED = "not-served"
+    RESTLESS = "restless"
     NOT_GREEN = "not-green"
 
 
@@ -111,6 +112,17 @@ class Judge:
                 if is_waiting and until_ms - at_ms > (ms := self._wait_ms(node, at_ms, until_ms)):
                     text = f"{node} could have served for {_against(until_ms - at_ms, ms)}"
                     yield Violation(Rule.NOT_SERVED, at_ms, text)
+
+    def find_restlessness(self) -> Iterator[Violation]:
+        """Trials back off: while nothing changes, a node's third one comes after two pauses."""
+        for node in self._layout.nodes:
+            times_ms = [each.at_ms for each in self._moves if each.target == node]
+            for first_ms, third_ms in zip(times_ms, times_ms[2:], strict=False):
+                first, *later = self._between(first_ms, third_ms)
+                is_same = all(each.possible == first.possible for each in later)
+                if is_same and third_ms - first_ms < 2 * PAUSE_MS:
+                    yield Violation(Rule.RESTLESS, third_ms, f"{node} is tried again and again")
+                    return
 
     def green_by_ms(self, troubles: Sequence[Trouble]) -> int:
         """Rule 3: return by when all must be well, and the overview must say so."""

@@ -7,7 +7,7 @@ from functools import partial
 from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.check_result import NO_ANSWER, REFUSED
 from paceline.model.service.check_settings import Target
-from paceline.model.service.observation import Answer, Hearing, Outcome, Traffic
+from paceline.model.service.observation import Answer, Hearing, NewClient, Outcome, Traffic
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 from paceline.sim.chance import Chance
 from paceline.sim.failover.layout import ADDRESSES, NETWORKS, PAGES, SERVICE
@@ -27,12 +27,12 @@ FIRST_REPLY_MS, FORGET_MS = 4_000, 5_000
 
 _UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
 _FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
-_UNAVAILABLE = Answer(outcome=Outcome.ERROR, text="HTTP status 503")
+_UNAVAILABLE = Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
 _ANSWERS = {
     Response.PAGE: Answer(outcome=Outcome.SERVED),
     Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
     Response.SILENCE: Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} the timeout"),
-    Response.BAD_GATEWAY: Answer(outcome=Outcome.ERROR, text="HTTP status 502"),
+    Response.BAD_GATEWAY: Answer(outcome=Outcome.ERROR, text="HTTP status 502", status=502),
     Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404"),
     Response.MAINTENANCE: Answer(outcome=Outcome.MAINTENANCE, text="HTTP status 503"),
 }
@@ -137,7 +137,9 @@ class Replies:
         stuck = waiting if site.has(node, Kind.STUCK) and not is_frozen else 0
         return Traffic(
             reply_age_ms=None if is_new else age_ms,
-            new_client_age_ms=None if is_new else age_ms,
+            new_clients=()
+            if is_new
+            else (NewClient(address=ADDRESSES[0], port=80, age_ms=age_ms),),
             working=min(WORKERS, server.requests + stuck),
             queued=min(BACKLOG, self._queued(node) + (waiting if is_frozen else 0)),
         )

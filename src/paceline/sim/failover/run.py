@@ -56,7 +56,7 @@ def run_history(
     without.run_until(play.now_ms)
     samples, others = play.samples(), without.samples()
     judge = Judge(layout, samples)
-    violations = [*judge.find_harm(others), *judge.find_neglect()]
+    violations = [*judge.find_harm(others), *judge.find_neglect(), *judge.find_restlessness()]
     if left:
         violations.append(Violation(Rule.NOT_GREEN, play.now_ms, ", ".join(left)))
     return Result(
