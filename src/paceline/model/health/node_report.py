@@ -51,8 +51,6 @@ class DeadInterface(Struct, frozen=True, kw_only=True, omit_defaults=True):
     networks: tuple[str, ...] = ()
     is_disabled: bool = False
     is_missing: bool = False
-    lacks_address: bool = False
-    """It works, but the node's own address in the network of a virtual IP is gone."""
     since_ms: int = 0
 
 
