@@ -102,6 +102,7 @@ def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browse
     browser.fill("[name=address]", "192.168.222.29/24")
     browser.check_view("change-service")
     browser.click("button", "Change the service")
+    browser.sees("#foreseen .prose", "^Expected outage")
     confirm(browser, "shop-ip")
     browser.sees(".facts", "passing: http://192.168.222.29")
     browser.go("#")
