@@ -143,6 +143,7 @@ nav:
           - internals/adr/0019-activation-records-and-the-interlock.md
           - internals/adr/0020-graph-layout.md
           - internals/adr/0021-the-web-certificate.md
+          - internals/adr/0022-one-decision-moves-a-service.md
       - internals/recipes.md
       - internals/web-ui.md
       - internals/simulator.md
