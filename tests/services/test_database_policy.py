@@ -101,3 +101,22 @@ def test_connections_are_aborted_once_and_only_when_no_standby_needs_them(tmp_pa
         assert aborted(still.wait(1)) == []
         change_primary(still, task="demote", outcome=OperationOutcome.PENDING)
         assert aborted(still.wait(4)) == expected
+
+
+def test_standby_without_the_network_does_not_count_towards_the_majority(tmp_path):
+    cluster = added(tmp_path, "--mode synchronous")
+    publish(cluster, "node1", phase=Phase.PRIMARY)
+    still = failing(cluster)
+    still.unplug("node3")
+    assert still.seconds_until_marked(15) is None
+
+
+def test_switchover_that_did_not_help_is_not_taken_back_at_once(tmp_path):
+    cluster = added(tmp_path, "--nodes node1,node2")
+    still = failing(cluster, reaches_node=True)
+    assert still.seconds_until_marked()
+    cluster.run("paceline service switchover pg node2")
+    still.snapshot = snapshot(cluster)
+    (decision,) = still.wait(27).status.decisions
+    assert (decision.holder, decision.reason) == ("node2", "backing-off")
+    assert any(still.wait(1).mark("node2") for _ in range(8))

@@ -208,7 +208,7 @@ def _weigh(
         memory = replace(memory, search=None)
     prospects = {
         node: assess(evidence, finding, node, has_failed=has_failed(memory, node), now_ms=now_ms)
-        for node in evidence.standbys
+        for node in policy_for(evidence).candidates
         if node != source
     }
     targets: tuple[str, ...] = ()

@@ -30,6 +30,8 @@ class Policy(Protocol):
     """What differs between the kinds of service."""
 
     takes_trials_back: bool
+    candidates: list[str]
+    """The standbys that a move may go to."""
 
     def find_crashed(self, memory: Memory, /) -> str:
         """Return the node on which the service has stopped, and should not start again; or ""."""
@@ -54,7 +56,7 @@ class PlainPolicy:
 
     def __init__(self, evidence: Evidence) -> None:
         """Judge by this evidence."""
-        self._evidence = evidence
+        self._evidence, self.candidates = evidence, evidence.standbys
 
     def find_crashed(self, _memory: Memory, /) -> str:
         """Return "": `migration-threshold` deals with crashes."""
@@ -80,6 +82,7 @@ class DatabasePolicy:
     def __init__(self, evidence: Evidence, database: Database) -> None:
         """Judge by this evidence."""
         self._evidence, self._database = evidence, database
+        self.candidates = [node for node in evidence.standbys if node in database.running]
 
     def find_crashed(self, memory: Memory, /) -> str:
         """Return a failed primary. `migration-threshold` would ban a node that elections need."""
