@@ -72,6 +72,8 @@ def test_first_advice_fits_the_result(cluster):
         assert title in found["what"]
         assert ("DOWN" in found["what"]) is (doubt is None)
         assert advice in found["remedies"][0]["text"]
+    shown = json.loads(cluster.run("paceline service show web --json"))["check"]
+    assert (shown["state"], shown["finding"]) == ("failing", "checker-fails")
     assert 'paceline_check_up{resource="web"} 0' in cluster.run("paceline monitoring metrics")
 
 

@@ -30,7 +30,7 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.rights import Right
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
-from paceline.model.service.decision import Decision, find_decision
+from paceline.model.service.decision import DOUBTS, Decision, find_decision
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
@@ -146,7 +146,8 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "check": {
             **asdict(check),
             "url": check.shown_url,
-            "state": shown.check_state,
+            "state": "failing" if shown.check_state in DOUBTS else shown.check_state,
+            "finding": shown.check_state,
             "results": results,
         }
         if check

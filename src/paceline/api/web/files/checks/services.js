@@ -24,7 +24,7 @@ import { setting } from "./setting.js";
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {Record<string, string>} options
- * @property {Check & {state: string, results: {problem: string, text: string}[]} | null} check The first, with the results of all.
+ * @property {Check & {finding: string, results: {problem: string, text: string}[]} | null} check The first, with the results of all.
  * @property {Check[]} checks
  * @property {string | null} condition
  * @property {string[]} notes
@@ -74,9 +74,9 @@ export function open(place, { name, query }, signal) {
 /** @type {(service: Service) => Level} */
 function levelOf({ state, check, condition }) {
   if (state === "disabled") return "off";
-  if (state === "down" || check?.state === "failing" || CUT_OFF.includes(condition ?? ""))
+  if (state === "down" || check?.finding === "failing" || CUT_OFF.includes(condition ?? ""))
     return "broken";
-  return DOUBTS.includes(check?.state ?? "") ? "warning" : "well";
+  return DOUBTS.includes(check?.finding ?? "") ? "warning" : "well";
 }
 
 /** @param {Service} service */
@@ -85,8 +85,8 @@ function stateText({ state, nodes, check, condition }) {
   const where = `running on ${nodes.join(", ")}`;
   if (condition === "maintenance") return `showing a maintenance page, ${where}`;
   if (CUT_OFF.includes(condition ?? "")) return `cut off from a network, though ${where}`;
-  if (check?.state === "overloaded") return `overloaded, ${where}`;
-  return check?.state === "failing" ? `not answering clients, though ${where}` : where;
+  if (check?.finding === "overloaded") return `overloaded, ${where}`;
+  return check?.finding === "failing" ? `not answering clients, though ${where}` : where;
 }
 
 /** @param {Service} service */
@@ -153,7 +153,7 @@ function row(service, window, range) {
     make(
       "div",
       make("a.what", { href: linkTo("services", name, { range }) }, name),
-      make("p.quiet", kind && `${kind} · `, stateText(service), check && ` · check ${check.state}`),
+      make("p.quiet", kind && `${kind} · `, stateText(service), check && ` · check ${check.finding}`),
     ),
     make("div.timeline", chart(service.periods, window, summary(service))),
     make("p.share", { "aria-hidden": true }, availability ?? "–"),
@@ -233,7 +233,7 @@ function factsOf(service) {
       fact("Failover", make(`p.standing.${failover.level}`, sign(failover.level), failover.text)),
     fact(
       "End-to-end check",
-      check ? [`${check.state}: `, make("code", check.url)] : "none",
+      check ? [`${check.finding}: `, make("code", check.url)] : "none",
       checks.slice(1).map(({ name, url }) => make("p", `and ${name}: `, make("code", url))),
       check?.results.map(({ problem, text }) => problem && make("p.why", text)),
       notes.map((each) => make("p.why", each)),
