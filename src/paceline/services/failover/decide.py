@@ -118,6 +118,10 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
         move = replace(move, active_ms=now_ms)
     if not is_at_rest and now_ms - move.active_ms < STUCK_MS:
         return replace(memory, move=move)
+    # A restart in place that had begun earlier ends first. A new primary must not keep a mark.
+    may_still_leave = evidence.holder == source and standing.database is None
+    if may_still_leave and now_ms - move.active_ms < SCHEDULER_MS:
+        return replace(memory, move=move)
     search = memory.search
     if search and evidence.holder == source:  # It could not start anywhere else.
         search = search.with_tried(*move.decision.targets, now_ms=now_ms)
