@@ -35,12 +35,6 @@ def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old
     assert (new.violations, path(new)) == ((), new_path)
 
 
-def test_old_decision_restarts_the_address_without_a_pause(old_watch):
-    script = read_script("not-ready node2 0 70, cable node1 5 70")
-    result = run_history(Layout(is_warm=False), script, 1, old_watch)
-    assert Rule.RESTLESS in {each.rule for each in result.violations}
-
-
 def play_mixed(old_watch, old_node, script, layout):
     def make_watch(node, passes):
         return (old_watch if node == old_node else real_watch)(node, passes)

@@ -2,16 +2,24 @@
 
 import pytest
 
+from paceline.model.service.observation import Observation, Outcome, Sighting, Streak
+from paceline.services.failover.evidence import Evidence
+from paceline.services.survey import Survey, read_watched
+from paceline.sim.chance import Chance
 from paceline.sim.cli import main
+from paceline.sim.clock import Clock
 from paceline.sim.failover.cli import format_story
+from paceline.sim.failover.cluster import Cluster
+from paceline.sim.failover.judge import Rule
 from paceline.sim.failover.layout import Layout
 from paceline.sim.failover.run import run_history, run_seed
+from paceline.sim.failover.site import Site
 from paceline.sim.failover.troubles import Kind, Trouble
 
 COLD = {"is_warm": False}
 
 
-def read_script(script):
+def read_script(script, visitors=600):
     """Read troubles like "cable node1 0 10": kind, node or "all", seconds, and perhaps a part."""
     return [
         Trouble(
@@ -20,16 +28,17 @@ def read_script(script):
             at_ms=int(at_s) * 1000,
             until_ms=int(until_s) * 1000,
             part=int(part[0]) if part else None,
-            visitors=600,
+            visitors=visitors,
         )
         for kind, node, at_s, until_s, *part in map(str.split, script.split(","))
     ]
 
 
-def play(script, **layout):
-    result = run_history(Layout(**layout), read_script(script), seed=1)
+def play(script, *, visitors=600, beyond=(), **layout):
+    """`beyond` are the rules that the decision is known not to keep in this story."""
+    result = run_history(Layout(**layout), read_script(script, visitors), seed=1)
     print(format_story(result))
-    assert not result.violations
+    assert not [each for each in result.violations if each.rule not in beyond]
     return result
 
 
@@ -55,6 +64,9 @@ def slow(*values):
         slow("no-route node1 0 15", {}, 10),
         slow("port-drops node1 0 20", {}, 15),
         slow("frozen node1 0 25", COLD, 20),
+        slow("mtu node1 0 30", {}, 20),
+        slow("backend node1 5 30", {"needs_address": True}, 10),
+        slow("deaf node1 5 30", {**COLD, "checks": 2, "wrong_checks": ("/shop",)}, 10),
         slow("content node1 0 15", {}, 8),
         slow("backend node1 0 10 1", {"checks": 2}, 5),
         slow("backend node1 0 20, api-down node1 3 4", {}, 12),
@@ -86,7 +98,7 @@ def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, 
         slow("deaf node1 0 2", COLD),
         slow("unmanaged all 0 16, deaf node1 1 15", {}),
         slow("backend all 0 18", {"has_rate_limit": True}),
-        slow("not-ready node1 0 40", {**COLD, "has_wrong_check": True}),
+        slow("not-ready node1 0 40", {**COLD, "wrong_checks": ("/",)}),
         slow("no-route node1 0 30, no-route node2 2 30", {}),
         slow("no-route node1 0 30, cable node2 3 35", {}),
         slow("not-ready node2 0 70, no-route node1 35 60", COLD),
@@ -147,6 +159,104 @@ def test_moves_are_limited_when_a_shared_backend_flaps(layout, moves_max):
 @pytest.mark.long
 def test_trials_back_off_if_the_port_is_blocked_on_all_nodes():
     assert len(play("port-rejects all 0 80").moves) <= 4
+
+
+def test_firewall_of_the_standby_moves_no_site_that_has_new_clients():
+    assert path(play("firewall node2 0 20", **COLD)) == ""
+
+
+def test_warm_standby_with_a_closed_port_does_not_get_the_service():
+    assert path(play("port-rejects node2 0 15, backend node1 2 12")) == ""
+
+
+def test_requests_that_pile_up_for_a_while_move_nothing():
+    assert path(play("stuck node1 0 20")) == ""
+
+
+def test_server_that_freezes_in_a_spike_is_left():
+    assert path(play("spike all 0 75, frozen node1 20 95", beyond=[Rule.NOT_SERVED])) == "node2"
+
+
+def test_preferred_node_waits_for_the_end_of_a_maintenance_page():
+    result = play("backend node1 0 8, maintenance node2 10 45", prefers_first=True)
+    assert result.moves[1].at_ms >= 45_000
+
+
+def test_second_round_of_trials_is_slower():
+    assert path(play("backend all 0 125", **COLD)) == "node2 node1 node2 node1"
+
+
+def test_move_ends_if_the_service_may_start_nowhere():
+    story = play("cable node1 0 5, standby all 1 45", **COLD).story
+    states = [text.split()[1] for at_ms, _, text in story if at_ms < 45_000 and "decides" in text]
+    assert states[-2:] == ["moving,", "staying,"]
+
+
+def test_answer_of_the_former_active_node_does_not_count():
+    clock = Clock()
+    cluster = Cluster(Site(Layout(), clock), Chance(1, ""))
+    cluster.set_online("node1", is_online=True)
+    clock.run_until_us(5_000_000)
+    (watched,) = read_watched(cluster.configuration)
+    standing = Survey(cluster.snapshot("node1")).standing_of(watched)
+    streak = Streak(first_ms=0, last_ms=0, ended_ms=0)
+    seen = Sighting(check="key", outcome=Outcome.ERROR, streak=streak)
+    for holder, expected in (("node1", seen), ("node2", None)):
+        observations = {"node1": Observation(sent_ms=0, holder=holder, sightings=(seen,))}
+        evidence = Evidence(watched=watched, standing=standing, observations=observations, older={})
+        assert evidence.find_sighting("node1", "key") == expected
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("script", "layout"),
+    [
+        ("firewall node2 5 150", {"is_busy": False}),
+        ("spike all 0 150", {"hides_traffic": True}),
+        ("allow-list all 0 150", COLD),
+    ],
+)
+def test_healthy_site_that_looks_dead_gets_one_round_of_trials(script, layout):
+    assert len(play(script, beyond=[Rule.NEEDLESS_MOVE], **layout).moves) <= 2
+
+
+@pytest.mark.long
+def test_shared_fault_of_one_page_causes_one_round_of_trials():
+    assert path(play("backend all 0 200 1", checks=2, **COLD)) == "node2 node1"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("script", "layout", "downtime_s"),
+    [
+        ("stall node1 0 45, cable node2 5 40", {"size": 3, "first": "node2"}, 15),
+        ("stall node2 0 55, backend node1 5 50", {"size": 3}, 40),
+        ("stuck node1 0 120", {"proxy_timeout_ms": 30_000}, 100),
+    ],
+)
+def test_hidden_fault_only_delays_the_move(script, layout, downtime_s):
+    result = play(script, beyond=[Rule.NOT_SERVED], **layout)
+    assert len(result.moves) == 1
+    assert result.downtime_ms <= downtime_s * 1000
+
+
+@pytest.mark.long
+def test_server_that_sheds_nearly_all_requests_stays():
+    assert path(play("shedding all 0 120", visitors=3_000)) == ""
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("node", ["node1", "node2"])
+def test_api_service_that_restarts_in_an_old_alarm_changes_no_mark(node):
+    story = play(f"cable node3 0 60, api-down {node} 30 32", size=3).story
+    assert not [text for at_ms, _, text in story if 30_000 < at_ms < 60_000 and "marks" in text]
+
+
+@pytest.mark.long
+def test_move_that_is_decided_during_a_restart_in_place_is_finished():
+    result = run_seed(92)
+    assert {Kind.CRASH, Kind.NO_ROUTE} <= {each.kind for each in result.troubles}
+    assert (len(result.moves), result.violations) == (1, ())
 
 
 @pytest.mark.seeds

@@ -7,9 +7,10 @@ from paceline.cib.parse.document import read_configuration
 from paceline.model.resource_tree import own_meta, with_inner
 from paceline.services.questions import Publish
 from paceline.services.survey import read_watched
-from paceline.sim.failover.judge import Rule
+from paceline.sim.failover.judge import Judge, Rule
 from paceline.sim.failover.layout import Layout, configure
 from paceline.sim.failover.run import run_history
+from paceline.sim.failover.site import Sample
 from paceline.sim.failover.troubles import Kind, Trouble
 
 
@@ -45,6 +46,19 @@ def test_judge_finds_the_harm_of_a_blind_mark_that_stays(marked, troubles, rule)
     drawn = [Trouble(kind=kind, node=x, at_ms=0, until_ms=s * 1000) for kind, x, s in troubles]
     result = run_history(Layout(), drawn, 1, lambda *_: MarkOnce(marked))
     assert [each.rule for each in result.violations] == [rule, Rule.NOT_GREEN]
+
+
+def test_judge_limits_the_trials_that_interrupt_clients():
+    def judged(*holders):
+        possible = {"node1": 50, "node2": 50}
+        facts = {"served": 50, "intact": frozenset(), "troubles": (), "dropped": 0}
+        samples = [
+            Sample(holder=x, possible=possible, **facts) for x in holders for _ in range(600)
+        ]
+        return [each.rule for each in Judge(Layout(), samples).find_restlessness()]
+
+    assert judged("node1", "node2", "node1") == []
+    assert judged("node1", "node2", "node1", "node2") == [Rule.RESTLESS]
 
 
 def without_ids(value):

@@ -10,7 +10,7 @@ from enum import StrEnum
 from itertools import groupby
 
 from paceline.sim.failover.layout import Layout
-from paceline.sim.failover.site import Sample
+from paceline.sim.failover.site import REQUESTS_PER_S, Sample
 from paceline.sim.failover.troubles import EVERYWHERE, PATHS, SPIKES, Kind, Trouble
 
 TICK_MS = 100
@@ -28,6 +28,8 @@ TRIAL_MS, LONG_TRIAL_MS = 30_000, 70_000
 """A cold server may need time for its first answer: more to open its port, or at a second try."""
 PAUSE_MS = 30_000
 """Before a node is tried again. Pauses double, so the time since the first move is added."""
+LONG_PAUSE_MS = 480_000
+"""The same if every node serves some clients, so that each trial interrupts them."""
 WARM_GREEN_MS, COLD_GREEN_MS = 45_000, 135_000
 """Until the next examination, or until a node that cannot be asked is trusted again."""
 FAILURE_TIMEOUT_MS = 75_000
@@ -114,20 +116,24 @@ class Judge:
                     yield Violation(Rule.NOT_SERVED, at_ms, text)
 
     def find_restlessness(self) -> Iterator[Violation]:
-        """Trials back off: while nothing changes, a node's third one comes after two pauses."""
-        for node in self._layout.nodes:
-            times_ms = [each.at_ms for each in self._moves if each.target == node]
-            for first_ms, third_ms in zip(times_ms, times_ms[2:], strict=False):
-                first, *later = self._between(first_ms, third_ms)
-                is_same = all(each.possible == first.possible for each in later)
-                if is_same and third_ms - first_ms < 2 * PAUSE_MS:
-                    yield Violation(Rule.RESTLESS, third_ms, f"{node} is tried again and again")
-                    return
+        """Limit the number of trials, and so their total cost, while the troubles stay the same."""
+        until_ms = 0
+        for _, ticks in groupby(self._samples, key=lambda each: each.troubles):
+            same = list(ticks)
+            at_ms, until_ms = until_ms, until_ms + TICK_MS * len(same)
+            has_clients = any(min(each.possible.values(), default=0) > 0 for each in same)
+            pause_ms = LONG_PAUSE_MS if has_clients else PAUSE_MS
+            rounds = (1 + (until_ms - at_ms) // pause_ms).bit_length()  # The pauses double.
+            moves = [x for x in self._moves if at_ms <= x.at_ms < until_ms]
+            count = sum(not self._is_preferred(each) for each in moves)
+            if count > (allowed := rounds * self._layout.size):
+                text = f"{count} moves for the same troubles ({allowed} are allowed)"
+                yield Violation(Rule.RESTLESS, at_ms, text)
 
     def green_by_ms(self, troubles: Sequence[Trouble]) -> int:
         """Rule 3: return by when all must be well, and the overview must say so."""
         layout, repaired_ms = self._layout, max(each.until_ms for each in troubles)
-        wait_ms = WARM_GREEN_MS if layout.is_warm else COLD_GREEN_MS
+        wait_ms = WARM_GREEN_MS if layout.is_warm and not layout.needs_address else COLD_GREEN_MS
         if layout.prefers_first:  # Each return that has failed doubles the distrust.
             wait_ms <<= sum(x.target == layout.first and x.at_ms < repaired_ms for x in self._moves)
         if any(each.kind in (Kind.CRASH, Kind.BROKEN) for each in troubles):
@@ -164,7 +170,13 @@ class Judge:
                 break
             if own.served < other.served and not self._is_excused(own, other.holder):
                 lost += other.served - own.served
-        return lost * TICK_MS // ALL
+        return lost * TICK_MS // ALL + self._dropped_ms(move)
+
+    def _dropped_ms(self, move: Move) -> int:
+        """Return the server's time for the dropped requests, if it would have answered them."""
+        first, last = self._before(move)[0], self._before(move)[-1]
+        dropped = last.dropped - first.dropped if move.source in last.intact else 0
+        return dropped * 1000 // REQUESTS_PER_S
 
     def _trial_ms(self, move: Move) -> int:
         """Return how long it may take to find that a move has not helped."""
@@ -227,7 +239,7 @@ class Judge:
             # Two nodes that hear nobody cannot tell which of them is cut off.
             heard = [x for x in layout.nodes if not _has(sample, x, *PATHS, Kind.POWER)]
             return not layout.has_gateway and len(heard) < 2
-        if not layout.checks or layout.has_wrong_check:
+        if len(layout.wrong_checks) >= layout.checks:
             return True
         is_blocked = _has(sample, holder, Kind.PORT_DROPS, Kind.PORT_REJECTS)
         return _has(sample, holder, Kind.MAINTENANCE, Kind.DNS) or (

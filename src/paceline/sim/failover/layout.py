@@ -31,8 +31,14 @@ class Layout:
     is_warm: bool = True
     networks: int = 1
     checks: int = 1
-    has_wrong_check: bool = False
-    """The checks ask for a site that the server does not have, so they never pass."""
+    wrong_checks: tuple[str, ...] = ()
+    """The checks of these pages name a site that the server does not have, so they never pass."""
+    needs_address: bool = False
+    """The server has its site only at the virtual IP."""
+    hides_traffic: bool = False
+    """The kernel does not show the connections, as those of a container."""
+    proxy_timeout_ms: int | None = None
+    """After this long without an answer from its backend, the server answers 504."""
     first: str = "node1"
     """The node on which the service starts."""
     prefers_first: bool = False
@@ -71,7 +77,7 @@ def draw_layout(seed: int) -> Layout:
         is_warm=chance.percent(55),
         networks=chance.weighted([(1, 4), (2, 1)]),
         checks=chance.weighted([(0, 1), (1, 9), (2, 2)]),
-        has_wrong_check=chance.percent(4),
+        wrong_checks=PAGES if chance.percent(4) else (),
         first=f"node{chance.between(1, size)}",
         prefers_first=chance.percent(20),
         has_gateway=chance.percent(80),

@@ -28,6 +28,7 @@ FIRST_REPLY_MS, FORGET_MS = 4_000, 5_000
 _UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
 _FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
 _UNAVAILABLE = Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
+_TIMED_OUT = Answer(outcome=Outcome.ERROR, text="HTTP status 504", status=504)
 _ANSWERS = {
     Response.PAGE: Answer(outcome=Outcome.SERVED),
     Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
@@ -69,25 +70,32 @@ class Replies:
         node = self._owners[target.via] if target.via else site.holders[0]
         if node != asker:
             is_connected = node and site.is_connected(node, 0) and site.is_connected(asker, 0)
-            if not is_connected or site.has(node, Kind.PORT_DROPS):
+            is_sent = is_connected and not site.has(asker, Kind.FIREWALL)
+            if not is_sent or site.has(node, Kind.PORT_DROPS, Kind.FIREWALL):
                 return _UNREACHABLE, None
             if site.has(node, Kind.PORT_REJECTS):
                 return _ANSWERS[Response.REFUSAL], 0
-        return self._serve(node, site.response(node, PAGES.index(target.path)))
+            if site.has(node, Kind.MTU):
+                return _ANSWERS[Response.SILENCE], None
+        return self._serve(node, target)
 
-    def _serve(self, node: str, response: Response) -> tuple[Answer, int | None]:
+    def _serve(self, node: str, target: Target) -> tuple[Answer, int | None]:
         site, queued = self._site, self._queued(node)
+        layout, response = site.layout, site.response(node, PAGES.index(target.path))
         if response is Response.REFUSAL:
             return _ANSWERS[response], 0
         if queued > BACKLOG:
             return _UNREACHABLE, None
         if response is Response.SILENCE:
+            if layout.proxy_timeout_ms and not site.has(node, Kind.FROZEN):
+                return _TIMED_OUT, layout.proxy_timeout_ms
             return _ANSWERS[response], None
         answer, requests = _ANSWERS[response], site.servers[node].requests
         is_shed = site.has(node, Kind.SHEDDING) and self._chance.between(0, requests) > WORKERS
-        if self._is_limited(node) or (node != self._node and site.has(self._node, Kind.DENIED)):
+        is_denied = node != self._node and site.has(self._node, Kind.DENIED)
+        if self._is_limited(node) or is_denied or site.has(node, Kind.ALLOW_LIST):
             answer = _FORBIDDEN
-        elif is_shed or site.layout.has_wrong_check:
+        elif is_shed or target.path in layout.wrong_checks or (target.via and layout.needs_address):
             answer = _UNAVAILABLE
         return answer, queued * self._chance.between(800, 1_200) // REQUESTS_PER_S
 
@@ -120,9 +128,11 @@ class Replies:
         is_quick = hearing.others and gateway is not False
         site.clock.after_ms(HEARD_MS if is_quick else UNHEARD_MS, partial(deliver, hearing))
 
-    def traffic(self) -> Traffic:
+    def traffic(self) -> Traffic | None:
         """Return what the kernel knows of the clients."""
         site, node = self._site, self._node
+        if site.layout.hides_traffic:
+            return None
         server, is_frozen = site.servers[node], site.has(node, Kind.FROZEN)
         if site.clock.now_ms - self._measured_ms > FORGET_MS:
             self._measuring_since_ms = site.clock.now_ms
@@ -135,6 +145,8 @@ class Replies:
             age_ms += site.clock.now_ms - server.silent_since_ms
         waiting = age_ms * CLIENTS_PER_S // 1000
         stuck = waiting if site.has(node, Kind.STUCK) and not is_frozen else 0
+        if stuck and site.layout.proxy_timeout_ms and age_ms > site.layout.proxy_timeout_ms:
+            age_ms = 0  # To the kernel, a 504 is a reply.
         return Traffic(
             reply_age_ms=None if is_new else age_ms,
             new_clients=()

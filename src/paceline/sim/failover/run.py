@@ -151,7 +151,7 @@ class _Play:
 
     def _repair(self, trouble: Trouble) -> None:
         self.site.log("REPAIR", str(trouble))
-        self.site.troubles.remove(trouble)
+        self.site.end(trouble)
         if trouble.kind is Kind.POWER:
             self._cluster.set_online(trouble.node, is_online=True)
         self._spread(trouble)

@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from paceline.sim.clock import Clock
 from paceline.sim.failover.layout import Layout
-from paceline.sim.failover.troubles import EVERYWHERE, PATHS, SPIKES, Kind, Trouble
+from paceline.sim.failover.troubles import EVERYWHERE, FILTERS, PATHS, SPIKES, Kind, Trouble
 
 WORKERS, BACKLOG, REQUESTS_PER_S = 150, 511, 50
 """Debian's Apache, with a page that takes three seconds."""
@@ -61,6 +61,8 @@ class Sample:
     intact: frozenset[str]
     """Those of these nodes that would give all clients their page, or the maintenance page."""
     troubles: tuple[Trouble, ...]
+    dropped: int
+    """The requests that stops have ended so far."""
 
 
 class Site:
@@ -102,6 +104,13 @@ class Site:
         elif trouble.kind is Kind.POWER:
             self.stop_server(trouble.node)
             self.holders = ["" if each == trouble.node else each for each in self.holders]
+
+    def end(self, trouble: Trouble) -> None:
+        """Repair a trouble. Visitors who were turned away are in no queue."""
+        self.troubles.remove(trouble)
+        for node, server in self.servers.items():
+            if trouble.kind is Kind.SHEDDING and not self.has(node, *SPIKES):
+                server.requests = min(server.requests, WORKERS)
 
     def start_server(self, node: str) -> bool:
         """Start a server, and say whether that worked."""
@@ -161,6 +170,7 @@ class Site:
                 if each.count(Response.PAGE) + each.count(Response.MAINTENANCE) == groups
             ),
             troubles=tuple(self.troubles),
+            dropped=self.dropped,
         )
         if self.samples and self.samples[-1][1].served != sample.served:
             self.log("clients", f"{sample.served} % are served")
@@ -174,7 +184,7 @@ class Site:
         return next(found, Response.PAGE) if self.troubles else Response.PAGE
 
     def _is_reached(self, node: str, network: int) -> bool:
-        barriers = Kind.GATEWAY, Kind.NO_ROUTE, Kind.PORT_DROPS, Kind.PORT_REJECTS
+        barriers = Kind.GATEWAY, Kind.NO_ROUTE, Kind.MTU, *FILTERS
         return self.is_connected(node, network) and not self.has(node, *barriers, part=network)
 
     def _offer(self, node: str) -> list[Response]:

@@ -51,11 +51,22 @@ class Kind(StrEnum):
     STANDBY = "standby"
     BAN = "ban"
     UNMANAGED = "unmanaged"
+    FIREWALL = "firewall"
+    """It drops IP in both directions, and ARP still works."""
+    MTU = "mtu"
+    """Connections are made, and the answers get lost."""
+    ALLOW_LIST = "allow-list"
+    """The server answers all nodes with 403, and serves the clients."""
+    STALL = "stall"
+    """The API service exists, and does nothing."""
 
 
 PATHS = (Kind.CABLE, Kind.DEAD_PATH, Kind.ISLAND)
+FILTERS = (Kind.PORT_DROPS, Kind.PORT_REJECTS, Kind.FIREWALL)
 SPIKES = (Kind.SPIKE, Kind.SHEDDING)
 SETTINGS = (Kind.STANDBY, Kind.BAN, Kind.UNMANAGED)
+_ONLY_SCRIPTED = (Kind.FIREWALL, Kind.MTU, Kind.ALLOW_LIST, Kind.STALL)
+"""The judge has no allowances for these. Their stories state what they may cost."""
 _WEIGHTS = {Kind.BACKEND: 6, Kind.CABLE: 4, Kind.SPIKE: 3, Kind.NOT_READY: 3, Kind.API_DOWN: 2}
 _NEED_GATEWAY = (Kind.ISLAND, Kind.GATEWAY, Kind.NO_ROUTE)
 _MAY_BE_SHARED = (
@@ -96,7 +107,7 @@ def draw_troubles(seed: int, layout: Layout) -> list[Trouble]:
     """Return the troubles of a seed. Most of them overlap."""
     chance, found, at_ms = Chance(seed, "troubles"), list[Trouble](), 0
     kinds = [each for each in Kind if layout.has_gateway or each not in _NEED_GATEWAY]
-    weighted = [(each, _WEIGHTS.get(each, 1)) for each in kinds]
+    weighted = [(each, _WEIGHTS.get(each, 1)) for each in kinds if each not in _ONLY_SCRIPTED]
     # With only a few kinds, the same trouble often strikes several nodes.
     chosen = [chance.weighted(weighted) for _ in range(chance.pick([1, 2, 2, 3, 5]))]
     for kind in (*chosen, *(chance.pick(chosen) for _ in range(chance.between(0, 2)))):

@@ -35,6 +35,8 @@ from paceline.sim.failover.troubles import Kind
 
 FOLLOW_MS, CARRIER_MS, ROUTE_MS, REPORT_MS = 100, 250, 2_000, 4_000
 """How often the real services look at the state, the carrier, the routes and the host."""
+API_HOLD_MS = 5_000
+"""The daemon reports its API service only when that has been down for this long."""
 
 
 class Watch(Protocol):
@@ -104,11 +106,14 @@ class Watcher:
             self._read_interfaces()
             self._wake()
             self._clock.after_ms(ROUTE_MS, self._examine)
-        if kind is Kind.CABLE:
+        if kind is Kind.STALL:
+            self._wake()
+        elif kind is Kind.CABLE:
             self._clock.after_ms(self._chance.between(0, CARRIER_MS), self._read_interfaces)
         elif kind in (Kind.NO_ROUTE, Kind.NOT_READY):
             self._clock.after_ms(self._chance.between(0, ROUTE_MS), self._examine)
-        self._clock.after_ms(self._chance.between(0, REPORT_MS), self._report)
+        hold_ms = 0 if self._watch else API_HOLD_MS
+        self._clock.after_ms(hold_ms + self._chance.between(0, REPORT_MS), self._report)
 
     def _report(self) -> None:
         report = NodeReport(
@@ -157,7 +162,7 @@ class Watcher:
     def _step(self) -> None:
         if self._next_step:
             self._next_step.cancel()
-        if (watch := self._watch) is None:
+        if (watch := self._watch) is None or self._site.has(self._node, Kind.STALL):
             return
         for effect in watch.step(now_ms=self._now_ms, wall_ms=self._wall_ms):
             self._carry_out(watch, effect)
