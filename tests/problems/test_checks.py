@@ -6,9 +6,10 @@ import msgspec
 import pytest
 from tests.commands.service.test_add import WEB, Cluster
 
-from paceline.commands.request.service_failures import FAILED_MS_MAX
+from paceline.commands.request.service_failures import FAILED_MS_MAX, publish_readiness
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 
 URL = "http://192.168.222.30:80/"
 
@@ -44,6 +45,8 @@ def concerns(cluster):
 def test_overload_is_no_outage_even_if_it_is_recognized_late(cluster):
     see(cluster, outcome="no-answer")
     decide(cluster, "overloaded", "no-trouble", "staying")
+    silent = (Obstacle(code=SERVER_SILENT, text="the server on node1 does not answer"),)
+    assert publish_readiness(cluster, Readiness(resource="web", node="node1", obstacles=silent))
     (found,) = concerns(cluster)
     assert found["what"] == "web is overloaded on node1."
     assert not any(each["command"] for each in found["remedies"])

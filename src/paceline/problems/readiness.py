@@ -15,7 +15,8 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.readiness import CERTIFICATE_EXPIRED, Obstacle, Readiness
+from paceline.model.service.decision import Condition, find_decision
+from paceline.model.service.readiness import CERTIFICATE_EXPIRED, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
@@ -45,8 +46,8 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
         obstacles = find_obstacles(results, main)
         holders = serving_nodes(known.view, service.resources)
         for node, found in obstacles.items():
-            # A certificate has a problem of its own.
-            if others := [each for each in found if each.code != CERTIFICATE_EXPIRED]:
+            explained = _explained_elsewhere(known, main, node)
+            if others := [each for each in found if each.code not in explained]:
                 yield _not_ready(known, service, node, others, holders)
         yield from (_hint(service, node, x) for node, x in find_hints(results, main).items() if x)
         named = service.answers.get("nodes", "").split(",")
@@ -59,6 +60,15 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
                 yield _failed_earlier(service, each)
         yield from _differences(service, results, holders)
         yield from _certificates(service, results, holders, known.now_ms)
+
+
+def _explained_elsewhere(known: Known, main: str, node: str) -> tuple[str, ...]:
+    """Return the obstacles that have a problem of their own, with better advice than a restart."""
+    decision = find_decision(known.snapshot.status.decisions, main)
+    condition = decision.condition if decision and decision.holder == node else None
+    if condition in (Condition.OVERLOADED, Condition.MAINTENANCE):
+        return CERTIFICATE_EXPIRED, SERVER_SILENT
+    return (CERTIFICATE_EXPIRED,)
 
 
 def failover_problems(known: Known) -> Iterator[Problem]:

@@ -153,7 +153,12 @@ function row(service, window, range) {
     make(
       "div",
       make("a.what", { href: linkTo("services", name, { range }) }, name),
-      make("p.quiet", kind && `${kind} · `, stateText(service), check && ` · check ${check.finding}`),
+      make(
+        "p.quiet",
+        kind && `${kind} · `,
+        stateText(service),
+        check && ` · check ${check.finding}`,
+      ),
     ),
     make("div.timeline", chart(service.periods, window, summary(service))),
     make("p.share", { "aria-hidden": true }, availability ?? "–"),
