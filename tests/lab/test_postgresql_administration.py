@@ -179,11 +179,13 @@ def test_standby_beyond_the_limit_on_lag_is_promoted_only_by_command(database: D
     lab.crash("worker2")
     lab.heal()
     advice = "--accept-data-loss"
-    wait_for(
-        "a refusal",
-        lambda: "is not promoted" in database.shell("worker1", "paceline overview || true"),
-    )
-    assert advice in database.shell("worker1", "paceline overview || true")
+
+    def is_refused() -> bool:
+        # The advice may be missing while the other standby's election is still running.
+        said = database.shell("worker1", "paceline overview || true")
+        return "is not promoted" in said and advice in said
+
+    wait_for("a refusal", is_refused)
     database.shell("worker1", f"paceline service switchover db worker1 {advice}")
     lab.boot_fenced("worker2")
     assert database.wait_until_whole() == "worker1"
