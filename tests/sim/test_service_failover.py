@@ -259,6 +259,12 @@ def test_move_that_is_decided_during_a_restart_in_place_is_finished():
     assert (len(result.moves), result.violations) == (1, ())
 
 
+def test_clients_that_got_error_pages_do_not_excuse_a_blocked_port():
+    result = run_seed(2376)
+    assert {Kind.BACKEND, Kind.PORT_REJECTS} <= {each.kind for each in result.troubles}
+    assert result.downtime_ms < 8_000
+
+
 @pytest.mark.seeds
 def test_command_runs_seeds_and_prints_their_stories(capsys):
     assert main(["services", "--seeds", "4..6", "--story"]) == 0

@@ -175,7 +175,9 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: 
             for each in traffic.new_clients
             if _is_since(evidence, each.age_ms, began_ms)
         )
-        return Condition.CHECKER_FAILS if has_new_clients else Condition.BLOCKED
+        # New clients prove little if what they get is an error page.
+        is_served = has_new_clients and own.outcome not in (Outcome.ERROR, Outcome.MISSING)
+        return Condition.CHECKER_FAILS if is_served else Condition.BLOCKED
     if own.outcome is not Outcome.SERVED:
         return Condition.HUNG if is_waiting else Condition.ERRORS
     if not is_waiting:
