@@ -63,6 +63,7 @@ def _sections(folder: Path) -> dict[str, str]:
     import agreement
     import false_alarms
     import foresee
+    import idle_services
     import keepalived
     import monitoring
     import patroni
@@ -83,7 +84,8 @@ def _sections(folder: Path) -> dict[str, str]:
 
     parts = (
         keepalived, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
-        small_files, simulation, foresee, cli, web, history, monitoring, soak, agreement,
+        small_files, simulation, foresee, cli, web, history, monitoring, idle_services, soak,
+        agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}
