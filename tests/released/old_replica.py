@@ -23,8 +23,8 @@ from paceline.replica.events import Event
 from paceline.replica.identity import Identity, Stored
 
 SPOKEN = ("paceline.model", "paceline.replica")
-"""The packages whose values go in and out, but for what a configuration is read into."""
-UNSPOKEN = "paceline.model.configuration"
+"""The packages whose values go in and out, but for the configuration and observations."""
+UNSPOKEN = ("paceline.model.configuration", "paceline.model.service.observation")
 
 FORMER_NAMES = {"Activation": "Started"}
 """What earlier releases called a class of today."""
@@ -82,7 +82,7 @@ class Classes:
         self._found: dict[str, Any] = {}
         for package in SPOKEN:
             for found in pkgutil.walk_packages(import_module(package).__path__, f"{package}."):
-                if found.name != UNSPOKEN:
+                if found.name not in UNSPOKEN:
                     self._add(import_module(found.name))
 
     def _add(self, module: ModuleType) -> None:
