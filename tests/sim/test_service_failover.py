@@ -276,3 +276,18 @@ def test_command_runs_seeds_and_prints_their_stories(capsys):
 @pytest.mark.long
 def test_more_seeds_pass():
     assert main(["services", "--seeds", "1..120"]) == 0
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(68111, id="replies from before a hang"),
+        pytest.param(68260, id="gateway lost before the watch began"),
+        pytest.param(68309, id="standby denies only the active node"),
+        pytest.param(68409, id="witness returns during a spike"),
+        pytest.param(68441, id="examination older than the answer"),
+        pytest.param(69300, id="two checks meet a rate limit"),
+    ],
+)
+def test_seed_that_found_a_wrong_decision_passes(seed):
+    assert run_seed(seed).violations == ()

@@ -88,7 +88,6 @@ class Observer:
         self._sightings: dict[tuple[str, str], Sighting] = {}
         self._passed: set[tuple[str, str]] = set()
         self._links = {each: Link(address=each) for each in watched.addresses}
-        self._with_gateway: set[str] = set()
         self._traffic: tuple[Traffic | None, int] = None, 0
         self._holder, self._holder_ms = "", 0
         self._interfaces, self._address, self._election_address = Interfaces(), "", ""
@@ -108,11 +107,15 @@ class Observer:
         )
 
     def follow_holder(self, holder: str, now_ms: int) -> None:
-        """Take the node that runs all of the service, or "". After a change, ask all again."""
+        """Take the node that runs all of the service, or "". After a change, ask it again."""
         if holder != self._holder:
             self._holder, self._holder_ms = holder, now_ms
             self._sightings = {x: seen for x, seen in self._sightings.items() if seen.place}
-            self._answered_ms.clear()
+            self._answered_ms = {
+                each: at_ms
+                for each, at_ms in self._answered_ms.items()
+                if isinstance(each, AskServer) and each.place == self._node
+            }
 
     def follow_interfaces(self, interfaces: Interfaces, now_ms: int) -> None:
         """Take this node's interfaces. Their addresses must not include virtual IPs."""
@@ -185,7 +188,7 @@ class Observer:
             if link.has_carrier and (is_alarm or (watched.may_move and matters)):
                 yield AskNetwork(resource=name, address=link.address), network_ms
         for check in watched.checks:
-            pause_ms = min([check.interval_ms, *urgent_ms])
+            pause_ms = min([check.interval_ms, *(len(watched.checks) * x for x in urgent_ms)])
             if attention.is_checker or (is_alarm and standing.is_up):
                 retry_ms = self._find_retry_ms(check, attention, now_ms)
                 yield self._request(check, AT_SERVICE, ""), retry_ms or pause_ms
@@ -287,7 +290,10 @@ class Observer:
             reached = question.check, _with_destination(question.check, answer)
             served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))
+        changed_ms = streak.first_ms
         if (before := self._sightings.get(key)) and before.outcome.passes == outcome.passes:
+            if before.outcome.is_timeout == outcome.is_timeout:
+                changed_ms = before.changed_ms
             streak = structs.replace(streak, first_ms=before.streak.first_ms)
         self._sightings[key] = Sighting(
             check=question.check,
@@ -296,17 +302,13 @@ class Observer:
             status=answer.status,
             port=(parse_target(answer.destination) if answer.destination else question.target).port,
             streak=streak,
+            changed_after_ms=changed_ms - streak.first_ms,
             has_passed=key in self._passed,
         )
 
     def _take_hearing(self, link: Link, hearing: Hearing | None, streak: Streak) -> None:
         if link.carrier_changed_ms is not None and streak.first_ms < link.carrier_changed_ms:
             return
-        if hearing and hearing.gateway:
-            self._with_gateway.add(link.address)
-        elif hearing and link.address not in self._with_gateway:
-            # Only a loss counts: a gateway that has never answered may not exist.
-            hearing = structs.replace(hearing, gateway=None)
         if link.streak and link.hearing == hearing:
             streak = structs.replace(streak, first_ms=link.streak.first_ms)
         self._links[link.address] = structs.replace(link, hearing=hearing, streak=streak)

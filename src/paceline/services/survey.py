@@ -22,7 +22,7 @@ from paceline.services.checks.results import results_of
 from paceline.services.databases import Database, database_in, outlasts_restart, read_databases
 from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
-from paceline.services.readiness import find_avoided
+from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import read_services
 
 
@@ -90,7 +90,8 @@ class Standing:
     """All parts serve, according to their agents."""
     is_changing: bool
     stopping: frozenset[str]
-    not_ready: frozenset[str]
+    not_ready: Mapping[str, frozenset[str]]
+    """The codes of the obstacles of each node that is not ready."""
     routes: Mapping[str, bool | None]
     """Whether each examined node has a default route. The check passes without one."""
     results: tuple[CheckResult, ...]
@@ -144,7 +145,10 @@ class Survey:
             is_up=all(places),
             is_changing=bool(pending),
             stopping=frozenset(node for node, task in pending if task in ("stop", "demote")),
-            not_ready=frozenset(find_avoided(examined, name)),
+            not_ready={
+                node: frozenset(each.code for each in find_obstacles(examined, name)[node])
+                for node in find_avoided(examined, name)
+            },
             routes={each.node: each.has_default_route for each in examined},
             results=tuple(results_of(status, watched.checks[0])) if watched.checks else (),
             decision=find_decision(status.decisions, name),

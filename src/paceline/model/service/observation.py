@@ -43,6 +43,11 @@ class Outcome(StrEnum):
         """Whether the check passes with this outcome."""
         return self in (Outcome.SERVED, Outcome.SHALLOW)
 
+    @property
+    def is_timeout(self) -> bool:
+        """Whether nothing came back from the server."""
+        return self in (Outcome.NO_ANSWER, Outcome.UNREACHABLE)
+
 
 class Answer(Struct, frozen=True, kw_only=True):
     """The result of one request. Unless it was served, `text` says what came instead."""
@@ -79,7 +84,14 @@ class Sighting(Struct, frozen=True, kw_only=True, omit_defaults=True):
     port: int = 0
     """At the end of its redirects."""
     streak: Streak
+    changed_after_ms: int = 0
+    """How far into the run timeouts last gave way to quick failures, or these to timeouts."""
     has_passed: bool = False
+
+    @property
+    def changed_ms(self) -> int:
+        """Since when the requests have failed as they do now."""
+        return self.streak.first_ms + self.changed_after_ms
 
 
 class Hearing(Struct, frozen=True, kw_only=True, omit_defaults=True):

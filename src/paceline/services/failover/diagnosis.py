@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from http import HTTPStatus
 
+from msgspec import structs
+
 from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import TROUBLES, Condition
 from paceline.model.service.observation import PATIENTLY, Link, Outcome, Sighting, Streak, Traffic
@@ -23,7 +25,6 @@ QUICK_MS = 1_000
 """A server that answers its own node within this time is not short of capacity."""
 
 _NOT_CONNECTED = (Outcome.REFUSED, Outcome.UNREACHABLE)
-_TIMED_OUT = (Outcome.NO_ANSWER, Outcome.UNREACHABLE)
 _PRECEDENCE = (
     Condition.MAINTENANCE,
     Condition.OVERLOADED,
@@ -116,29 +117,40 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if not evidence.has_ever_passed(check.key):
         return Finding(condition=Condition.NEVER_PASSED)
     witness = min(able, key=lambda node: able[node].streak.first_ms)
-    seen = able[witness]
+    seen = _while_connected(able[witness], evidence.link(witness, address))
     condition = _compare(evidence, seen, own, address)
     finding = _qualify(evidence, condition, seen)
     if condition is not Condition.BLOCKED or witness in (evidence.holder, *evidence.older):
         return finding
     back = evidence.find_sighting(evidence.holder, check.key, witness)
-    is_mutual = back and back.has_passed and back.outcome in (*_NOT_CONNECTED, *_TIMED_OUT)
+    is_mutual = back and back.has_passed and back.outcome in (*_NOT_CONNECTED, Outcome.NO_ANSWER)
     if len(able) == 1 and own and own.outcome.passes and is_mutual:
         finding = replace(finding, may_be_witness=True, may_be_harmless=True)
     return _confirm_block(finding, evidence.link(witness, address)) if address else finding
 
 
+def _while_connected(seen: Sighting, link: Link) -> Sighting:
+    """Timeouts from before a witness has got its network back say nothing about the server."""
+    hears_address = link.hearing is not None and link.hearing.address
+    back_ms = link.streak.first_ms if link.streak and hears_address else link.carrier_changed_ms
+    if back_ms is None or back_ms <= seen.changed_ms:
+        return seen
+    return structs.replace(seen, changed_after_ms=back_ms - seen.streak.first_ms)
+
+
 def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Finding:
     """Return a finding with the reasons for which it may be mistaken."""
     traffic, holders = _traffic(evidence), evidence.observations.get(evidence.holder)
-    is_blind = condition is Condition.HUNG and (holders is None or holders.traffic is None)
+    is_hung = condition is Condition.HUNG
+    is_blind = is_hung and (holders is None or holders.traffic is None)
     is_crowded = condition in (Condition.HUNG, Condition.ERRORS) and traffic.working >= CROWD
     has_clients = condition in (Condition.BLOCKED, Condition.HUNG) and _is_since(
-        evidence, traffic.reply_age_ms, seen.streak.first_ms
+        evidence, traffic.reply_age_ms, seen.changed_ms
     )
     return Finding(
         condition=condition,
-        streak=seen.streak,
+        # A server that has just come up under load is slow, however long it was down before.
+        streak=_not_before(seen.streak, seen.changed_ms) if is_hung else seen.streak,
         outcome=seen.outcome,
         may_be_load=is_blind or is_crowded,
         may_be_harmless=is_blind or has_clients or seen.outcome is Outcome.MISSING,
@@ -153,7 +165,7 @@ def address_of(evidence: Evidence, check: ServiceCheck) -> str:
 
 def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: str) -> Condition:
     """Explain a witness's failure with the active node's own request and its traffic."""
-    traffic, began_ms = _traffic(evidence), seen.streak.first_ms
+    traffic, began_ms = _traffic(evidence), seen.changed_ms
     # A full queue drops new connections as a firewall does.
     is_waiting = seen.outcome is Outcome.NO_ANSWER or (
         seen.outcome is Outcome.UNREACHABLE and traffic.queued > 0
@@ -163,9 +175,9 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: 
         return Condition.OVERLOADED
     if own is None or own.outcome is Outcome.CHECKER or seen.outcome is Outcome.UNAVAILABLE:
         return Condition.UNCONFIRMED
-    if own.outcome.passes and not overlap(own.streak, seen.streak):
+    if own.outcome.passes and not overlap(own.streak, _not_before(seen.streak, began_ms)):
         return Condition.UNCONFIRMED
-    if is_waiting and own.outcome in _TIMED_OUT:
+    if is_waiting and own.outcome.is_timeout:
         return Condition.HUNG
     if own.outcome is Outcome.REFUSED and seen.outcome in _NOT_CONNECTED:
         return Condition.REFUSING
@@ -190,14 +202,14 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: 
 def _completes_requests(evidence: Evidence, seen: Sighting) -> bool:
     """The kernel counts a proxy's timeout page as a reply. A patient request shows which it is."""
     patient = evidence.find_sighting(evidence.holder, seen.check, PATIENTLY)
-    if patient is not None and patient.streak.last_ms >= seen.streak.first_ms:
+    if patient is not None and patient.streak.last_ms >= seen.changed_ms:
         took_ms = patient.streak.ended_ms - patient.streak.last_ms
         is_recent = seen.streak.last_ms - patient.streak.ended_ms < max(REPLY_MS_MAX, 2 * took_ms)
         if patient.outcome.passes and is_recent:
             return True
         if patient.outcome is Outcome.ERROR and patient.status != HTTPStatus.SERVICE_UNAVAILABLE:
             return False
-    return _is_since(evidence, _traffic(evidence).reply_age_ms, seen.streak.first_ms)
+    return _is_since(evidence, _traffic(evidence).reply_age_ms, seen.changed_ms)
 
 
 def _confirm_block(finding: Finding, link: Link) -> Finding:

@@ -2,7 +2,7 @@
 
 from paceline.model.service.decision import NETWORK_TROUBLES, Condition, Prospect
 from paceline.model.service.observation import Outcome, Sighting, Streak
-from paceline.model.service.readiness import INTERVAL_MS
+from paceline.model.service.readiness import INTERVAL_MS, SERVER_SILENT
 from paceline.services.failover.diagnosis import Finding
 from paceline.services.failover.evidence import Evidence, overlap
 from paceline.services.failover.marks import NETWORK_MARKS, Mark
@@ -26,6 +26,8 @@ def assess(
     if is_dead and prospect in (Prospect.UNASKED, Prospect.FAILS):
         # No node can be worse than one without a carrier, so no answer is waited for.
         prospect = Prospect.READY if prospect is Prospect.UNASKED else Prospect.DOUBTFUL
+    if prospect is Prospect.ANSWERS and evidence.standing.not_ready.get(node) == {SERVER_SILENT}:
+        return prospect  # Its answer is newer than its examination.
     if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
         return Prospect.DOUBTFUL
     return Prospect.DOUBTFUL if prospect is Prospect.READY and has_failed else prospect
@@ -33,12 +35,16 @@ def assess(
 
 def own_sightings(evidence: Evidence, node: str, *, with_holders: bool = True) -> list[Sighting]:
     """Return what a warm server has answered at its node's address: to itself and to the holder."""
-    found = (
-        evidence.find_sighting(asker, check, node)
-        for check in _proven_checks(evidence)
-        for asker in ((node, evidence.holder) if with_holders else (node,))
-    )
+    checks = _proven_checks(evidence)
+    found = [evidence.find_sighting(node, check, node) for check in checks]
+    found += (_from_holder(evidence, check, node) for check in checks if with_holders)
     return [each for each in found if each is not None]
+
+
+def _from_holder(evidence: Evidence, check: str, node: str) -> Sighting | None:
+    """That request tests the way to a standby. An error page may be meant for the holder alone."""
+    seen = evidence.find_sighting(evidence.holder, check, node)
+    return None if seen and seen.outcome in (Outcome.MISSING, Outcome.ERROR) else seen
 
 
 def is_telling(evidence: Evidence, sighting: Sighting) -> bool:
@@ -107,7 +113,7 @@ def _ask_check(
         return Prospect.FAILS if is_telling(evidence, own) else Prospect.DOUBTFUL
     if now_ms - own.streak.ended_ms > ANSWER_MS_MAX or not overlap(own.streak, trouble):
         return Prospect.UNASKED
-    remote = evidence.find_sighting(evidence.holder, check, node)
+    remote = _from_holder(evidence, check, node)
     if remote is None or remote.outcome.passes or finding.condition in NETWORK_TROUBLES:
         return Prospect.ANSWERS
     # The firewall that blocks the active node's clients may block its own requests too.

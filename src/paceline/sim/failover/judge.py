@@ -126,6 +126,8 @@ class Judge:
             rounds = (1 + (until_ms - at_ms) // pause_ms).bit_length()  # The pauses double.
             moves = [x for x in self._moves if at_ms <= x.at_ms < until_ms]
             count = sum(not self._is_preferred(each) for each in moves)
+            # After a failed start, the scheduler moves the service on by itself.
+            count -= sum(_has(same[0], node, Kind.BROKEN) for node in self._layout.nodes)
             if count > (allowed := rounds * self._layout.size):
                 text = f"{count} moves for the same troubles ({allowed} are allowed)"
                 yield Violation(Rule.RESTLESS, at_ms, text)
@@ -153,6 +155,12 @@ class Judge:
 
     def _is_needless(self, move: Move) -> bool:
         """Neither a spike nor a maintenance page is a reason to move."""
+        first = self._layout.first
+        is_called_off = first != move.source == move.target and any(
+            _has(each, first, Kind.CABLE, Kind.BROKEN) for each in self._before(move)
+        )
+        if self._layout.prefers_first and is_called_off:
+            return False  # The preference has called the service to a node that is broken.
         return not self._is_preferred(move) and all(
             move.source in each.intact for each in self._before(move)
         )
