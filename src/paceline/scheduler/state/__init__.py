@@ -14,4 +14,5 @@ Begin with `nodes`, `resources` and `op_history`.
     constraints    locations become scores (location_scores); colocations are recorded
 
 `parameters`, `operation_meta` and `digests` describe an operation, and `discovery` what was probed.
+`intentions` runs only the first two phases, for those who ask what is managed.
 """
