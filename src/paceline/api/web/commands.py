@@ -23,7 +23,8 @@ EDITS = tuple(each.split() for each in _EDITS.split(","))
 """How the commands begin that may be staged."""
 EDIT_OPTIONS = frozenset({
     "force", "disabled", "no-default-ops", "agent-validation", "group", "before", "after",
-    "autodelete", "monitor", "promoted", "interval", "timeout", "host", "strict",
+    "autodelete", "monitor", "promoted", "interval", "timeout", "host", "strict", "no-strict",
+    "name",
 })  # fmt: skip
 
 _RECIPE = ("*",)

@@ -37,9 +37,6 @@ from paceline.services.failover.rule import (
 )
 from paceline.services.records import check_unambiguous, read_services
 
-_STRICT = {None: "", "": "true", "yes": "true", "no": "false"}
-"""The stored value for each value of `--strict`."""
-
 
 def add_check(request: Request, ports: Ports) -> Outcome:
     """Add a check, or replace the one with the same name."""
@@ -59,13 +56,17 @@ def add_check(request: Request, ports: Ports) -> Outcome:
 
 
 def _read_settings(request: Request) -> CheckMeta:
-    url, strict = request.arguments[1], request.value("strict")
-    if strict not in _STRICT:
-        raise refusal("invalid-check", f"invalid check: --strict is yes or no, not '{strict}'")
-    if strict is not None and not url.lower().startswith("http"):
-        raise refusal("invalid-check", "invalid check: --strict is only for HTTP and HTTPS")
+    url, strict = request.arguments[1], ""
+    if request.has("strict") and request.has("no-strict"):
+        raise refusal("invalid-check", "invalid check: use either --strict or --no-strict")
+    for option, value in (("strict", "true"), ("no-strict", "false")):
+        if request.has(option):
+            if not url.lower().startswith("http"):
+                message = f"invalid check: --{option} is only for HTTP and HTTPS"
+                raise refusal("invalid-check", message)
+            strict = value
     interval, timeout, host = (request.value(x) or "" for x in ("interval", "timeout", "host"))
-    return CheckMeta(url, interval, timeout, host, _STRICT[strict])
+    return CheckMeta(url, interval, timeout, host, strict)
 
 
 def _say_replaced(request: Request, old: ServiceCheck, new: ServiceCheck) -> str:
@@ -185,7 +186,8 @@ COMMANDS = (
             "interval=<duration>",
             "timeout=<duration>",
             "host=<name>",
-            "strict[=yes|no]",
+            "strict",
+            "no-strict",
         ),
         help="Have another node check a service as a client would, or replace that check.",
         details="The URL is http://ADDRESS[:PORT][/PATH], https://..., tcp://ADDRESS:PORT or "
@@ -195,7 +197,7 @@ COMMANDS = (
         "--host names the site, for a web server that serves by name. Redirects within the site "
         "are followed, always at the same address. With --strict, the HTTP statuses 403 and 404 "
         "are failures too. The check of a web service becomes strict once it has seen a page, "
-        "unless it has --strict=no. The result appears in the status, alerts, metrics and "
+        "unless it has --no-strict. The result appears in the status, alerts, metrics and "
         "history. It moves the service only if 'service check failover' is on.",
     ),
     Command(

@@ -124,5 +124,5 @@ def correct_check(job: Job, plan: Plan) -> None:
     if found and found != (present.url, present.host, present.is_strict):
         meta = _meta_of(found)
         if present.url.startswith("http") and not (present.is_strict or present.becomes_strict):
-            del meta[check_attributes().strict]  # The user has said --strict=no.
+            del meta[check_attributes().strict]  # The user has said --no-strict.
         job.steps.configure([("resource", "meta", main, *_pairs(meta))])

@@ -216,7 +216,7 @@ const checkSetting = ({ name, kind, check }) =>
       const host = check?.host && isHttp ? [`--host=${check.host}`] : [];
       const strict = check?.is_strict && isHttp ? ["--strict"] : [];
       const isLenient = kind === "web" && check?.url.startsWith("http") && !check.becomes_strict;
-      if (isHttp && isLenient && !check?.is_strict) strict.push("--strict=no");
+      if (isHttp && isLenient && !check?.is_strict) strict.push("--no-strict");
       const options = [...nameOption(check), ...times, ...host, ...strict];
       return withValues(["service", "check", "add", ...options], name, url.trim());
     },

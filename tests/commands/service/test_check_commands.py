@@ -3,6 +3,7 @@
 import pytest
 from tests.commands.service.test_add import WEB, Cluster
 
+from paceline.api.web.commands import may_stage
 from paceline.cib.parse.document import read_configuration
 from paceline.services.checks.configured import read_checked
 from paceline.services.failover.rule import find_failover_rules
@@ -47,7 +48,7 @@ def test_replaced_check_can_be_kept_under_a_name_and_each_is_removed_alone(clust
 
 def test_checks_follow_their_own_address_and_keep_their_strictness(cluster):
     cluster.run(f"{WEB} --more-addresses 192.168.222.28")
-    cluster.run(f"{ADD} {URL}api --name api --strict=no")
+    cluster.run(f"{ADD} {URL}api --name api --no-strict")
     cluster.run(f"{ADD} tcp://192.168.222.28:25 --name mail")
     cluster.run("paceline service update web --address 192.168.222.29")
     assert [(each.url, each.becomes_strict) for each in checks(cluster).values()] == [
@@ -85,3 +86,7 @@ def test_failures_expire_also_with_the_users_own_threshold(cluster):
     cluster.run("paceline resource defaults update migration-threshold=1")
     said = cluster.run(f"{UNIT} --dry-run")
     assert ("failure-timeout=60s" in said, "migration-threshold" in said) == (True, False)
+
+
+def test_web_ui_may_change_a_named_check():
+    assert may_stage(["service", "check", "add", "--name=blog", "--no-strict", "web", URL])
