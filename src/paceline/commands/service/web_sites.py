@@ -66,7 +66,7 @@ def _read_frontends(text: str) -> Iterator[Site]:
 
 def _tested_names(text: str) -> list[str]:
     words = (word for values in _HOST_TEST.findall(text) for word in values.split())
-    names = (each.strip("\"'").partition(":")[0] for each in words)
+    names = (re.sub(r":\d+$", "", each.strip("\"'")) for each in words)
     return list(dict.fromkeys(filter(_DOMAIN.fullmatch, names)))
 
 
