@@ -287,6 +287,8 @@ def test_more_seeds_pass():
         pytest.param(68409, id="witness returns during a spike"),
         pytest.param(68441, id="examination older than the answer"),
         pytest.param(69300, id="two checks meet a rate limit"),
+        pytest.param(71557, id="another node decides after a route was lost"),
+        pytest.param(71564, id="server freezes during a spike"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

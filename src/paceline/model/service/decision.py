@@ -113,6 +113,8 @@ class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     targets: tuple[str, ...] = ()
     may_abort: bool = False
     """The node that it leaves may abort its connections, because no standby needs them."""
+    had_route: bool = False
+    """The service has had a default route, so a holder without one has lost it."""
     home: str = ""
     trouble: Condition | None = None
     tried: tuple[str, ...] = ()

@@ -40,6 +40,7 @@ from paceline.services.failover.memory import (
     Memory,
     Move,
     Search,
+    Stay,
 )
 from paceline.services.failover.policies import policy_for
 from paceline.services.failover.prospects import assess
@@ -73,7 +74,11 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
         search = search.with_tried(*last.tried, now_ms=now_ms)
     if last is not None and last.state in (State.LEAVING, State.MOVING):
         move = Move(decision=last, marks=marks, decided_ms=now_ms, active_ms=now_ms)
+    stay = Stay()
+    if last is not None and last.had_route:
+        stay = Stay(holder=last.holder, excused_ms=now_ms, had_route=True)
     return Memory(
+        stay=stay,
         search=search,
         move=move,
         failures={x: Failure(left_ms=now_ms) for x, mark in marks.items() if mark in FAILED_MARKS},
@@ -125,7 +130,9 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     search = memory.search
     if search and evidence.holder == source:  # It could not start anywhere else.
         search = search.with_tried(*move.decision.targets, now_ms=now_ms)
-    stay = replace(memory.stay, holder="")
+    # Only an administrator's move shows that the service can do without a default route.
+    had_route = memory.stay.had_route
+    stay = Stay(holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms, had_route=had_route)
     return replace(memory, move=None, search=search, stay=stay)
 
 
@@ -191,8 +198,8 @@ def _find_troubles(
     )
     if server.condition in TROUBLES and not is_explained:
         yield holder, server
-    if (routed_ms := memory.stay.routed_ms) is not None and routed_ms < now_ms:
-        streak = Streak(first_ms=routed_ms, last_ms=now_ms, ended_ms=now_ms)
+    if (since_ms := memory.stay.unrouted_ms) is not None:
+        streak = Streak(first_ms=since_ms, last_ms=now_ms, ended_ms=now_ms)
         yield holder, Finding(condition=Condition.NO_ROUTE, streak=streak, is_partial=True)
 
 
@@ -290,6 +297,7 @@ def _leave(
 
 def _explain(memory: Memory, decision: Decision, now_ms: int) -> Decision:
     """Add what the active node and the next deciding node need to know."""
+    decision = structs.replace(decision, had_route=memory.stay.had_route)
     if (move := memory.move) and move.handover and decision.condition is not Condition.NO_ROUTE:
         may_abort = not move.handover.needs_stream(now_ms - move.decided_ms)
         decision = structs.replace(decision, may_abort=may_abort)

@@ -205,7 +205,7 @@ def _completes_requests(evidence: Evidence, seen: Sighting) -> bool:
     if patient is not None and patient.streak.last_ms >= seen.changed_ms:
         took_ms = patient.streak.ended_ms - patient.streak.last_ms
         is_recent = seen.streak.last_ms - patient.streak.ended_ms < max(REPLY_MS_MAX, 2 * took_ms)
-        if patient.outcome.passes and is_recent:
+        if patient.outcome.passes and is_recent and _traffic(evidence).reply_age_ms is None:
             return True
         if patient.outcome is Outcome.ERROR and patient.status != HTTPStatus.SERVICE_UNAVAILABLE:
             return False

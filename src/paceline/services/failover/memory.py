@@ -11,6 +11,8 @@ RETRY_MS_MIN, RETRY_MS_MAX = 30_000, 480_000
 """The pause after moves that did not help. It doubles with each round."""
 HARMLESS_FACTOR = 16
 """The pause is this much longer if the moves interrupt clients that may well be served."""
+EXAMINED_MS = 6_000
+"""When all nodes get their route back, one may report that this much later than another."""
 SETTLED_MS = 60_000
 """Load takes some time to follow an address. A move has helped once it has held for this long."""
 AVOID_MS_MIN, AVOID_MS_MAX = 120_000, 1_920_000
@@ -36,8 +38,10 @@ class Stay:
     overloaded_ms: int | None = None
     recovered_ms: int | None = None
     """When a trouble last ended by itself."""
-    routed_ms: int | None = None
-    """When no node last had a better route; None unless this one has had a default route."""
+    had_route: bool = False
+    lacks_route: bool = False
+    unrouted_ms: int | None = None
+    """Since when another node is known to have the default route that this one has lost."""
 
     def follow(self, evidence: Evidence, condition: Condition, now_ms: int) -> "Stay":
         """Return the stay with the present condition of the server."""
@@ -53,19 +57,25 @@ class Stay:
             stay = replace(stay, condition=condition, condition_ms=now_ms)
         is_excused = condition not in (*TROUBLES, Condition.UNCONFIRMED, Condition.SERVING)
         return replace(
-            stay,
+            stay.follow_route(evidence.standing.routes, now_ms),
             has_served=stay.has_served or condition is Condition.SERVING,
             excused_ms=now_ms if is_excused or not evidence.is_managed else stay.excused_ms,
             overloaded_ms=now_ms if condition is Condition.OVERLOADED else stay.overloaded_ms,
-            routed_ms=stay.follow_route(evidence.standing.routes, now_ms),
         )
 
-    def follow_route(self, routes: Mapping[str, bool | None], now_ms: int) -> int | None:
-        """Return the new `routed_ms`. A service that came without a route may not need one."""
-        has_route = routes.get(self.holder)
-        if self.routed_ms is None and not has_route:
-            return None
-        return self.routed_ms if has_route is False and any(routes.values()) else now_ms
+    def follow_route(self, routes: Mapping[str, bool | None], now_ms: int) -> "Stay":
+        """Note a lost route. A service that came to a node without one may not need it."""
+        has_route, since_ms = routes.get(self.holder), self.unrouted_ms
+        if not (self.had_route and has_route is False and any(routes.values())):
+            since_ms = None
+        elif since_ms is None:
+            since_ms = now_ms + (EXAMINED_MS if self.lacks_route else 0)
+        return replace(
+            self,
+            had_route=self.had_route or bool(has_route),
+            lacks_route=has_route is False,
+            unrouted_ms=since_ms,
+        )
 
     def served_ms(self, now_ms: int) -> int:
         """Return for how long the service has been serving without a break."""

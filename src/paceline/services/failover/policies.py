@@ -6,7 +6,7 @@ from typing import Protocol
 from paceline.model.service.decision import Condition, Reason
 from paceline.model.service.observation import Outcome
 from paceline.services.databases import Database
-from paceline.services.failover.diagnosis import Finding
+from paceline.services.failover.diagnosis import REPLY_MS_MAX, Finding
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.handover import Handover
 from paceline.services.failover.marks import NETWORK_MARKS
@@ -153,6 +153,8 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
             return DOUBT_MS if finding.is_partial else OUTAGE_MS
         case Condition.REFUSING:
             return 0 if is_relapse else OUTAGE_MS  # It is in a crash loop.
+        case Condition.HUNG if memory.stay.overloaded_ms == memory.stay.excused_ms > began_ms:
+            return LOAD_MS - REPLY_MS_MAX  # It has been silent for the rest of that time.
         case _ if finding.may_be_witness and memory.search is None:
             return LOAD_MS  # Any new client within this time clears the active node.
         case _ if finding.may_be_load or is_recent(memory.stay.overloaded_ms):

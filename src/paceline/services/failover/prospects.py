@@ -26,7 +26,8 @@ def assess(
     if is_dead and prospect in (Prospect.UNASKED, Prospect.FAILS):
         # No node can be worse than one without a carrier, so no answer is waited for.
         prospect = Prospect.READY if prospect is Prospect.UNASKED else Prospect.DOUBTFUL
-    if prospect is Prospect.ANSWERS and evidence.standing.not_ready.get(node) == {SERVER_SILENT}:
+    obstacles = set(evidence.standing.not_ready.get(node, ()))
+    if prospect is Prospect.ANSWERS and obstacles == {SERVER_SILENT}:
         return prospect  # Its answer is newer than its examination.
     if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
         return Prospect.DOUBTFUL
