@@ -10,9 +10,11 @@ from tests.history.kept_cluster import KeptCluster
 from paceline.adapters.auth.certificates import NodeCertificates
 from paceline.adapters.node_paths import node_paths
 from paceline.model.service.check_settings import ServiceCheck
+from paceline.model.service.decision import Condition
+from paceline.model.service.observation import Answer, Outcome
 from paceline.model.status import last_real_fencings
 from paceline.replica.requests import SetAttributes
-from paceline.services.checks.results import Observer
+from paceline.services.checks.reporter import Reporter
 
 DAY_MS = 86_400_000
 YEAR_MS = 365 * DAY_MS
@@ -58,10 +60,16 @@ def test_fencing_that_was_dated_ahead_does_not_postpone_the_next_test() -> None:
     assert last_real_fencings((), known, TODAY_MS) == {"b": TODAY_MS + 60_000}
 
 
-def test_failing_check_is_dated_in_the_past_and_slows_down() -> None:
+def test_failing_check_is_dated_in_the_past() -> None:
     check = ServiceCheck(resource="web", url="tcp://192.0.2.1:80")
-    observer = Observer(node="a", check=check)
+    reporter = Reporter("a", (check,), None)
     for at_ms in (TODAY_MS + YEAR_MS, TODAY_MS + YEAR_MS, TODAY_MS):
-        result = observer.see("refused", is_local=False, began_ms=at_ms, now_ms=at_ms)
+        reporter.see(check.key, Answer(outcome=Outcome.REFUSED, text="refused"), at_ms)
+        result = reporter.result(
+            lambda _: Condition.REFUSING,
+            is_local=False,
+            is_cut_off=False,
+            reaches_node=False,
+            now_ms=at_ms,
+        )
     assert result is not None and result.since_ms == TODAY_MS
-    assert observer.pause_ms(10_000, TODAY_MS) == 10_000
