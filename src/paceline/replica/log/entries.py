@@ -23,7 +23,7 @@ from paceline.replica.remote.messages import Hold
 MAGIC = b"PCLN"
 FORMAT = 1
 """The newest format that is written; it grows when an old reader could not read an entry."""
-FEATURE_LEVEL = 5
+FEATURE_LEVEL = 6
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
@@ -33,6 +33,7 @@ FEATURE_LEVEL = 5
    carried-over operation is not held.
 5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
    follows the clock, and a node that starts alone with a quorum device (docs/reference/formats.md).
+6: the additions of release 0.5.0, which the same page lists.
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048
