@@ -112,14 +112,19 @@ def _check_deprecated(agent: AgentMetadata, given: list[str], what: str) -> list
     return reports
 
 
-def check_unique(
-    root: Element, agent: AgentMetadata, own_id: str, values: Mapping[str, str]
-) -> list[Report]:
-    """Return a report for each unique group whose values another resource of the agent has."""
+def unique_groups(agent: AgentMetadata) -> list[list[str]]:
+    """Return the groups of parameters whose values no two resources of the agent may share."""
     groups: dict[str, list[str]] = {}
     for parameter in agent.parameters:
         if parameter.unique_group and not parameter.is_deprecated:
             groups.setdefault(parameter.unique_group, []).append(parameter.name)
+    return list(groups.values())
+
+
+def check_unique(
+    root: Element, agent: AgentMetadata, own_id: str, values: Mapping[str, str]
+) -> list[Report]:
+    """Return a report for each unique group whose values another resource of the agent has."""
     others = [
         (element.get("id", ""), set_values(element, "instance_attributes"))
         for element in iterate_resources(root)
@@ -128,7 +133,7 @@ def check_unique(
         and agent_of(element) == agent.name
     ]
     reports = []
-    for names in groups.values():
+    for names in unique_groups(agent):
         mine = {name: values.get(name, "") for name in names}
         if not all(mine.values()):
             continue

@@ -21,10 +21,11 @@ from paceline.commands.config.proposal import (
     detached_parts,
 )
 from paceline.commands.dispatch.reading import read_words
+from paceline.commands.dispatch.working_copy import Attempt, WorkingCopy
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import wants_json
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.reports import has_errors
+from paceline.model.reports import Report, has_errors
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import command_secrets, masked_command
 from paceline.model.secrecy.secret_names import MASK
@@ -95,18 +96,15 @@ def _play(
     ports: Ports, commands: Sequence[Sequence[str]], bases: Sequence[int], read: CibSnapshot
 ) -> Proposal:
     """Play the commands up to the first that fails."""
-    copy, epochs = _Copy(read), Epochs(ports, read.document)
-    proposal, before = Proposal(document=read.document), epochs.live.root
+    copy, epochs = WorkingCopy(read.document, ports), Epochs(ports, read.document)
+    proposal = Proposal(document=read.document)
     for number, words in enumerate(commands):
         proposal.secrets += command_secrets(words)
-        try:
-            reports = ports.rehearse(_for_copy(words), copy).reports
-        except InvalidRequestError as error:
-            reports = error.reports
-        proposal.commands.append(Played(line=masked_command(words), reports=reports))
-        if has_errors(reports):
+        edit = copy.play(words, partial(_attempt, ports, read, words))
+        proposal.commands.append(Played(line=masked_command(words), reports=edit.said))
+        if has_errors(edit.said):
             break
-        after = parse_cib(copy.snapshot.document)
+        before, after = edit.before, edit.after
         if deleted := deleted_resources(before, after):
             proposal.deleted |= deleted
         else:
@@ -114,9 +112,19 @@ def _play(
         if bases and bases[number] != epoch_of(epochs.live.root):
             found = _conflicts(epochs, bases[number], before, after)
             proposal.conflicts += (replace(each, command=number) for each in found)
-        before = after
-    proposal.document = copy.snapshot.document
+    proposal.document = copy.document()
     return proposal
+
+
+def _attempt(
+    ports: Ports, read: CibSnapshot, words: Sequence[str], document: bytes
+) -> Attempt[tuple[Report, ...]]:
+    copy = _Copy(read._replace(document=document))
+    try:
+        reports = ports.rehearse(_for_copy(words), copy).reports
+    except InvalidRequestError as error:
+        reports = error.reports
+    return Attempt(document=copy.snapshot.document, is_ok=not has_errors(reports), said=reports)
 
 
 def _for_copy(words: Sequence[str]) -> Sequence[str]:
@@ -146,7 +154,7 @@ def _conflicts(epochs: Epochs, base: int, before: Element, after: Element) -> li
     with suppress(InvalidRequestError):  # A checkpoint is damaged, or not for this user.
         then, now = epochs.since(base)[-1].root, epochs.live.root
         if not edited or epoch_of(then) <= base <= epoch_of(now):
-            return epochs.conflicts(base, edited & differing(settings_of(then), settings_of(now)))
+            return epochs.conflicts(base, edited & epochs.changed_since(base))
     message = (
         f"No checkpoint of epoch {base} can be read here, so other changes cannot be ruled out."
     )

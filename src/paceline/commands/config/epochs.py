@@ -9,7 +9,7 @@ from itertools import pairwise
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.cib.diff.carry_over import Setting
+from paceline.cib.diff.carry_over import Setting, differing, settings_of
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Ports
 from paceline.display.changes import change_sentence
@@ -58,6 +58,7 @@ class Epochs:
         self._ports = ports
         self.live = ParsedVersion(live)
         self._read: dict[int, ParsedVersion] = {}
+        self._changed: dict[int, frozenset[Setting]] = {}
 
     def since(self, epoch: int) -> list[ParsedVersion]:
         """Return the versions back to this epoch, newest first.
@@ -77,6 +78,13 @@ class Epochs:
             if epoch_of(version.root) <= epoch:
                 break
         return found
+
+    def changed_since(self, epoch: int) -> frozenset[Setting]:
+        """Return the settings that are not what they were in this epoch."""
+        if epoch not in self._changed:
+            then, now = self.since(epoch)[-1].root, self.live.root
+            self._changed[epoch] = differing(settings_of(then), settings_of(now))
+        return self._changed[epoch]
 
     def find(self, epoch: int) -> ParsedVersion | None:
         """Return the version that has exactly this epoch."""

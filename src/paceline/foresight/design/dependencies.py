@@ -39,14 +39,19 @@ def _addresses_apart(members: Sequence[Member], relations: Relations) -> _Found:
     addresses = [each for each in members if each.purpose is Purpose.ADDRESS]
     unserved = [each for each in members if _is_server(each) and not _has_address(each, relations)]
     unserved.sort(key=lambda each: each.purpose is not Purpose.SERVER)
+    rank = {each.id: number for number, each in enumerate(unserved)}
     taken: set[str] = set()
+    rest = iter(unserved)  # What it has passed is taken, so no address needs to look at it again.
     for address in addresses if unserved else ():
-        users = [each for each in relations.company(address) if each.purpose in _USERS]
-        if address.has_copies or any(_serves(each, address, relations) for each in users):
+        if address.has_copies or any(
+            _serves(each, address, relations) for each in relations.company(address, *_USERS)
+        ):
             continue
-        candidates = [each for each in unserved if each in users] if users else unserved
-        related = [each for each in candidates if _is_related(each, address, relations)]
-        server = next((e for e in related or candidates if e.top not in taken), None)
+        users = {each.id for each in relations.company(address, *_USERS)}
+        related = {x for x in relations.related(address) if x in rank and (x in users or not users)}
+        near = sorted(rank[name] for name in related or users if name in rank)
+        candidates = (unserved[number] for number in near) if related or users else rest
+        server = next((each for each in candidates if each.top not in taken), None)
         if server is not None:
             taken.add(server.top)
             yield address, server, _address_apart(address, server, relations)
@@ -67,16 +72,8 @@ def _serves(server: Member, address: Member, relations: Relations) -> bool:
 
 
 def _has_address(server: Member, relations: Relations) -> bool:
-    company = (each for each in relations.company(server) if each.purpose is Purpose.ADDRESS)
+    company = relations.company(server, Purpose.ADDRESS)
     return any(_serves(server, each, relations) for each in company)
-
-
-def _is_related(server: Member, address: Member, relations: Relations) -> bool:
-    return (
-        relations.find_colocation(server, address) is not None
-        or relations.starts_after(server, address)
-        or relations.starts_after(address, server)
-    )
 
 
 def _address_apart(address: Member, server: Member, relations: Relations) -> Mistake:
@@ -160,7 +157,7 @@ def _uses(member: Member) -> Iterator[tuple[str, bool]]:
 
 
 def _is_unused(provider: Member, relations: Relations) -> bool:
-    return not any(each.purpose in _USERS for each in relations.company(provider))
+    return next(relations.company(provider, *_USERS), None) is None
 
 
 def _storage_apart(user: Member, provider: Member, relations: Relations) -> Mistake:

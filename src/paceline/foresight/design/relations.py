@@ -1,12 +1,13 @@
 """What groups and constraints guarantee: which resources share a node, and which start first."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import pairwise, product
 from typing import NamedTuple
 
 from paceline.cib.constraint_sets import colocation_links, order_links
 from paceline.cib.edit.operations import modern_role
 from paceline.cib.parse.attributes import score_or
+from paceline.foresight.design.agents import Purpose
 from paceline.foresight.design.members import Member, fixed_values
 from paceline.model.configuration import (
     ColocationConstraint,
@@ -64,23 +65,29 @@ class Relations:
                 self._named.setdefault(name, []).append(member)
         self._parents: dict[Place, Place] = {}
         self._direct: dict[frozenset[str], Colocation] = {}
+        self._colocated: dict[str, set[str]] = {}
         self._loose = _groups_without(configuration, "collocated")
         crossing = [pair for each in _colocations(configuration) if (pair := self._colocate(each))]
         self._beside: dict[Place, set[Place]] = {}
         for one, other in crossing:
             self._beside.setdefault(self._class(one), set()).add(self._class(other))
             self._beside.setdefault(self._class(other), set()).add(self._class(one))
-        self._in_class: dict[Place, list[Member]] = {}
+        self._in_class: dict[tuple[Place, Purpose | None], list[Member]] = {}
         for member in members:
             for is_promoted in (False, True) if member.is_promotable else (False,):
                 place = self._class(self._place(member, is_promoted))
-                self._in_class.setdefault(place, []).append(member)
+                for purpose in (member.purpose, None):
+                    self._in_class.setdefault((place, purpose), []).append(member)
         self.orders = tuple(
             each
             for each in _orders(configuration)
             if each.first in self._named and each.then in self._named
         )
         self._next = successors(configuration, members, self.orders, self.named)
+        self._previous: dict[str, list[str]] = {}
+        for first, following in self._next.items():
+            for then in following:
+                self._previous.setdefault(then, []).append(first)
         self._later: dict[str, set[str]] = {}
 
     def named(self, name: str) -> Sequence[Member]:
@@ -96,10 +103,19 @@ class Relations:
             for each in ((True,) if promoted else (False, True))
         )
 
-    def company(self, member: Member) -> Iterator[Member]:
-        """Yield the primitives that always run on a node of `member`, itself included."""
-        for place in sorted(self._classes(member)):
-            yield from self._in_class.get(place, ())
+    def company(self, member: Member, *purposes: Purpose) -> Iterator[Member]:
+        """Yield the primitives that always run on a node of `member`, itself included.
+
+        If `purposes` are given, only those that have one of them.
+        """
+        for key in product(sorted(self._classes(member)), purposes or (None,)):
+            yield from self._in_class.get(key, ())
+
+    def related(self, member: Member) -> set[str]:
+        """Return the ids of the primitives that it is colocated with, or starts before or after."""
+        tops = self._colocated.get(member.top, ())
+        colocated = {each.id for top in tops for each in self.named(top)}
+        return colocated | _reached(self._next, member.id) | _reached(self._previous, member.id)
 
     def find_colocation(self, member: Member, other: Member) -> Colocation | None:
         """Return a colocation between the two or their parents, whatever its score."""
@@ -108,13 +124,7 @@ class Relations:
     def starts_after(self, member: Member, other: Member) -> bool:
         """Say whether groups and orders make `member` start after `other`."""
         if other.id not in self._later:
-            seen: set[str] = set()
-            queue = [other.id]
-            while queue:
-                new = [each for each in self._next.get(queue.pop(), ()) if each not in seen]
-                seen.update(new)
-                queue.extend(new)
-            self._later[other.id] = seen
+            self._later[other.id] = _reached(self._next, other.id)
         return member.id in self._later[other.id]
 
     def _place(self, member: Member, is_promoted: bool) -> Place:
@@ -137,6 +147,8 @@ class Relations:
             return None
         one, other = self._named[colocation.dependent][0], self._named[colocation.primary][0]
         self._direct.setdefault(frozenset((one.top, other.top)), colocation)
+        self._colocated.setdefault(one.top, set()).add(other.top)
+        self._colocated.setdefault(other.top, set()).add(one.top)
         if colocation.score < INFINITY:
             return None
         here = self._place(one, modern_role(colocation.dependent_role) == PROMOTED)
@@ -165,6 +177,16 @@ def successors(
         for first in named(order.first):
             found.setdefault(first.id, []).append(link)
     return found
+
+
+def _reached(edges: Mapping[str, Sequence[str]], start: str) -> set[str]:
+    seen: set[str] = set()
+    queue = [start]
+    while queue:
+        new = [each for each in edges.get(queue.pop(), ()) if each not in seen]
+        seen.update(new)
+        queue.extend(new)
+    return seen
 
 
 def _has_one_node(member: Member, place: Place) -> bool:

@@ -10,6 +10,8 @@ import shlex
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
+from typing import NamedTuple
 
 from paceline.cib.diff.compare import Thing, things_of
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
@@ -34,6 +36,7 @@ from paceline.cib.validate import new_errors
 from paceline.commands.cluster.declarative.xml_parts import TOOL, put_part, section_of
 from paceline.commands.dispatch.rehearsal_ports import on_copy
 from paceline.commands.dispatch.run import Places, Session, run_words
+from paceline.commands.dispatch.working_copy import Attempt, WorkingCopy
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.commands.request.steps import CibInMemory
 
@@ -143,22 +146,41 @@ def run_on(
     forcing: Forcing | None = None,
 ) -> tuple[Element, list[str]]:
     """Return what commands make of a configuration, and what was wrong with them."""
-    store = CibInMemory(serialize(base))
+    working = WorkingCopy(serialize(base), ports)
     problems: list[str] = []
     for number, words in enumerate(commands, start=1):
-        try:
-            with session.waits.saying(
-                f"Checking command {number} of {len(commands)} on a copy of the configuration."
-            ):
-                _run(store, words, session, ports)
-        except ValueError as problem:
-            if forcing is not None and words and forcing.covers(words):
-                with suppress(ValueError):
-                    said = _run(store, ("--force", *words), session, ports)
-                    forcing.warnings.append(f"{shlex.join(words)}\n{said}")
-                    continue
-            problems.append(f"{shlex.join(words)}\n{problem}")
-    return parse_cib(store.document), problems
+        may_force = forcing is not None and bool(words) and forcing.covers(words)
+        attempt = partial(_attempt, words, session, ports, may_force=may_force)
+        with session.waits.saying(
+            f"Checking command {number} of {len(commands)} on a copy of the configuration."
+        ):
+            said = working.play(words, attempt).said
+        if said.problem is not None:
+            problems.append(f"{shlex.join(words)}\n{said.problem}")
+        if said.if_forced is not None and forcing is not None:
+            forcing.warnings.append(f"{shlex.join(words)}\n{said.if_forced}")
+    return parse_cib(working.document()), problems
+
+
+class _Said(NamedTuple):
+    """Why a command failed, or the warnings with which it passed when it was forced."""
+
+    problem: str | None = None
+    if_forced: str | None = None
+
+
+def _attempt(
+    words: Sequence[str], session: Session, ports: Ports, document: bytes, *, may_force: bool
+) -> Attempt[_Said]:
+    store, said = CibInMemory(document), _Said()
+    try:
+        _run(store, words, session, ports)
+    except ValueError as problem:
+        said = _Said(problem=str(problem))
+        if may_force:
+            with suppress(ValueError):
+                said = _Said(if_forced=_run(store, ("--force", *words), session, ports))
+    return Attempt(document=store.document, is_ok=said.problem is None, said=said)
 
 
 def _run(store: CibInMemory, words: Sequence[str], session: Session, ports: Ports) -> str:
