@@ -1,11 +1,11 @@
 """The editor that EDITOR names, on the user's terminal."""
 
 import os
-import shlex
 import tempfile
 from collections.abc import Mapping
 
 from paceline.adapters.process.run_command import run_on_terminal
+from paceline.model.text.command_line import split_command
 
 
 class UserEditor:
@@ -24,7 +24,7 @@ class UserEditor:
         try:
             with open(descriptor, "w", encoding="utf-8") as file:
                 file.write(text)
-            status = run_on_terminal([*shlex.split(named), path], self._environment)
+            status = run_on_terminal([*split_command(named), path], self._environment)
             if status != 0:
                 raise OSError(f"the editor exited with status {status}")
             with open(path, encoding="utf-8") as file:

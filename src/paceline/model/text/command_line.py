@@ -4,16 +4,26 @@ import re
 import shlex
 
 _QUOTED_OR_CONTINUED = re.compile(
-    r"""'[^']*' | "(?:[^"\\]|\\.)*" | (?P<continued>\\\r?\n|(?<=\s)\\[ \t]) | \\.""",
+    r"""'[^']*' | (?P<double>"(?:[^"\\]|\\.)*") | (?P<continued>\\\r?\n)
+    | (?P<folded>\s(?:\\[ \t])+) | \\.""",
     re.VERBOSE | re.DOTALL,
 )
+_ESCAPE_IN_DOUBLE_QUOTES = re.compile(r"""\\\r?\n | \\([$`]) | (\\.)""", re.VERBOSE)
+"""`shlex` knows only the escapes of the last group, but a shell knows the others too."""
 
 
 def split_command(line: str) -> list[str]:
-    """Return the arguments. Raises ValueError if a quote is not closed.
+    """Return the arguments; nothing is expanded. Raises ValueError if a quote is not closed.
 
     A backslash and a space at the start of an argument count as a continuation too: YAML and
     one-line fields turn the line break into that space.
     """
-    joined = _QUOTED_OR_CONTINUED.sub(lambda found: "" if found["continued"] else found[0], line)
-    return shlex.split(joined)
+    return shlex.split(_QUOTED_OR_CONTINUED.sub(_for_shlex, line))
+
+
+def _for_shlex(found: re.Match[str]) -> str:
+    if found["double"]:
+        return _ESCAPE_IN_DOUBLE_QUOTES.sub(r"\1\2", found[0])
+    if found["folded"]:
+        return " "
+    return "" if found["continued"] else found[0]

@@ -163,3 +163,9 @@ def test_an_unknown_format_of_export_is_refused() -> None:
 def test_values_are_the_text_that_was_written() -> None:
     tree = {"a": "yes", "b": "08", "c": "1:30", "d": "", "e": "x: y # z", "f": ["null", "~"]}
     assert read_yaml(write_yaml(tree)) == tree
+
+
+def test_escaped_surrogate_pair_is_one_character_and_half_of_one_is_refused() -> None:
+    assert read_yaml(r'{"\ud83d\udc68": "a \uD83D\uDC68"}') == {"\U0001f468": "a \U0001f468"}
+    with pytest.raises(ValueError, match=r"line 2: .* lacks its other half"):
+        read_yaml('a: b\nc: "\\ud83d"')

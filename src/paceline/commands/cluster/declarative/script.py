@@ -1,9 +1,9 @@
 """A file of commands, split into words as a shell does it; nothing is expanded."""
 
 import re
-import shlex
 
 from paceline.commands.cluster.declarative.xml_parts import TOOL
+from paceline.model.text.command_line import split_command
 
 PROGRAMS = ("pcs", "paceline")
 _PIECE = re.compile(
@@ -22,7 +22,7 @@ def read_commands(text: str) -> list[list[str]]:
     commands: list[list[str]] = [[]]
     for piece in _PIECE.finditer(text):
         if piece["word"]:
-            commands[-1] += shlex.split(piece["word"].replace("\\\n", ""))
+            commands[-1] += split_command(piece["word"])
         elif piece["end"]:
             commands.append([])
         elif wrong := piece["wrong"]:

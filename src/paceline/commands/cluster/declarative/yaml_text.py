@@ -67,7 +67,7 @@ def _check_blanks(text: str, *, first_line: int) -> None:
 def _tree(node: yaml.Node) -> Tree:
     line = node.start_mark.line + 1
     if isinstance(node, yaml.ScalarNode):
-        return str(node.value)
+        return _with_pairs_joined(str(node.value), line)
     if isinstance(node, yaml.SequenceNode):
         return [_tree(each) for each in node.value]
     found: dict[str, Tree] = {}
@@ -80,6 +80,15 @@ def _tree(node: yaml.Node) -> Tree:
                 raise ValueError(f"line {key.start_mark.line + 1}: duplicate key '{name}'")
             found[name] = _tree(value)
     return found
+
+
+def _with_pairs_joined(text: str, line: int) -> str:
+    """Join surrogate pairs: JSON escapes a character such as an emoji as two halves."""
+    try:
+        return text.encode("utf-16", errors="surrogatepass").decode("utf-16")
+    except UnicodeDecodeError as error:
+        message = f"line {line}: an escape from \\ud800 to \\udfff lacks its other half"
+        raise ValueError(message) from error
 
 
 def write_yaml(tree: Mapping[str, Tree]) -> str:
