@@ -28,7 +28,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "src"))
 
 from package_documents import OWN_COPYRIGHT, copyright_text, write_manual
 from package_launcher import LauncherError, add_launchers
-from package_lock import PYTHONS, LockError, fetch_wheels
+from package_lock import FIRST_UNSUPPORTED_PYTHON, PYTHONS, LockError, fetch_wheels
 from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scripts
 
 from paceline import PACEMAKER_RELEASE, __version__
@@ -90,7 +90,7 @@ Release: 1
 Summary: {summary}
 License: {license}
 # RHEL's own Python is older; it has newer ones beside it.
-Requires: (python3 >= {oldest} or python3.12 or python3.11)
+Requires: ((python3 >= {oldest} with python3 < {too_new}) or {pythons})
 Requires: corosync >= 3.1
 Requires: resource-agents
 Requires: iproute
@@ -282,7 +282,7 @@ def make_debs(
     """Let dpkg-deb make both files; return where they are."""
     write_copyrights(root, lab_root, DOCS, project)
     fields = {
-        "Depends": ", ".join((*DEPENDS, f"python3 (<< 3.{int(PYTHONS[-1][2:]) + 1})")),
+        "Depends": ", ".join((*DEPENDS, f"python3 (<< {FIRST_UNSUPPORTED_PYTHON})")),
         "Recommends": ", ".join(RECOMMENDS),
         "Suggests": LAB,
         "Provides": ", ".join(f"{name} (= {PACEMAKER_RELEASE})" for name in PROVIDES),
@@ -349,6 +349,8 @@ def make_rpms(
         SPEC.format(
             version=build.version, summary=project["description"],
             license=project["license"], description="\n".join(DESCRIPTION), oldest=PYTHONS[0],
+            too_new=FIRST_UNSUPPORTED_PYTHON,
+            pythons=" or ".join(f"python{each}" for each in reversed(PYTHONS)),
             prefix=PREFIX, docs=DOCS, licenses=RPM_LICENSES, pacemaker=PACEMAKER_RELEASE,
             lab_summary=LAB_SUMMARY, lab_description="\n".join(LAB_DESCRIPTION),
             lab_folders="\n".join(LAB_FOLDERS), scripts=rpm_scripts(),

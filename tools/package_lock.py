@@ -20,8 +20,9 @@ from packaging.utils import canonicalize_name, parse_wheel_filename
 
 CHECKOUT = Path(__file__).resolve().parents[1]
 LOCK = CHECKOUT / "package-requirements.txt"
-PYTHONS = ("3.11", "3.12", "3.13", "3.14")
+PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
 """Debian 12 has the first, Ubuntu 24.04 the second, Debian 13 the third."""
+FIRST_UNSUPPORTED_PYTHON = f"3.{int(PYTHONS[-1].removeprefix('3.')) + 1}"
 GLIBCS = ("2_17", "2_26", "2_28", "2_34")
 """Compiled libraries may need the newest of these: RHEL 9's."""
 MACHINES = ("x86_64", "aarch64")

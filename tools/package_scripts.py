@@ -9,6 +9,8 @@ A running daemon is paused before the files are replaced, and restarted afterwar
 `paceline.daemon.upgrade` describes. For a downgrade it must be stopped.
 """
 
+from package_lock import PYTHONS
+
 from paceline import __version__
 from paceline.adapters.host.installation import (
     DIVERTED_SUFFIX,
@@ -89,11 +91,16 @@ fi"""
 REMOVE_CACHES = "-name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true"
 REMOVE_COMPILED = f"find /opt/paceline/libraries {REMOVE_CACHES}"
 
-COMPILE = """\
-for python in python3 python3.14 python3.13 python3.12 python3.11; do
+FIND_PYTHON = f"""\
+for python in python3 {" ".join(f"python{each}" for each in reversed(PYTHONS))}; do
     found=$(command -v $python) || continue
-    "$found" -c 'import sys; sys.exit(sys.version_info < (3, 11))' && break
-done
+    case $("$found" -c 'import sys; print("%d.%d" % sys.version_info[:2])') in
+        {"|".join(PYTHONS)}) break ;;
+    esac
+done"""
+"""Sets $found to a Python for which the package has libraries."""
+COMPILE = f"""\
+{FIND_PYTHON}
 ln -sf "$found" /opt/paceline/bin/python
 # -f: the files of two builds can have the same time and size.
 /opt/paceline/bin/python -m compileall -q -f -j 0 /opt/paceline/libraries || true"""

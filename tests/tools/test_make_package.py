@@ -17,6 +17,7 @@ import package_lock
 import pytest
 from make_package import CHECKOUT, describe_build
 from package_lock import LOCK, LockError, fetch_wheels, installed_versions
+from package_scripts import FIND_PYTHON
 
 from paceline import PCS_RELEASE, __version__
 from paceline.adapters.host.own_build import Commit, find_commit
@@ -199,3 +200,18 @@ def test_wheel_records_version_and_commit(tmp_path: Path) -> None:
         assert content.namelist().count("paceline/commit.txt") == 1
         stamp = content.read("paceline/commit.txt").decode()
     assert stamp.strip() == git(clone, "log", "-1", "--format=%H %ct %at")
+
+
+@pytest.mark.parametrize(
+    ("default", "chosen"), [("3.9", "python3.12"), ("3.15", "python3"), ("3.99", "python3.12")]
+)
+def test_package_links_a_python_that_it_has_libraries_for(
+    default: str, chosen: str, tmp_path: Path
+) -> None:
+    for name, version in (("python3", default), ("python3.12", "3.12")):
+        (tmp_path / name).write_text(f"#!/bin/sh\necho {version}\n")
+        (tmp_path / name).chmod(0o755)
+    words = ["/bin/sh", "-ec", f"{FIND_PYTHON}\necho $found"]
+    assert subprocess.check_output(words, env={"PATH": str(tmp_path)}, text=True).endswith(
+        f"/{chosen}\n"
+    )
