@@ -5,13 +5,16 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from ipaddress import ip_interface
 
+from paceline.cib.options.service_meta import OPTIONS
 from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value, ask_yes_no
-from paceline.commands.service.recipe import Option, OptionType, addresses_in
+from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.model.errors import refusal
 
 PORT_MAX = 65_535
 NONE = "none"
+_PARSED = (OptionType.ADDRESS, OptionType.ADDRESSES, OptionType.PORT)
+"""A recipe cannot plan with a malformed value of these types."""
 NODES = Option(
     name="nodes",
     is_advanced=True,
@@ -52,8 +55,31 @@ def read_answers(
             )
         else:
             answers[name] = saved.get(name, option.default)
+            _check_recorded(request, option, answers[name])
     _check_addresses(answers)
     return answers
+
+
+def plan_recorded(recipe: Recipe, job: Job) -> Plan:
+    """Plan a configured service, whose record may be damaged. Raises InvalidRequestError."""
+    for option in recipe.options:
+        _check_recorded(job.request, option, job.answers[option.name])
+    return recipe.plan(job)
+
+
+def _check_recorded(request: Request, option: Option, value: str) -> None:
+    problem = "it is missing" if option.is_required and not value else ""
+    if value and option.type in _PARSED:
+        problem = find_problem(option, (), value)
+    elif value and option.choices and value not in option.choices:
+        problem = f"it is not one of {', '.join(option.choices)}"
+    if problem:
+        raise refusal(
+            "service-incomplete",
+            f"the service's record has no valid --{option.name}: {problem}",
+            advice=f"  Correct the meta attribute {OPTIONS}, or run '{request.program} service "
+            "remove', which keeps the data, and add the service again.",
+        )
 
 
 def _check_addresses(answers: Mapping[str, str]) -> None:

@@ -7,6 +7,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
+from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import make_job
@@ -65,7 +66,7 @@ def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
 
 def _refit(service: Service, job: Job, node: str) -> None:
     job = job.on(node)  # The others may be down.
-    plan = RECIPES[service.kind].plan(job)
+    plan = plan_recorded(RECIPES[service.kind], job)
     job.request.findings.stop_if_errors()
     if plan.ports:
         offer_ports(job, plan)

@@ -20,7 +20,7 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
-from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.answers import NODES, declaration, plan_recorded, read_answers
 from paceline.commands.service.control import check_managed
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
@@ -82,7 +82,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
-    old = recipe.plan(for_one_node(recorded, job.nodes[0]).on(*job.nodes))
+    old = plan_recorded(recipe, for_one_node(recorded, job.nodes[0]).on(*job.nodes))
     plan = recipe.plan(job)
     if plan.resources == old.resources:  # Some may have been deleted by hand.
         plan = replace(plan, resources=service.resources)

@@ -10,6 +10,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import RECIPES
@@ -155,7 +156,7 @@ def repair(request: Request, ports: Ports) -> Outcome:
         add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:
-                plan = RECIPES[service.kind].plan(job)
+                plan = plan_recorded(RECIPES[service.kind], job)
                 write_files(job, plan, replaces=False)
                 disable_units(job, plan)
             except InvalidRequestError as error:
