@@ -9,7 +9,7 @@ from paceline.model.agents.agent_output import LEFT_OUT, find_tool_error, shorte
 from paceline.model.agents.symptoms import explaining_lines
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import PlannedAction
-from paceline.model.secrecy.masking import Secrets
+from paceline.model.secrecy.masking import masked_output
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.text.plain_text import without_colours
 from paceline.model.values.durations import format_duration
@@ -132,6 +132,10 @@ def operation_result(
 ) -> OperationResult:
     """Return the result with its history row; times in ms since 1970."""
     action, agent = operation.action, operation.action.agent
+    if is_failure(answer, action):
+        # All nodes keep these texts, and alerts send them. A server may quote its own passwords.
+        reason, output = masked_output(answer.exit_reason), masked_output(answer.output)
+        answer = msgspec.structs.replace(answer, exit_reason=reason, output=output)
     entry = HistoryEntry(
         entry_id=entry_id(action.resource, action.task, action.interval_ms),
         resource=action.resource,
@@ -175,10 +179,10 @@ def is_failure(answer: Answer, action: PlannedAction) -> bool:
 
 
 def _evidence(answer: Answer, action: PlannedAction) -> tuple[str, ...]:
-    """Return the lines that all nodes keep. Values labelled as secrets are masked too."""
+    """Return the lines that all nodes keep."""
     if not answer.output or not is_failure(answer, action):
         return ()
-    return explaining_lines(Secrets().mask_all(answer.output.encode(errors="replace")).decode())
+    return explaining_lines(answer.output)
 
 
 def _reason(answer: Answer, target_rc: int) -> str:

@@ -5,6 +5,7 @@ import re
 
 from paceline.adapters.postgresql.instance import LocalInstance
 from paceline.adapters.postgresql.queries import Psql
+from paceline.model.secrecy.secret_names import embedded_secrets, is_secret_name
 from paceline.ports.postgresql.settings import ERR_ARGS, AgentError
 from paceline.ports.postgresql.storage import Files
 
@@ -16,7 +17,7 @@ _LIBRARIES_SQL = "select setting from pg_config where name = 'PKGLIBDIR'"
 def check_settings(instance: LocalInstance, queries: Psql) -> None:
     """Raise AgentError unless the server could start with the settings."""
     settings = instance.settings.own_settings
-    options = (f"--{name}={value}" for name, value in settings.items())
+    options = (f"--{name}={_for_arguments(name, value)}" for name, value in settings.items())
     slots = 0
     with contextlib.suppress(AgentError):  # The other checks need no connection.
         slots = len(queries.observe().slots)
@@ -32,6 +33,16 @@ def check_settings(instance: LocalInstance, queries: Psql) -> None:
         path = instance.path / folder / name.removeprefix("$libdir/").removesuffix(".so")
         if not path.with_name(f"{path.name}.so").exists():
             raise AgentError(f"the library {name} is not installed in {folder}", ERR_ARGS)
+
+
+def _for_arguments(name: str, value: str) -> str:
+    """Leave out a value that may hold a password, because all users see a process's arguments.
+
+    Its name is still checked. The server accepts any text for a command, and for a setting of an
+    extension that it has not loaded.
+    """
+    is_secret = any(embedded_secrets(value)) or ("." in name and is_secret_name(name))
+    return "" if is_secret or name.endswith("_command") else value
 
 
 def check_rules(files: Files, queries: Psql, text: str) -> None:

@@ -15,12 +15,12 @@ from paceline.commands.service.addresses import (
     find_network_problem,
     find_own_address,
 )
+from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
-from paceline.commands.service.setups import without_secrets
 from paceline.commands.service.web_servers import is_reached_at
 from paceline.commands.service.web_warm import CANNOT_BE_WARM
 from paceline.display.services import serving_nodes
@@ -29,6 +29,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.health.node_report import interface_of
 from paceline.model.reports import Report, Severity
+from paceline.model.secrecy.masking import masked_output
 from paceline.model.service.readiness import FILE_MISSING, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.state import ResourceState
@@ -55,7 +56,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
     result = Readiness(resource=main, node=node, is_active=node in serving_nodes(view, (main,)))
     found, unchecked = list[Obstacle](), ""
     try:
-        plan = RECIPES[service.kind].plan(job)
+        plan = plan_recorded(RECIPES[service.kind], job)
         host = check_software(job, plan)[node]
         result = _with_facts(result, job, plan, host)
         found += () if result.is_outdated else _missing_files(job, plan)
@@ -73,7 +74,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
         result,
         obstacles=obstacles,
         hints=tuple(each for each in errors if each.code in _GUESSES),
-        unchecked="" if obstacles else without_secrets(unchecked)[:LINE_LENGTH_MAX],
+        unchecked="" if obstacles else masked_output(unchecked)[:LINE_LENGTH_MAX],
     )
 
 
@@ -106,7 +107,7 @@ def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) ->
 
 
 def _obstacle(report: Report) -> Obstacle:
-    message = without_secrets(report.message)
+    message = masked_output(report.message)
     text, *lines = (each.strip()[:LINE_LENGTH_MAX] for each in message.splitlines())
     return Obstacle(
         code=report.code,

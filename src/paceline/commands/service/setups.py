@@ -10,8 +10,6 @@ from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.unit_settings import OWN_FOLDERS, UnitSettings, read_settings
 from paceline.model.errors import InvalidRequestError
-from paceline.model.secrecy.masking import Secrets
-from paceline.model.secrecy.secret_names import MASK, embedded_secrets
 from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
 
@@ -22,19 +20,11 @@ KEYS_MAX = 10
 DIGEST_LENGTH = 8
 _INDEX_PAGES = ("index.html", "index.htm", "index.php")
 _COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
-_BARE_LOGIN = re.compile(r"(?<=\w:)(?!//)\S{1,256}(?=@)")
-"""nginx quotes a URL without its scheme."""
 
 
 def without_comments(text: str) -> str:
     """Return a configuration without its comments."""
     return _COMMENT.sub("", text)
-
-
-def without_secrets(output: str, configuration: str = "") -> str:
-    """Return a program's output as it may be published. It may quote its configuration."""
-    masked = Secrets(embedded_secrets(configuration)).mask_all(output.encode()).decode()
-    return _BARE_LOGIN.sub(MASK, masked)
 
 
 def mount_points(job: Job) -> list[str]:

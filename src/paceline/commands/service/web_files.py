@@ -14,11 +14,11 @@ from paceline.commands.service.setups import (
     find_missing,
     mount_points,
     without_comments,
-    without_secrets,
 )
 from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in, read_variables
 from paceline.commands.service.web_servers import Layout
 from paceline.commands.service.web_status_page import STATUS_FILE
+from paceline.model.secrecy.masking import masked_output
 from paceline.ports.host_calls import HostChanged, InspectHost, PathKind, RunProgram
 
 INVALID = "invalid-server-config"
@@ -108,7 +108,7 @@ def _is_excused(job: Job, done: HostChanged) -> bool:
 
 def _report(job: Job, server: str, node: str, done: HostChanged, files: ServerFiles) -> None:
     lines = [each for each in (done.err or done.out).splitlines() if "AH00558" not in each]
-    said = without_secrets("".join(f"\n  {line}" for line in lines[-5:]), files.text)
+    said = masked_output("".join(f"\n  {line}" for line in lines[-5:]), files.text)
     message = f"the configuration of {server} on {node} is invalid:{said}"
     job.error(INVALID, message, "Correct it there.")
 

@@ -5,7 +5,7 @@ the gaps would give the password away. So how a value is looked for depends on w
 
     long, and not only letters    everywhere, also inside other words
     shorter, or only letters      as a whole word, and where a password is expected
-    tiny, a common word or an id  only where a password is expected: `-pVALUE`, `USER:VALUE@`
+    tiny, a common word or an id  only where a password is expected: `-pVALUE`, `passwd=VALUE`
 """
 
 import re
@@ -18,7 +18,9 @@ from msgspec.structs import asdict, replace
 from paceline.model.secrecy.secret_names import (
     MASK,
     Span,
+    directive_spans,
     embedded_secrets,
+    ends_with_label,
     is_secret_name,
     secret_spans,
 )
@@ -51,6 +53,9 @@ _PASSWORD_FOLLOWS = re.compile(
     r"""(?:(?<!\S)-[pwa] ?|(?:password|identified by) )["']?\Z""", re.IGNORECASE
 )
 _LOOK_BACK = len("identified by '")
+_LABEL_LENGTH_MAX = 60
+_BARE_LOGIN = re.compile(r"(?<=\w:)(?<!systemd:)(?<!service:)(?!//)\S{1,256}(?=@)")
+"""nginx quotes a URL without its scheme. `systemd:postgresql@15-main` is an agent."""
 _LETTERS_AND_DIGITS = re.compile("[A-Za-z0-9]+")
 _ESCAPES = {
     "&": ("&amp;",), "<": ("&lt;",), ">": ("&gt;",), '"': ("&quot;",), " ": (r"\+",),
@@ -84,7 +89,7 @@ class Secrets:
     def mask_all(self, content: bytes) -> bytes:
         """Return a file without the known values, and without any that is labelled as a secret."""
         text = content.decode(errors="surrogateescape")
-        spans = (*self._spans(text), *secret_spans(text))
+        spans = (*self._spans(text), *secret_spans(text), *directive_spans(text))
         return _masked(text, spans).encode(errors="surrogateescape")
 
     def mask_value(self, name: str, value: str) -> str:
@@ -113,11 +118,17 @@ class Secrets:
         if type(value) is list:
             return list(map(self._mask_inside, value))
         if type(value) is dict:
-            return {name: self._mask_inside(each) for name, each in value.items()}
+            return {
+                name: MASK if self._is_labelled(name, each) else self._mask_inside(each)
+                for name, each in value.items()
+            }
         if isinstance(value, Struct):
             fields = {name: self._mask_inside(each) for name, each in asdict(value).items()}
             return replace(value, **fields)
         return value
+
+    def _is_labelled(self, name: object, value: object) -> bool:
+        return value in self._values and isinstance(name, str) and is_secret_name(name)
 
     def _spans(self, text: str, *, escaped: bool = True) -> Iterator[Span]:
         for value in self._values:
@@ -133,6 +144,15 @@ class Secrets:
         length_min = NUMBER_LENGTH_MIN if value.isdigit() else WORD_LENGTH_MIN
         word = value.lower()
         return len(value) < length_min or word in COMMON_WORDS or word in self._public
+
+
+def masked_output(output: str, configuration: str = "") -> str:
+    """Return what another program printed, as it may be shown, stored and sent in an alert.
+
+    A server may quote a part of its `configuration` without the label that marks it as a secret.
+    """
+    known = Secrets(embedded_secrets(configuration))
+    return _BARE_LOGIN.sub(MASK, known.mask_all(output.encode(errors="replace")).decode())
 
 
 def _parts(value: str) -> Iterator[str]:
@@ -152,6 +172,8 @@ def _is_masked_here(text: str, start: int, end: int, *, is_ordinary: bool) -> bo
     if (before, after) == (":", "@"):
         return True
     if _PASSWORD_FOLLOWS.search(text, max(0, start - _LOOK_BACK), start):
+        return True
+    if ends_with_label(text[max(0, start - _LABEL_LENGTH_MAX) : start]):
         return True
     return not is_ordinary and not before.isalnum()
 

@@ -3,6 +3,7 @@
 `model.secrecy.masking` hides the values found here, and `cib.access.masking` applies both to a CIB.
 """
 
+import json
 import re
 from collections.abc import Iterable, Iterator
 from urllib.parse import unquote, urlsplit
@@ -24,8 +25,17 @@ _NAMED_VALUES = (
     re.compile(rf"""{_NAME}["']?[ \t]*[=:][ \t]*{_VALUE}""", re.IGNORECASE),
     re.compile(rf"--[\w-]{{0,40}}?{_NAME}[ \t]+{_VALUE}", re.IGNORECASE),
 )
+_LABEL = re.compile(rf"""{_NAME}\\*["']?[ \t]*[=:][ \t]*\\*["']?\Z""", re.IGNORECASE)
+_ARGUMENT = r"""("[^"\n]*"|'[^'\n]*'|[^\s"']+)"""
 _LOGIN = re.compile(r"://[^\s/:@]*:([^\s/]+)@|Authorization: *\w+ +([\w.~+/=-]+)")
 """The password in a URL, or the token in an HTTP header."""
+_DIRECTIVE = re.compile(
+    rf"""(?:sshpass\ +-p\ *|(?:insecure-password|BindPassword|binddn_passwd)[ \t]+){_ARGUMENT}
+    | (?:curl\ .{{0,200}}?(?<=\ )(?:-u\ *|--user[ =])|stats\ auth\ +)["']?[^\s:]+:([^\s"']+)
+    | Authorization\ +["']?(?:Basic|Bearer)\ +([\w.~+/=-]+)""",
+    re.VERBOSE,
+)
+"""A password as sshpass, curl, haproxy, Apache and nginx take it. Each form has one group."""
 _WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|\S)+""")
 _QUOTING = re.compile(r""""([^"]*)"|'([^']*)'|\\(.)""")
 _URL_TOKEN = re.compile(r"[\w%.~-]{16,}")
@@ -43,6 +53,11 @@ def holds_secret(name: str) -> bool:
     return is_secret_name(name) and not _ABOUT_SECRET.search(name)
 
 
+def ends_with_label(text: str) -> bool:
+    """Say whether a secret is to follow, because the text ends like `passwd=` or `"key": "`."""
+    return _LABEL.search(text) is not None
+
+
 def is_password(name: str, value: str) -> bool:
     """Say whether a value is a password. A key or a token is secret too, but may name something."""
     is_named = is_secret_name(name) and _PASSWORD_NAME.search(name) is not None
@@ -53,11 +68,20 @@ def secret_spans(text: str) -> Iterator[Span]:
     """Yield the places of `NAME=VALUE`, `NAME: VALUE`, `--NAME VALUE` and `//USER:VALUE@` values.
 
     A token that is a number is Corosync's timeout, and is skipped.
+
+    This and `holds_secret` decide a resource's fingerprint in the replicated log, so all releases
+    must agree on them. New forms belong in `directive_spans`.
     """
     for match in _named_values(text):
         yield match.span("value")
     for match in _LOGIN.finditer(text):
         yield match.span(1 if match[1] else 2)
+
+
+def directive_spans(text: str) -> Iterator[Span]:
+    """Yield the places of passwords in the syntax of particular programs, such as `sshpass -p`."""
+    for match in _DIRECTIVE.finditer(text):
+        yield match.span(match.lastindex or 0)
 
 
 def secret_values(pairs: Iterable[tuple[str, str]]) -> Iterator[str]:
@@ -72,9 +96,13 @@ def secret_values(pairs: Iterable[tuple[str, str]]) -> Iterator[str]:
 
 
 def embedded_secrets(text: str) -> Iterator[str]:
-    """Yield the secrets inside a command line, a connection string or a URL."""
+    """Yield the secrets inside a command line, a connection string, a URL, or a JSON text."""
+    for name, value in _json_strings(text):
+        for secret in secret_values([(name, value)]):
+            yield from (secret, json.dumps(secret)[1:-1])
     for match in _LOGIN.finditer(text):
         yield from (match[1], unquote(match[1])) if match[1] else (match[2],)
+    yield from (_unquoted(text[start:end]) for start, end in directive_spans(text))
     if not any(separator in text for separator in "=: \t"):
         return
     found = [(match["name"], _unquoted(match["value"])) for match in _named_values(text)]
@@ -113,6 +141,16 @@ def webhook_secrets(url: str) -> Iterator[str]:
     yield from _URL_TOKEN.findall(rest)
 
 
+def _json_strings(text: str) -> list[tuple[str, str]]:
+    """Return the strings directly in a JSON object or list, with their names if they have any."""
+    try:
+        found = json.loads(text) if text.startswith(('["', '{"')) else []
+    except (ValueError, RecursionError):
+        return []
+    pairs = found.items() if isinstance(found, dict) else (("", each) for each in found)
+    return [(name, value) for name, value in pairs if isinstance(value, str)]
+
+
 def _named_values(text: str) -> Iterator[re.Match[str]]:
     for pattern in _NAMED_VALUES:
         for match in pattern.finditer(text):
@@ -121,7 +159,8 @@ def _named_values(text: str) -> Iterator[re.Match[str]]:
 
 
 def _is_secret_itself(name: str, value: str) -> bool:
-    return bool(value) and not _ABOUT_SECRET.search(name) and not _SYSTEM_PATH.match(value)
+    is_about = _ABOUT_SECRET.search(name) or name == "password_encryption"
+    return bool(value) and not is_about and not _SYSTEM_PATH.match(value)
 
 
 def _unquoted(word: str) -> str:

@@ -26,7 +26,8 @@ from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command
-from paceline.ports.host_calls import RunProgram
+from paceline.model.secrecy.secret_names import secret_values
+from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.services.databases import Database
 
 
@@ -96,15 +97,31 @@ def _check(job: Job, database: Database, values: Mapping[str, str]) -> None:
             "not-running", f"only a running {job.name} can check new values", advice=advice
         )
     check_release(job, database)
-    options = [f"--option={name}={value}" for name, value in values.items()]
-    words = ("crm_resource", "--validate", "--resource", job.name, *options)
     for node in sorted(database.running):
         job.request.progress(f"Checking the new values on {node}.")
-        done = job.hosts.query(node, RunProgram(argv=words))
+        done = _validate(job, node, values)
         if done.status or done.has_timed_out:
             said = f"{done.out}\n{done.err}"
             why = said.partition("ocf-exit-reason:")[2].partition("\n")[0] or " ".join(said.split())
             raise refusal("invalid-setting", f"{node}: {why}; nothing was changed")
+
+
+def _validate(job: Job, node: str, values: Mapping[str, str]) -> HostChanged:
+    """Run the agent's check. The values may hold passwords, so they go in the environment."""
+    words = ("crm_resource", "--validate", "--resource", job.name)
+    variables = tuple((f"OCF_RESKEY_{name}", value) for name, value in values.items())
+    options = (f"--env-option={name}" for name in values)
+    done = job.hosts.query(node, RunProgram(argv=(*words, *options), variables=variables))
+    if not done.status or "--env-option" not in done.err:  # 0.4.0 does not know the option.
+        return done
+    if any(secret_values(values.items())):
+        raise refusal(
+            "old-release",
+            f"{node} has an older release, which would show a password of these values in its "
+            "process list; upgrade it first. Nothing was changed",
+        )
+    options = (f"--option={name}={value}" for name, value in values.items())
+    return job.hosts.query(node, RunProgram(argv=(*words, *options)))
 
 
 def check_release(job: Job, database: Database) -> None:

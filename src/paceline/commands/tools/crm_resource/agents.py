@@ -144,8 +144,9 @@ def _as_device(metadata: bytes) -> str:
 def run_by_hand(given: Given, ports: ToolPorts) -> Answer:
     """Run an agent on this node, past the cluster: a resource's, or one that is named."""
     action = given.last_of(*TASKS)
+    options = _options_of(given, ports.environment)
     if names_agent(given) or (action == "validate" and not given.has("resource")):
-        return _run(action, _run_of_words(action, given), "", given, ports)
+        return _run(action, _run_of_words(action, given, options), "", given, ports)
     resource = resource_name(given, ports)
     root, snapshot = snapshot_of(ports)
     view = view_of(snapshot, updated_ms=ports.now_ms())
@@ -162,6 +163,7 @@ def run_by_hand(given: Given, ports: ToolPorts) -> Answer:
     if action in NEEDS_FORCE and not given.has("force"):
         _refuse_running_clone(resource, node, view)
     run = _run_of_resource(primitive, node, action, given, snapshot)
+    run = run._replace(parameters=tuple((dict(run.parameters) | options).items()))
     shown = state.id if state.kind == "clone" else base_name(primitive.id)
     return _run(action, run, shown, given, ports)
 
@@ -185,7 +187,7 @@ def _refuse_running_clone(resource: str, node: str, view: StatusView) -> None:
             )
 
 
-def _run_of_words(action: str, given: Given) -> AgentRun:
+def _run_of_words(action: str, given: Given, options: Mapping[str, str]) -> AgentRun:
     if not given.has("class") or not given.has("agent"):
         raise failed(
             EXIT_USAGE,
@@ -194,20 +196,27 @@ def _run_of_words(action: str, given: Given) -> AgentRun:
     return AgentRun(
         standard=given.get("class"), provider=given.get("provider"),
         agent_type=given.get("agent"), task=TASKS[action], resource="test",
-        parameters=tuple(sorted(options_of(given).items())),
+        parameters=tuple(sorted(options.items())),
         timeout_ms=duration_ms(given, "timeout", TIMEOUT_MS_DEFAULT),
         check_level=given.get(action),
     )  # fmt: skip
 
 
-def options_of(given: Given) -> dict[str, str]:
-    """Return the parameters that were given as `--option NAME=VALUE`. Raises ToolError."""
-    found = {}
+def _options_of(given: Given, environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the parameters that were given as `--option NAME=VALUE`. Raises ToolError.
+
+    `--env-option NAME` takes the value from OCF_RESKEY_NAME, which no process list shows.
+    """
+    found, inherited = {}, _inherited(environment)
     for word in given.every.get("option", ()):
         name, equals, value = word.partition("=")
         if not equals or not name:
             raise failed(EXIT_USAGE, f"Invalid option: {word}")
         found[name] = value
+    for name in given.every.get("env-option", ()):
+        if name not in inherited:
+            raise failed(EXIT_USAGE, f"--env-option {name} needs the variable OCF_RESKEY_{name}")
+        found[name] = inherited[name]
     return found
 
 
@@ -221,7 +230,7 @@ def _run_of_resource(
     return AgentRun(
         standard=call.agent.agent_class, provider=call.agent.provider,
         agent_type=call.agent.agent_type, task=task, resource=call.resource,
-        parameters=tuple((dict(call.parameters) | options_of(given)).items()),
+        parameters=tuple(call.parameters),
         meta=[pair for pair in call.meta if pair[0] != "timeout"],
         timeout_ms=duration_ms(given, "timeout", call.timeout_ms or TIMEOUT_MS_DEFAULT),
         check_level=given.get(action),

@@ -110,6 +110,8 @@ CRM_RESOURCE = Usage(
             Option("provider", "", "PROVIDER", "with --validate: the agent's provider"),
             Option("agent", "", "AGENT", "with --validate: the agent's name"),
             Option("option", "", "NAME=VALUE", "with --validate: a parameter; can be repeated"),
+            Option("env-option", "", "NAME",
+                   "like --option, with the value of the variable OCF_RESKEY_NAME"),
         ),
         "Run an agent on this node, bypassing the cluster": (
             Option("force-check", "", "[LEVEL]", "check whether the resource is running"),
