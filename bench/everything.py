@@ -82,6 +82,7 @@ PARTS = (
     _failover("apache", 11, "crash", "stop", "move", "coldstart"),
     _failover("small", 5, "stop-vip", "move-vip", "kill"),
     _part("cli", 14, "--runs 15", "--runs 1"),
+    _part("batch", 2, "", "10"),
     _part("ring", 1, "", "--seconds 1"),
     _part("scheduler", 6, "--limit 30", "--quick"),
     _part("remote_nodes", 1, "", "10"),

@@ -14,6 +14,7 @@
     ./dev bench scheduler, small_files   the scheduler alone
     ./dev bench remote_nodes             what 1000 remote nodes cost a member
     ./dev bench simulation               crm_simulate -S and --dry-run with many resources
+    ./dev bench batch                    config batch and cluster apply with up to 1000 commands
     ./dev bench foresee                  every double fault of 5 nodes and 50 resources
     ./dev bench cli                      the command line
     ./dev bench spawning                 how long a start of an agent holds the daemon
@@ -65,6 +66,7 @@ PROGRAMS = (
     "remote_nodes",
     "small_files",
     "simulation",
+    "batch",
     "foresee",
     "cli",
     "spawning",

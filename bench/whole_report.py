@@ -61,6 +61,7 @@ def report(folder: Path = FOLDER) -> str:
 def _sections(folder: Path) -> dict[str, str]:
     # Imported late: a list of the benchmarks needs none of them.
     import agreement
+    import batch
     import false_alarms
     import foresee
     import idle_services
@@ -84,8 +85,8 @@ def _sections(folder: Path) -> dict[str, str]:
 
     parts = (
         keepalived, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
-        small_files, simulation, foresee, cli, web, history, monitoring, idle_services, soak,
-        agreement,
+        small_files, simulation, batch, foresee, cli, web, history, monitoring, idle_services,
+        soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}

@@ -194,7 +194,7 @@ def _take_items(root: Element, name: str) -> list[Element]:
 def _kept_places(
     old: dict[int, Element], new: Sequence[Element], anchors: frozenset[int]
 ) -> list[int] | None:
-    """Return the numbers of the new items up to the anchor; None if they are not in their places."""
+    """Return the numbers of the new items up to the anchor; None if they have moved."""
     if anchors.isdisjoint(old):
         return []  # The excerpt has the whole section.
     numbers = {element.get("id"): number for number, element in old.items()}
