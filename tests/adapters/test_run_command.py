@@ -13,6 +13,7 @@ from paceline.adapters.process.run_command import (
     run_bounded,
     run_on_terminal,
 )
+from paceline.cli.installing import install
 
 ENVIRONMENT = {"PATH": "/usr/bin:/bin"}
 PATIENCE_MS = 20_000
@@ -71,3 +72,15 @@ def test_who_does_not_listen_is_killed(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_program_on_the_terminal_gives_its_status() -> None:
     assert run_on_terminal(("sh", "-c", "exit $WANTED"), {"WANTED": "4"}) == 4
+
+
+def test_python_without_pidfd_open_is_named_and_starts_nothing(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
+    monkeypatch.delattr(os, "pidfd_open")
+    done = shell(f"touch {tmp_path}/ran")
+    assert done.rc == 127 and b"was built without os.pidfd_open" in done.err
+    assert not (tmp_path / "ran").exists()
+    monkeypatch.setattr(os, "geteuid", lambda: 1)  # Whatever happens, nothing is installed.
+    assert install([]) == 1
+    assert "your distribution's python3" in capsys.readouterr().err

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from paceline.adapters.clients.command_socket import run_command
 from paceline.api.command_places import COMMANDS_OF_ROOT_MAX
 from paceline.api.command_server import SocketTerminal
 from paceline.commands.request.contract import UsageError
@@ -109,6 +110,20 @@ def test_root_runs_a_command_itself_if_it_names_its_own_files(
 ) -> None:
     answers = _run(server, _words("resource", "standards", environment=environment))
     assert answers[-1] == ({"in_place": True} if is_in_place else {"exit": 0})
+
+
+def test_too_many_arguments_are_refused_with_the_limit(server: Path) -> None:
+    answers = _run(server, _words("service", "set", "db", *["a.b=c"] * 20_000))
+    assert "up to 10000 arguments and 1 MiB" in str(answers[0]["err"])
+
+
+def test_too_many_bytes_are_refused_with_the_limit() -> None:
+    said: list[str] = []
+    ours, theirs = socket.socketpair()
+    theirs.close()
+    request: dict[str, object] = {"words": ["config", "batch", *["x" * 1100] * 1000]}
+    assert run_command(ours, request, out=said.append, err=said.append, ask=lambda *_: None) == 1
+    assert "up to 10000 arguments and 1 MiB" in said[0]
 
 
 def test_a_line_that_is_no_request_is_refused(server: Path) -> None:

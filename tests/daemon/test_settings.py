@@ -48,3 +48,22 @@ def test_pacemaker_s_file_sets_start_state_port_and_variables_for_agents(tmp_pat
     settings = read_settings({}, tmp_path / "none", tmp_path)
     assert (settings.start_state, settings.remote_port) == ("standby", "3122")
     assert (settings.variables["no_proxy"], settings.ignored) == ("a", ("PCMK_fail_fast",))
+
+
+def test_trailing_comment_and_invalid_number_are_warned_of(tmp_path: Path) -> None:
+    file = tmp_path / "paceline.conf"
+    file.write_text(
+        'PACELINE_HISTORY_DAYS=7 # a week\nPACELINE_HISTORY_MIB=1G\n'
+        'PACELINE_WATCHDOG="/dev/w" # x\n'
+        "PACELINE_WATCHDOG_TIMEOUT=10s\nMY_PASSWORD=a#b\n"
+    )
+    days, mib, watchdog = read_settings({}, file).mistakes
+    assert days.startswith("PACELINE_HISTORY_DAYS='7 # a week' is not a whole number")
+    assert days.endswith("put a comment on a line of its own")
+    assert mib == "PACELINE_HISTORY_MIB='1G' is not a whole number, so the default is used"
+    assert watchdog.startswith("PACELINE_WATCHDOG='/dev/w# x' includes the text after '#'")
+
+
+def test_huge_number_does_not_keep_the_daemon_from_starting(tmp_path: Path) -> None:
+    given = {"PACELINE_HISTORY_DAYS": "9" * 5000}
+    assert read_settings(given, tmp_path / "none").history_days > Settings().history_days

@@ -90,6 +90,7 @@ def test_settings_and_rules_are_checked_first_and_reach_every_node(database: Dat
     for words, reason in (
         ("work_mem=64mb", "invalid value"),
         ("work_men=64MB", "unrecognized configuration parameter"),
+        ("archive_comand='sshpass -p Hidden-77 x'", "unrecognized configuration parameter"),
         ("shared_preload_libraries=nothing", "is not installed"),
         ("ssl=on ssl_cert_file=/nope", "ssl_cert_file /nope cannot be read"),
         ("max_replication_slots=0", "must be at least"),
@@ -159,6 +160,7 @@ def test_replica_url_follows_the_role_and_the_lag(database: Database) -> None:
         return database.shell(node, f"curl -sk -o /dev/null -w '%{{http_code}}' '{url}'")
 
     wait_for("a replica", lambda: status("worker3", "?lag=1MB") == "200")
+    assert status("worker3", "-clone") == "200"
     assert (status("worker2"), status("worker3", "?lag=x")) == ("503", "400")
     database.administer("worker3", "select pg_wal_replay_pause()")
     wait_for("a paused replica", lambda: status("worker3") == "503")

@@ -29,7 +29,14 @@ import msgspec
 from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_GROUP
-from paceline.adapters.clients.command_socket import ALIVE_EVERY_S, PING, PONG
+from paceline.adapters.clients.command_socket import (
+    ALIVE_EVERY_S,
+    LINE_BYTES_MAX,
+    PING,
+    PONG,
+    TOO_LONG,
+    WORDS_MAX,
+)
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.adapters.process.user_ids import UserIds
 from paceline.api.asker import find_asker, read_asker, read_credentials
@@ -56,8 +63,6 @@ from paceline.runtime.wiring import make_ports
 
 LOG = logging.getLogger("paceline.api")
 
-LINE_BYTES_MAX = 1 << 20
-WORDS_MAX = 10_000
 REQUEST_S_MAX = 10.0
 ANSWER_S_MAX = 3600.0
 """How long a person may take to answer a question."""
@@ -314,7 +319,9 @@ def _run_one(
         terminal.send({"in_place": True})
         return 0
     use_time_zone(environment, asked.environment)
-    if asked.program in TOOLS and len(asked.words) <= WORDS_MAX:
+    if len(asked.words) > WORDS_MAX:
+        return _refuse(terminal, TOO_LONG)
+    if asked.program in TOOLS:
         _end_with(link, unless=lambda: False, meanwhile=lambda: terminal.send({"alive": True}))
         last = run_served_tool(
             asked.program,
@@ -327,7 +334,7 @@ def _run_one(
         )
         terminal.send(last)
         return 0
-    if len(asked.words) > WORDS_MAX or _names_a_file(asked.words):
+    if _names_a_file(asked.words):
         return _refuse(
             terminal, "this command works on a file and cannot be run through the API service"
         )

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from paceline.adapters.host.installation import Installation
 from paceline.adapters.host.path_access import closed_folders
+from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.scheduler.outdated import end_outdated_workers
 from paceline.model.errors import InvalidRequestError
@@ -31,6 +32,9 @@ def install(words: Sequence[str]) -> int:
         "running",
     )
     given = parser.parse_args(words)
+    if unmet := find_unmet_requirement():
+        print(f"Error: {unmet}", file=sys.stderr)
+        return 1
     for folder in closed_folders()[:1]:
         print(
             f"Warning: {folder} is not accessible to other users, so booth and agents that drop "

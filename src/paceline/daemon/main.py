@@ -36,6 +36,7 @@ from paceline.adapters.host.reset import reset_machine
 from paceline.adapters.machine_id import read_machine_id
 from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
 from paceline.adapters.process.loop_turns import LoopTurns
+from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import Urgency, go_first, is_engine_urgent
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
@@ -175,7 +176,7 @@ class Daemon:
             pid=str(os.getpid()),
             priority=self._urgency,
         )
-        self._warn_of_level(self._settings)
+        self._warn_of_mistakes(self._settings)
         if ignored := ", ".join(self._settings.ignored):
             self._notes.say("warning", "variables-ignored", f"no effect on Paceline: {ignored}")
         has_crashed = self._life.find_node() is not None
@@ -595,9 +596,11 @@ class Daemon:
             "notice", "settings-read", f"settings reloaded; the log level is {settings.log_level}"
         )
         self._notes.set_level(settings.log_level)
-        self._warn_of_level(settings)
+        self._warn_of_mistakes(settings)
 
-    def _warn_of_level(self, settings: Settings) -> None:
+    def _warn_of_mistakes(self, settings: Settings) -> None:
+        for text in settings.mistakes:
+            self._notes.say("warning", "invalid-setting", text)
         if settings.unknown_level:
             self._notes.say(
                 "warning",
@@ -639,6 +642,9 @@ def main() -> int:
     Both take the same lock: no machine is both. Returns the exit status.
     """
     settings = read_settings(os.environ)
+    if unmet := find_unmet_requirement():
+        print(f"paceline-daemon: {unmet}", file=sys.stderr)
+        return EXIT_NOT_STARTED
     try:
         leave_reaper_behind()
         boot_id = read_boot_id()

@@ -4,16 +4,32 @@ From the environment, else `/etc/paceline/paceline.conf` (lines `NAME=value`, as
 EnvironmentFile= reads them), else Pacemaker's environment files, else the defaults.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from paceline.adapters.executor.environment import unit_variables
-from paceline.adapters.host.pacemaker_environment import START_STATE, is_ignored, read_environment
+from paceline.adapters.host.pacemaker_environment import (
+    START_STATE,
+    VARIABLES_WITH_EFFECT,
+    is_ignored,
+    read_environment,
+)
 from paceline.adapters.host.settings_file import SETTINGS_FILE, read_settings_file
+from paceline.model.values.numbers import clamped_int
 
 LEVELS = ("debug", "info", "notice", "warning", "error")
 """The levels of notes, most talkative first."""
+_NUMBERS = {
+    "PACELINE_WATCHDOG_TIMEOUT": "s",
+    "PACELINE_HISTORY_DAYS": "",
+    "PACELINE_HISTORY_MIB": "",
+}
+"""The settings that are whole numbers, each with the unit that may follow it."""
+_TEXTS = (
+    "PACELINE_RUNTIME_DIR", "PACELINE_STATE_DIR", "PACELINE_LOG_DIR", "PACELINE_LOG_LEVEL",
+    "PACELINE_WATCHDOG", "PACELINE_REMOTE_PORT", *VARIABLES_WITH_EFFECT,
+)  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,6 +48,8 @@ class Settings:
     log_level: str = "info"
     unknown_level: str = ""
     """What was set as the level and is none; `log_level` is then the default."""
+    mistakes: tuple[str, ...] = ()
+    """A warning for each value that is probably not read as it was meant."""
     log_bytes_max: int = 20 * 1024 * 1024
     log_files_max: int = 5
     history_days: int = 31
@@ -65,12 +83,25 @@ def read_settings(
         state_dir=Path(words.get("PACELINE_STATE_DIR") or defaults.state_dir),
         log_dir=Path(words.get("PACELINE_LOG_DIR") or defaults.log_dir),
         watchdog=Path(words["PACELINE_WATCHDOG"]) if words.get("PACELINE_WATCHDOG") else None,
-        watchdog_seconds=int(seconds) if seconds.isdecimal() else 0,
+        watchdog_seconds=clamped_int(seconds) if seconds.isdecimal() else 0,
         remote_port=words.get("PACELINE_REMOTE_PORT") or words.get("PCMK_remote_port", ""),
-        history_days=int(days) if days.isdecimal() else defaults.history_days,
-        history_mib=int(mib) if mib.isdecimal() else defaults.history_mib,
+        history_days=clamped_int(days) if days.isdecimal() else defaults.history_days,
+        history_mib=clamped_int(mib) if mib.isdecimal() else defaults.history_mib,
         log_level=level if level in LEVELS else defaults.log_level,
         unknown_level="" if level in LEVELS else given,
+        mistakes=tuple(_mistakes(words)),
         start_state=start_state if start_state in ("standby", "online") else "",
         variables={**unit_variables(environment), **from_files},
     )
+
+
+def _mistakes(words: Mapping[str, str]) -> Iterator[str]:
+    """As for systemd, a `#` after a value is part of the value."""
+    for name in (*_NUMBERS, *_TEXTS):
+        value, found = words.get(name, ""), []
+        if name in _NUMBERS and value and not value.removesuffix(_NUMBERS[name]).isdecimal():
+            found.append("is not a whole number, so the default is used")
+        if "#" in value:
+            found.append("includes the text after '#'; put a comment on a line of its own")
+        if found:
+            yield f"{name}={value!r} {'. It '.join(found)}"

@@ -60,7 +60,9 @@ def check_linear(small: int, middle: int, large: int) -> None:
 @pytest.mark.parametrize(
     "kind",
     [
-        each if each in ("create", "order", "update") else pytest.param(each, marks=pytest.mark.long)
+        each
+        if each in ("create", "order", "update")
+        else pytest.param(each, marks=pytest.mark.long)
         for each in STEPS
     ],
 )

@@ -206,6 +206,21 @@ def test_set_changes_nothing_unless_every_server_accepts_it(cluster: Cluster) ->
     assert (cluster.shown()["settings"], cluster.shown()["hba_rules"]) == ({}, [])
 
 
+def test_set_survives_a_huge_number_and_names_its_limit(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    cluster.systems["node1"].run = lambda _: HostChanged(status=2, err="ocf-exit-reason:too large")
+    assert "too large" in cluster.refused(f"paceline service set pg max_wal_senders={'9' * 5000}")
+    many = " ".join(f"my.setting{number}=on" for number in range(2000))
+    assert "settings together are longer than" in cluster.refused(f"paceline service set pg {many}")
+
+
+def test_replica_is_known_by_the_names_of_its_resource_and_its_clone(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    cluster.run("paceline service switchover pg node2")
+    health = json.loads(cluster.run("paceline monitoring health --json"))
+    assert health["replicas"].keys() == {"pg", "pg-clone"}
+
+
 def test_nodes_are_added_and_removed_but_never_the_primary(cluster: Cluster) -> None:
     cluster.run(f"{ADD} --nodes node1,node2")
     assert "node1 has the primary" in cluster.refused(

@@ -12,6 +12,12 @@ from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket
 
 CHUNK_BYTES = 1 << 16
 LAST_LOOK_S = 0.1
+LINE_BYTES_MAX = 1 << 20
+WORDS_MAX = 10_000
+TOO_LONG = (
+    f"the command is too long: it may have up to {WORDS_MAX} arguments and "
+    f"{LINE_BYTES_MAX >> 20} MiB; split it into several commands"
+)
 UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""
 ALIVE_EVERY_S, SILENCE_S_MAX = 5, 70
@@ -64,6 +70,9 @@ def run_command(
     service closes the connection before the command ends.
     """
     try:
+        if len(dumps(request)) >= LINE_BYTES_MAX:  # The service would hang up on it.
+            err(f"Error: {TOO_LONG}\n")
+            return 1
         _send(link, request)
         for answer in map(loads, _lines(link)):
             if "out" in answer:

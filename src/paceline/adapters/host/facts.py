@@ -30,6 +30,7 @@ from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.model.values.node_name import is_address, is_host_name_of
+from paceline.model.values.numbers import clamped_int
 from paceline.ports.node import NodeFiles, ServiceControl
 from paceline.ports.node_calls import (
     CLUSTER_SERVICES,
@@ -208,7 +209,7 @@ class LocalHostLook:
             if figures.get("watchdog-ms", "").isdecimal():
                 return int(figures["watchdog-ms"]), bool(figures.get("watchdog-bound"))
         seconds = settings.get("PACELINE_WATCHDOG_TIMEOUT", "").removesuffix("s")
-        return 1000 * int(seconds) if seconds.isdecimal() else 0, False
+        return 1000 * clamped_int(seconds) if seconds.isdecimal() else 0, False
 
     def _watchdog_fencing_ms(self) -> int:
         """Read it from this node's copy of the configuration, which a stopped cluster has too."""

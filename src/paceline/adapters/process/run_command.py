@@ -12,6 +12,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
 from paceline.ports.waits import SILENT, Waits
 
@@ -67,6 +68,8 @@ def run_bounded(
     """
     if len(stdin) >= CHUNK_BYTES:
         raise ValueError("the input is too large for a pipe")
+    if unmet := find_unmet_requirement():
+        return Completed(rc=RC_NOT_STARTED, err=f"cannot run {argv[0]}: {unmet}".encode())
     in_read, in_write = os.pipe2(os.O_CLOEXEC)
     out_read, out_write = os.pipe2(os.O_CLOEXEC)
     err_read, err_write = os.pipe2(os.O_CLOEXEC)

@@ -88,6 +88,8 @@ class RemoteService:
             clock=clock,
             is_journal="JOURNAL_STREAM" in os.environ,
         )
+        for mistake in settings.mistakes:
+            self._notes.say("warning", "invalid-setting", mistake)
         if settings.ignored:
             text = f"no effect on a remote node: {', '.join(settings.ignored)}"
             self._notes.say("warning", "variables-ignored", text)

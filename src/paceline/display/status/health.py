@@ -29,7 +29,8 @@ class Health(Struct, frozen=True, kw_only=True):
     running: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
     replicas: dict[str, int] = {}
-    """The lag in bytes of each database whose standby here follows its primary."""
+    """The lag in bytes of each database whose standby here follows its primary, by the ids of its
+    resource and of its clone."""
 
 
 def health_of(
@@ -59,9 +60,10 @@ def health_of(
         running=serving("ignore", "freeze", "demote", is_promoted=False),
         promoted=serving("ignore", "freeze", is_promoted=True),
         replicas={
-            each.name: each.row(name).lag_bytes
+            resource: each.row(name).lag_bytes
             for each in databases
             if policy == "ignore" and each.is_following(name)
+            for resource in (each.name, each.top)
         },
     )
 

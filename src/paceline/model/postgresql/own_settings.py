@@ -7,6 +7,8 @@ import json
 import re
 from collections.abc import Mapping
 
+from paceline.model.values.numbers import clamped_int
+
 RECOVERY_TARGETS = tuple(f"recovery_target{x}" for x in ("", "_lsn", "_name", "_time", "_xid"))
 RESERVED = frozenset(
     (
@@ -28,7 +30,7 @@ _RULE_TYPES = ("local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogss
 
 def parse_settings(text: str) -> dict[str, str]:
     """Return the settings in the parameter. Raises ValueError."""
-    found = _load(text or "{}")
+    found = _load(text or "{}", "settings")
     if not isinstance(found, dict) or not all(isinstance(x, str) for x in found.values()):
         raise ValueError("it is not a JSON object of strings")
     for name, value in found.items():
@@ -43,7 +45,7 @@ def parse_settings(text: str) -> dict[str, str]:
 
 def parse_rules(text: str) -> tuple[str, ...]:
     """Return the rules in the parameter. Raises ValueError."""
-    found = _load(text or "[]")
+    found = _load(text or "[]", "rules")
     if not isinstance(found, list) or not all(isinstance(rule, str) for rule in found):
         raise ValueError("it is not a JSON list of strings")
     for rule in found:
@@ -53,9 +55,9 @@ def parse_rules(text: str) -> tuple[str, ...]:
     return tuple(found)
 
 
-def _load(text: str) -> object:
+def _load(text: str, what: str) -> object:
     if len(text) > TEXT_LENGTH_MAX:
-        raise ValueError(f"it is longer than {TEXT_LENGTH_MAX} characters")
+        raise ValueError(f"the {what} together are longer than {TEXT_LENGTH_MAX} characters")
     try:
         return json.loads(text)
     except RecursionError as error:
@@ -70,7 +72,7 @@ def find_conflict(settings: Mapping[str, str], *, is_synchronous: bool) -> str:
     if values.get("update_process_title", "on") not in ("on", "true", "yes", "1"):
         return "elections and monitors need update_process_title=on"
     senders = values.get("max_wal_senders", "")
-    if senders.isdecimal() and int(senders) < 10:
+    if senders.isdecimal() and clamped_int(senders) < 10:
         return "the standbys, base backups and monitors need a max_wal_senders of at least 10"
     if is_synchronous and values.get("synchronous_commit", "on") not in WAITING_LEVELS:
         return "synchronous replication needs synchronous_commit=on or remote_apply"
