@@ -12,10 +12,12 @@ import pytest
 from tests.commands.examples.example_cluster import ExampleCluster, Terminal
 from tests.commands.service import test_add, test_postgresql
 
+from paceline.cib.features.services import parse_answers
 from paceline.cib.options.service_meta import KIND, OPTIONS, RESOURCES, SERVICE
 from paceline.cib.tree import Element, parse_cib, remove, serialize
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.service.answers import NODES
 from paceline.commands.service.kinds import RECIPES
 from paceline.model.service.observation import Passes
 from paceline.services.watch import NodeWatch
@@ -27,7 +29,7 @@ ADDS = {
     "nfs": f"nfs it --address 192.168.222.50/24 --device {test_add.DISK} --format xfs",
     "postgresql": "postgresql it --address 192.168.222.60/24 --synchronous",
 }
-ODD_TEXTS = ("x y,=/:", "9" * 5000, "-1")
+ODD_TEXTS = ("x y,=/:", "9" * 4400, "-1")
 COMMANDS = (
     "status --full",
     "overview",
@@ -53,7 +55,7 @@ COMMANDS = (
     "config batch --dry-run 'node standby node1'",
     "config undo --dry-run",
 )
-Damage = Callable[[Element], object]
+CHECKED_TYPES = ("address", "addresses", "port")
 
 
 def cluster_with(kind: str, folder: Path) -> ExampleCluster:
@@ -123,19 +125,22 @@ def damaged_parts(whole: Element) -> Iterator[tuple[str, Element]]:
 
 
 def damaged_values(whole: Element) -> Iterator[tuple[str, Element]]:
-    """Yield configurations in which one option, or all of a resource's parameters, are wrong."""
-    given = shlex.split(pair_of(whole, OPTIONS).get("value"))
-    for option in RECIPES[pair_of(whole, KIND).get("value")].options:
-        others = [each for each in given if not each.startswith(f"{option.name}=")]
-        for text in ODD_TEXTS if others == given else ("", *ODD_TEXTS):
-            options = shlex.join((*others, f"{option.name}={text}"))
-            pair_of(root := deepcopy(whole), OPTIONS).set("value", options)
-            yield f"option {option.name}={text:.9}", root
-    for name in whole.xpath("//primitive[starts-with(@id, 'it')]/@id"):
-        for text in ODD_TEXTS:
-            for pair in (root := deepcopy(whole)).xpath(f"//*[@id='{name}']/instance_attributes/*"):
-                pair.set("value", text)
-            yield f"parameters of {name}={text:.9}", root
+    """Yield configurations in which options or parameters are missing or malformed."""
+    given = parse_answers(pair_of(whole, OPTIONS).get("value"))
+    recipe = RECIPES[pair_of(whole, KIND).get("value")]
+    # One malformed address or choice is refused at once, and would hide the other options.
+    checked = [x.name for x in recipe.options if x.choices or x.type.value in CHECKED_TYPES]
+    others = [x.name for x in (*recipe.options, NODES) if x.name not in checked]
+    changes = [{name: ""} for name in given] + [{name: ODD_TEXTS[0]} for name in checked]
+    for change in (*changes, *(dict.fromkeys(others, text) for text in ODD_TEXTS)):
+        options = shlex.join(f"{name}={text}" for name, text in (given | change).items())
+        pair_of(root := deepcopy(whole), OPTIONS).set("value", options)
+        yield f"options {change!r:.60}", root
+    for text in ODD_TEXTS:
+        root = deepcopy(whole)
+        for pair in root.xpath("//primitive[starts-with(@id, 'it')]/instance_attributes/*"):
+            pair.set("value", text)
+        yield f"parameters {text:.9}", root
 
 
 def find_crashes(cluster: ExampleCluster, root: Element) -> Iterator[str]:

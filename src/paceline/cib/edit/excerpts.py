@@ -228,7 +228,7 @@ def _keys(item: Element) -> Iterator[_Key]:
     yield from _service_keys(item)
     for primitive in item.iter("primitive"):
         yield from _parameter_keys(primitive)
-    subjects = [name for each in (*RESOURCE_ATTRIBUTES, "rsc-pattern") if (name := item.get(each))]
+    subjects = list(filter(None, map(item.get, (*RESOURCE_ATTRIBUTES, "rsc-pattern"))))
     subjects += (each.get("id", "") for each in item.iter("resource_ref"))
     if subjects:
         yield _By.SUBJECTS, min(subjects), max(subjects)
