@@ -1,12 +1,19 @@
-"""Find the steps in which one product did more harm than the other. Pure."""
+"""Find the steps in which one product did more harm than the other, or had another result. Pure.
 
+Each step is judged by itself: harm that the other product did earlier excuses nothing.
+"""
+
+import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from paceline.lab.campaign.copies import Copy, overlaps
 from paceline.lab.comparison.procedures import CLONED
+
+DOWNTIME_MARGIN_MS = 15_000
+"""A downtime may be so much longer than the other product's: the machine's load differs."""
 
 
 class Harm(StrEnum):
@@ -15,9 +22,17 @@ class Harm(StrEnum):
     TWICE = "ran twice"
     FENCED = "fenced"
     STOPPED = "interrupted"
+    SLOW = "down for longer"
     DOWN = "left down"
+    EXTRA = "left running"
+    ELSEWHERE = "placed elsewhere"
+    CONFIGURED = "configured differently"
     REFUSED = "failed"
     UNSETTLED = "did not settle"
+
+
+MUTUAL = frozenset({Harm.EXTRA, Harm.ELSEWHERE, Harm.CONFIGURED})
+"""These say that the products differ, and not which of them is wrong."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -25,14 +40,18 @@ class Effect:
     """What one step did. A promoted role counts as a service of its own.
 
     `ended` has a service for each copy that ended, for whatever reason. `running` has the service
-    and the node of each copy that ran when the cluster had settled. `error` is the message of a
-    step that failed.
+    and the node of each copy that ran when the cluster had settled. `downtimes_ms` has the longest
+    time for which a service ran nowhere, if it returned within the step. `changes` says how the
+    configuration differs from the first one, and is None if no node could be asked. `error` is the
+    message of a step that failed.
     """
 
     ended: tuple[str, ...] = ()
     running: tuple[tuple[str, str], ...] = ()
     twice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()
+    downtimes_ms: dict[str, int] = field(default_factory=dict)
+    changes: tuple[str, ...] | None = ()
     error: str = ""
     is_settled: bool = True
 
@@ -63,7 +82,21 @@ def observe(copies: Sequence[Copy], *, since_ms: int) -> Effect:
         ended=tuple(sorted(map(_name, ended))),
         running=tuple(sorted((_name(copy), copy.node) for copy in copies if copy.ended_ms is None)),
         twice=tuple(_name(copy) for copy, _ in overlaps(singles) if copy.begun_ms >= since_ms),
+        downtimes_ms=_find_downtimes_ms(copies, since_ms),
     )
+
+
+def _find_downtimes_ms(copies: Sequence[Copy], since_ms: int) -> dict[str, int]:
+    """Return each service's longest downtime that began in the step, and has ended."""
+    longest_ms: dict[str, int] = {}
+    served_until_ms: dict[str, float] = {}
+    for copy in copies:
+        name = _name(copy)
+        until_ms = served_until_ms.get(name, 0)
+        if name in served_until_ms and since_ms <= until_ms < copy.begun_ms:
+            longest_ms[name] = max(longest_ms.get(name, 0), int(copy.begun_ms - until_ms))
+        served_until_ms[name] = max(until_ms, math.inf if copy.ended_ms is None else copy.ended_ms)
+    return longest_ms
 
 
 def _name(copy: Copy) -> str:
@@ -74,29 +107,55 @@ def _name(copy: Copy) -> str:
 def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterator[Difference]:
     """Yield the harm in `ours` that `theirs` lacks. Both are the steps of one episode.
 
-    Interruptions and fencings are added up from the episode's start: a product that has already
-    moved a service has no need to move it in a later step. If `theirs` kept restarting services,
-    what ran at the timeout cannot be compared, nor what ended in that step and the next.
+    A second copy is harm whatever the other product does. A different state is reported in the step
+    in which it appears, and not again while it lasts.
     """
-    ended: Counter[str] = Counter()
-    fenced = 0
+    lasting: dict[Harm, set[str]] = {}
+    restarted_before: set[str] = set()
     for index, (our, their) in enumerate(zip(ours, theirs, strict=True)):
-        fenced += len(our.fenced) - len(their.fenced)
-        down, more_ended = Counter[str](), Counter[str]()
-        if their.is_settled:
-            down = Counter(x for x, _ in their.running) - Counter(x for x, _ in our.running)
-        if all(each.is_settled for each in theirs[max(0, index - 1) : index + 1]):
-            ended.update(our.ended)
-            ended.subtract(their.ended)
-            more_ended = Counter(our.ended) - Counter(their.ended)
-        found = {
-            Harm.TWICE: {*our.twice} - {*their.twice},
-            Harm.FENCED: {*our.fenced} if fenced > 0 else set(),
-            Harm.STOPPED: {name for name in more_ended if ended[name] > 0},
-            Harm.DOWN: {*down},
-            Harm.REFUSED: {our.error} if our.error and not their.error else set(),
-            Harm.UNSETTLED: {"the cluster"} if their.is_settled and not our.is_settled else set(),
-        }
-        for harm, subjects in found.items():
-            if subjects:
-                yield Difference(index=index, harm=harm, subjects=tuple(sorted(subjects)))
+        # If a product keeps restarting a service, the timeout cuts that off at a random moment.
+        restarted = set() if their.is_settled else {*their.ended}
+        states = _compare_states(our, their, ignored=restarted)
+        found = _compare_events(our, their, ignored=restarted | restarted_before)
+        found |= {harm: subjects - lasting.get(harm, set()) for harm, subjects in states.items()}
+        for harm in Harm:
+            if found[harm]:
+                yield Difference(index=index, harm=harm, subjects=tuple(sorted(found[harm])))
+        lasting, restarted_before = states, restarted
+
+
+def _compare_events(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Harm, set[str]]:
+    """Return what happened only to us during a step, except to the `ignored` services."""
+    slower = {
+        name
+        for name, downtime_ms in their.downtimes_ms.items()
+        if our.downtimes_ms.get(name, 0) > downtime_ms + DOWNTIME_MARGIN_MS
+    }
+    return {
+        Harm.TWICE: {*our.twice},
+        Harm.FENCED: {*our.fenced} - {*their.fenced},
+        Harm.STOPPED: {*(Counter(our.ended) - Counter(their.ended))} - ignored,
+        Harm.SLOW: slower - ignored,
+        Harm.REFUSED: {our.error} if our.error and not their.error else set(),
+        Harm.UNSETTLED: {"the cluster"} if their.is_settled and not our.is_settled else set(),
+    }
+
+
+def _compare_states(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Harm, set[str]]:
+    """Return how our cluster differs after a step, except for the `ignored` services."""
+    our_copies, their_copies = (
+        {(name, node) for name, node in each.running if name not in ignored}
+        for each in (our, their)
+    )
+    only_ours = Counter(name for name, _ in our_copies - their_copies)
+    only_theirs = Counter(name for name, _ in their_copies - our_copies)
+    changes: set[str] = set()
+    if our.changes is not None and their.changes is not None:
+        changes = {*our.changes} - {*their.changes}
+        changes |= {f"not {change}" for change in their.changes if change not in our.changes}
+    return {
+        Harm.DOWN: {*(only_theirs - only_ours)},
+        Harm.EXTRA: {*(only_ours - only_theirs)},
+        Harm.ELSEWHERE: {*(only_ours & only_theirs)},
+        Harm.CONFIGURED: changes,
+    }

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import msgspec
 
-from paceline.lab.comparison.judge import Effect, find_differences
+from paceline.lab.comparison.judge import MUTUAL, Difference, Effect, find_differences
 from paceline.lab.comparison.known import find_reason
 from paceline.lab.comparison.player import Player
 from paceline.lab.comparison.procedures import Episode, draw_episodes
@@ -49,15 +49,22 @@ class Comparison:
         worse: list[str] = []
         explained: list[str] = []
         better: list[str] = []
+        fencings = 0
         for number, ours in enumerate(self._play(Paceline(), episodes, theirs), start=1):
-            better += [line for line, _ in _describe(number, theirs[number - 1], ours)]
-            for line, reason in _describe(number, ours, theirs[number - 1]):
-                if reason:
+            fencings += sum(len(effect.fenced) for effect in ours.effects)
+            for line, _, found in _describe(number, theirs[number - 1], ours):
+                if found.harm not in MUTUAL:
+                    better.append(line)
+            for line, step, found in _describe(number, ours, theirs[number - 1]):
+                if reason := find_reason(step, found):
                     explained.append(f"{line}; {reason}")
                 else:
                     worse.append(line)
                     self.say(f"  DIFFERENT: {line}")
-        self.say(f"\n{sum(map(len, episodes))} steps in {len(episodes)} episodes")
+        if not fencings:
+            worse.append("no node was fenced, although one was lost")
+        steps = sum(map(len, episodes))
+        self.say(f"\n{steps} steps in {len(episodes)} episodes; fencings by Paceline: {fencings}")
         for title, lines in (
             ("Harm that only Pacemaker did", better),
             ("Harm that only Paceline did, for a known reason", explained),
@@ -120,8 +127,8 @@ class Comparison:
                 (self.folder / name).write_text(text, encoding="utf-8")
 
 
-def _describe(number: int, ours: Played, theirs: Played) -> Iterator[tuple[str, str | None]]:
-    """Yield a line for each harm that only `ours` has, and its reason if that is known."""
+def _describe(number: int, ours: Played, theirs: Played) -> Iterator[tuple[str, str, Difference]]:
+    """Yield a line for the report, the step and the difference, for each harm of only `ours`."""
     for found in find_differences(ours.effects, theirs.effects):
         step = ours.steps[found.index]
-        yield f"{number}.{found.index + 1} ({step}) {found}", find_reason(step, found)
+        yield f"{number}.{found.index + 1} ({step}) {found}", step, found

@@ -12,6 +12,7 @@ from paceline.lab.campaign.copies import find_copies
 from paceline.lab.campaign.evidence import now_ms, read_all_marks, read_fencings
 from paceline.lab.campaign.hands import Hands
 from paceline.lab.cluster import fence_device_command
+from paceline.lab.comparison.configuration import find_changes
 from paceline.lab.comparison.judge import Effect, observe, role_name
 from paceline.lab.comparison.procedures import (
     AGENT,
@@ -20,6 +21,7 @@ from paceline.lab.comparison.procedures import (
     RESOURCE_LINES,
     Action,
     Step,
+    preference_lines,
 )
 from paceline.lab.comparison.products import Product
 from paceline.lab.lab import Lab, LabError, Member
@@ -36,6 +38,7 @@ _SILENT = (
 _FENCE_DELAY = "pcmk_delay_base=4s"
 _NODE = re.compile(r'<node name="([^"]+)" id="\d+" (online=[^>]*)>')
 _STATUS = "timeout 10 crm_mon -1 --output-as=xml"
+_CONFIGURATION = "timeout 10 cibadmin --query --scope configuration"
 _LOOK_TIMEOUT_S = 30.0
 
 
@@ -60,16 +63,17 @@ class Player:
             *(f"{fence_device_command(node)} power_wait=0" for node in others),
             "pcs property set dc-deadtime=8s",
             *RESOURCE_LINES,
+            *preference_lines(self._lab.spec.node_names),
         ):
             self._command(line)
         self._settle()
-        self._configuration = self._command("cibadmin --query --scope configuration")
+        self._configuration = self._command(_CONFIGURATION)
 
     def reset(self, like: Effect | None = None) -> Effect:
         """Return to the first configuration, with the services where `like` has them.
 
-        Ties are broken differently by the two products. Without this, their next episodes would
-        not begin alike. Raises LabError if the cluster does not get there.
+        Otherwise a difference in one episode would spoil the next. Raises LabError if the cluster
+        does not get there.
         """
         self._repair()
         self._start(self._lab.spec.node_names)
@@ -104,7 +108,8 @@ class Player:
         if step.action in _SILENT:
             time.sleep(_NOTICE_S)
         is_settled = self._settle()
-        return replace(self._observe(begun_ms), error=error, is_settled=is_settled)
+        effect = self._observe(begun_ms)
+        return replace(effect, changes=self._find_changes(), error=error, is_settled=is_settled)
 
     # ---- actions ----
 
@@ -183,6 +188,14 @@ class Player:
         copies = find_copies(read_all_marks(self._lab), [*fencings, *self._hands.power_losses])
         fenced = sorted({each.node for each in fencings if each.begun_ms >= since_ms})
         return replace(observe(copies, since_ms=since_ms), fenced=tuple(fenced))
+
+    def _find_changes(self) -> tuple[str, ...] | None:
+        """Return how the configuration differs from the first one, if a node has quorum."""
+        for node in self._running():
+            with contextlib.suppress(LabError):
+                if _has_quorum(node):
+                    return find_changes(self._configuration, node.shell(_CONFIGURATION).check().out)
+        return None
 
     def _hosts(self, service: str) -> list[str]:
         """Return where a service runs; a node on which it is promoted comes first."""

@@ -36,6 +36,18 @@ RESOURCE_LINES = (
 )
 
 
+def preference_lines(nodes: Sequence[str]) -> list[str]:
+    """Return commands that leave no tie between nodes, so that placements can be compared.
+
+    Each resource prefers another node first. The scores are far below the stickiness.
+    """
+    lines = []
+    for first, resource in enumerate(("Base", "Alone", "Other", "Helper-clone", "regexp%^New$")):
+        scores = [f"{node}={(first - n) % len(nodes) + 1}" for n, node in enumerate(nodes)]
+        lines.append(f"pcs constraint location '{resource}' prefers {' '.join(scores)}")
+    return lines
+
+
 class Action(StrEnum):
     """What a step does. The value is its text in a report."""
 
@@ -85,7 +97,10 @@ class _Cast:
 
 
 def draw_episodes(seed: int, nodes: Sequence[str], steps: int) -> list[Episode]:
-    """Return episodes with at least `steps` steps. A longer run begins as a shorter one does."""
+    """Return episodes with at least `steps` steps. The first has a fencing.
+
+    A longer run begins as a shorter one does.
+    """
     chance = Random(f"{seed}-comparison")
 
     def cast() -> _Cast:
@@ -96,7 +111,7 @@ def draw_episodes(seed: int, nodes: Sequence[str], steps: int) -> list[Episode]:
             top=chance.choice(_TOPS),
         )
 
-    episodes: list[Episode] = []
+    episodes = [chance.choice(_losses(cast()))]
     while sum(map(len, episodes)) < steps:
         family = chance.choice((_commands, _maintenance, _faults, _faults))
         episode = chance.choice(family(cast()))
@@ -142,9 +157,11 @@ def _states(cast: _Cast) -> list[Episode]:
 
 def _commands(cast: _Cast) -> list[Episode]:
     node, single, top = cast.node, cast.single, cast.top
+    banned = cast.nodes[cast.nodes.index(node) - 1]
     return [
         *_states(cast),
         _pcs(f"resource move Alone {node}"),
+        _pcs(f"resource ban Alone {banned}", f"resource move Alone {node}", "resource clear Alone"),
         _pcs(f"resource move Store-clone {node} --promoted"),
         _pcs(f"resource restart {top} --wait=20"),
         _pcs(f"resource refresh {top}"),
@@ -212,6 +229,17 @@ def _maintenance(cast: _Cast) -> list[Episode]:
     ]
 
 
+def _losses(cast: _Cast) -> list[Episode]:
+    """Return the faults after which a node must be fenced."""
+    node, start = cast.node, _on(Action.START, *cast.nodes)
+    return [
+        (_on(Action.KILL_COROSYNC, node), start),
+        (_on(Action.POWER_CUT, node), start),
+        (_on(Action.HANG, node), start),
+        (_on(Action.PARTITION, node), Step(action=Action.REPAIR), start),
+    ]
+
+
 def _faults(cast: _Cast) -> list[Episode]:
     node, nodes, single = cast.node, cast.nodes, cast.single
     repair, start = Step(action=Action.REPAIR), _on(Action.START, *nodes)
@@ -232,10 +260,7 @@ def _faults(cast: _Cast) -> list[Episode]:
         (misbehave("fail promote", PROMOTABLE), replace(crash, service=PROMOTABLE), repair),
         (_on(Action.KILL_MANAGER, node), start),
         (_on(Action.KILL_MANAGER, *nodes), start),
-        (_on(Action.KILL_COROSYNC, node), start),
-        (_on(Action.POWER_CUT, node), start),
-        (_on(Action.HANG, node), start),
-        (_on(Action.PARTITION, node), repair, start),
+        *_losses(cast),
         (_on(Action.LINK_CUT, node), repair),
         (blackout, start),
         (blackout, _on(Action.START, *(other for other in nodes if other != node)), start),

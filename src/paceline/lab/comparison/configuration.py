@@ -1,0 +1,39 @@
+"""Describe how a configuration has changed, in terms that are the same for both products. Pure.
+
+The products choose different ids, and each keeps some properties for itself. So a configuration is
+reduced to facts, and only the facts that commands have added or removed are compared.
+"""
+
+from collections.abc import Iterator
+
+from lxml import etree
+
+_NAMED_BY_USERS = frozenset({"primitive", "group", "clone", "node"})
+_PRODUCTS_OWN = ("dc-version", "have-watchdog", "last-lrm-refresh", "paceline-")
+"""The beginnings of the names of attributes that no user has set."""
+
+
+def find_changes(first_xml: str, now_xml: str) -> tuple[str, ...]:
+    """Return "+FACT" for each fact that only `now_xml` has, and "-FACT" for each that it lacks."""
+    first, now = (set(_facts(etree.fromstring(xml.encode()), "")) for xml in (first_xml, now_xml))
+    return (*(f"+{x}" for x in sorted(now - first)), *(f"-{x}" for x in sorted(first - now)))
+
+
+def _facts(parent: etree._Element, place: str) -> Iterator[str]:
+    """Yield a fact for each element below `parent` that says something. An empty set does not."""
+    members = [each.get("id", "") for each in parent.iterfind("primitive")]
+    if parent.tag == "group":
+        yield f"{place} in the order {', '.join(members)}"
+    for child in parent.iterchildren("*"):
+        if child.tag == "nvpair" and child.get("name", "").startswith(_PRODUCTS_OWN):
+            continue
+        values = [
+            f"{name}={value}"
+            for name, value in sorted(child.items())
+            if name != "id" or child.tag in _NAMED_BY_USERS
+        ]
+        fact = f"{place}/{child.tag}"
+        if values:
+            fact += f"[{' '.join(values)}]"
+            yield fact
+        yield from _facts(child, fact)
