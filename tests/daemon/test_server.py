@@ -140,7 +140,7 @@ def test_history_is_left_out_only_for_a_user_whom_no_acl_can_restrict(tmp_path: 
         for user in ("", "someone"):
             await ask(reader, writer, {"do": "state", "with_history": False, "user": user})
 
-    assert talk(tmp_path, say).histories == [False]
+    assert talk(tmp_path, say).histories == [False, True]
 
 
 def test_requests_follow_one_another_on_a_connection(tmp_path: Path) -> None:

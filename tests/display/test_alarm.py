@@ -90,6 +90,7 @@ STORIES = {
     "a link is acknowledged": (0, "w" * 9 + "k" * 99, ["WARNING 5", "ACKNOWLEDGED 9"]),
     "the acknowledgement expires": (0, "k" * 9 + "w" * 9, ["WARNING 14"]),
     "fencing has always been off": (0, "f" * 99, []),
+    "an old setting's node restarts": (0, "f" * 20 + "u" * 15 + ".." + "f" * 20, []),
     "fencing is turned off": (0, "." * 20 + "f" * 99, ["WARNING 25"]),
 }  # fmt: skip
 

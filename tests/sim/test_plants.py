@@ -19,6 +19,7 @@ FOUND_BY = {
     "early-sync": ("S4", 76),
     "failed-fence": ("S8", 23),
     "forgetful-remote": ("S1", 2),
+    "forgotten-failures": ("N3", 1),
     "hasty-return": ("S4", 2),
     "hushed-damage": ("S7", 1),
     "late-results": ("S10", 1),

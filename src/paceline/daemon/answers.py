@@ -363,11 +363,7 @@ class Answerer:
         if Part.STATUS in ask.parts:
             # An ACL's XPath may depend on the history, so filters always get the whole status.
             is_whole = ask.with_history or bool(user or peer.remote)
-            status = (
-                replica.status()
-                if is_whole and not ask.with_private
-                else replica.status_for_client(with_private=ask.with_private, with_history=is_whole)
-            )
+            status = replica.status_for_client(with_private=ask.with_private, with_history=is_whole)
         shown = Readable(configuration=replica.configuration, status=status)
         # Agents ask for the status alone, often, and have no use for the reports.
         reports = self._reports() if Part.CONFIGURATION in ask.parts and not peer.remote else ()

@@ -200,7 +200,8 @@ class HistoryBuilder:
         self.memory.last_fenced = kept | last_real_fencings(status.fencing, kept, self._now_ms)
         if before is None:
             node = status.local_node
-            text = f"{node} joined the cluster"
+            is_upgraded = any(each.name == node and each.is_restarting for each in status.nodes)
+            text = f"{node} joined the cluster" + causes.AFTER_UPGRADE * is_upgraded
             self._tell_cause(HistoryEvent(time_ms=self._now_ms, kind="began", text=text, node=node))
             return
         known = frozenset(before.fencing)

@@ -29,6 +29,7 @@ SWITCHES = frozenset({
 """The only settings whose values an event has: any other may be a password."""
 OWN_ATTRIBUTES = ("fail-count-", "last-failure-", "#", "shutdown")
 """Other events tell of these."""
+AFTER_UPGRADE = " after its upgrade"
 
 
 def status_events(
@@ -82,12 +83,14 @@ def _node_news(
         yield "node-lost", f"the connection to {name} was lost"
     elif new.reach is Reach.HELD and old.reach is not Reach.HELD:
         yield "node-joined", f"{name} is connected"
-    elif new.is_silent and not old.is_silent:
+    elif new.is_unresponsive and not old.is_unresponsive:
         yield "daemon-lost", f"the daemon on {name} is not responding"
+    elif new.is_silent and not old.is_silent:
+        yield "daemon-restarting", f"the daemon on {name} restarts for an upgrade"
     elif (
         new.is_online and not new.is_silent and (is_new_life or old.is_silent or not old.is_online)
     ):
-        yield "node-joined", f"{name} joined"
+        yield "node-joined", f"{name} joined" + AFTER_UPGRADE * old.is_restarting
     elif old.is_online and not new.is_online:
         yield "node-left", f"{name} left"
     elif new.is_online or new.kind is not NodeKind.MEMBER:

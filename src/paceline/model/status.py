@@ -165,11 +165,18 @@ class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):
     """Its Corosync runs, and its daemon has not yet reported what is active there."""
     stranded: tuple[Activation, ...] = ()
     """What may be active on another machine, which had this node's name before."""
+    is_restarting: bool = False
+    """Its daemon restarts as it has announced, and is not overdue. Meanwhile it is silent."""
 
     @property
     def is_silent(self) -> bool:
         """Say whether a member's daemon does not answer, while its Corosync does."""
         return self.kind is NodeKind.MEMBER and self.in_maintenance
+
+    @property
+    def is_unresponsive(self) -> bool:
+        """Say whether it is silent, and that is a fault."""
+        return self.is_silent and not self.is_restarting
 
     @property
     def has_joined(self) -> bool:

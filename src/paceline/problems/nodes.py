@@ -22,6 +22,7 @@ ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node
 UNAVAILABLE = (
     *ABSENT,
     "node-silent",
+    "node-restarting",
     "node-standby",
     "node-maintenance",
     "node-leaving",
@@ -57,7 +58,12 @@ def node_problems(known: Known) -> Iterator[Problem]:
             remedies=(_pcs("End the standby", "node", "unstandby", "--all"),),
         )
     for each in nodes:
-        if each.name in known.view.silent and not known.view.option(HOLD):  # Else Pacemaker runs.
+        if each.name in known.view.restarting:
+            cause = (
+                f"The daemon on {each.name} restarts for an upgrade. Its resources keep running."
+            )
+            yield _about(each, "node-restarting", "is being upgraded", Severity.BUSY, cause)
+        elif each.name in known.view.silent and not known.view.option(HOLD):  # Else Pacemaker runs.
             yield _silent(each)
         if each.is_unclean:
             yield _unclean(known, each)
@@ -96,17 +102,20 @@ def _silent(state: NodeState) -> Problem:
         f"The Paceline daemon on {state.name} is not responding: the resources there are"
         " unmanaged, and no new resource starts until it has been probed there."
     )
+    log = Remedy(text=f"See why, on {state.name}", command="journalctl -u paceline -n 50")
     text = f"If this persists, run on {state.name}"
     restart = Remedy(text=text, command="systemctl restart paceline")
     what = "has a Paceline daemon that is not responding"
-    found = _about(state, "node-silent", what, Severity.ERROR, cause, restart)
+    found = _about(state, "node-silent", what, Severity.ERROR, cause, log, restart)
     return replace(found, caused_by=ids_of(state.name, ("node-lost", "node-unclean")))
 
 
 def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
     """Yield what keeps an online node from running resources as usual."""
     name, warning = state.name, Severity.WARNING
-    if state.in_maintenance and name not in known.view.silent:
+    # A remote node counts as in maintenance while its holder's daemon restarts.
+    may_be_waiting = state.kind != "member" and bool(known.view.restarting)
+    if state.in_maintenance and name not in known.view.silent and not may_be_waiting:
         cause = "Resources on this node are not monitored or recovered."
         end = _pcs("End the maintenance", "node", "unmaintenance", name)
         found = _about(state, "node-maintenance", "is in maintenance", warning, cause, end)

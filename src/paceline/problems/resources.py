@@ -181,6 +181,7 @@ def _stopped(known: Known, part: Part) -> Blame:
                 "node-lost",
                 "node-unclean",
                 "node-silent",
+                "node-restarting",
                 "node-joining",
                 "recorded-active",
             )

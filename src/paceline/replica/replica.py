@@ -9,6 +9,8 @@ end of the event. Nothing here decides whether an entry is accepted.
 from collections.abc import Callable, Iterator
 from typing import TypeVar, assert_never
 
+from msgspec.structs import replace
+
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
@@ -55,12 +57,15 @@ from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.fencing.watchdog_fencing import find_watchdog
 from paceline.replica.member.history_feed import Witness
+from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.leaving import Leaving
 from paceline.replica.member.liveness import Liveness
 from paceline.replica.member.membership import Membership
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.notes import Notes
 from paceline.replica.member.outlet import Outlet, Turn
+from paceline.replica.member.planned_restarts import PlannedRestarts, holds_votes_after_restarts
+from paceline.replica.member.presumed import as_connected, with_presumed_rows
 from paceline.replica.member.progress import ProgressWatch
 from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
@@ -89,9 +94,12 @@ class Replica:
         recovered = recover(stored)
         self._identity = identity
         self._state = State(EMPTY_CIB)
+        kept_rows = None
         if recovered.state is not None:
             restore(self._state, recovered.state)
-            restore_volatile(self._state, stored.volatile, identity.node, identity.boot_id)
+            kept_rows = restore_volatile(
+                self._state, stored.volatile, identity.node, identity.boot_id
+            )
         self._log = log = Log(self._state, identity.node_id)
         self._liveness = Liveness()
         self._outlet = outlet = Outlet(self._state, self._liveness)
@@ -99,7 +107,9 @@ class Replica:
         self._notes = Notes(identity, log, outlet)
         self._progress = ProgressWatch(log, outlet)
         self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
-        self._execution = Execution(identity, log, outlet, settings, stored.started)
+        inherited = InheritedFailures(identity, self._state, kept_rows)
+        self._execution = Execution(identity, log, outlet, settings, stored.started, inherited)
+        self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
             identity, log, outlet, self._liveness, disk, self._execution.activations.all
         )
@@ -118,7 +128,7 @@ class Replica:
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._tell_of_happenings()
         self._turns: dict[Turn, Callable[[], None]] = {
-            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet).keep,
+            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited).keep,
             Turn.HELLO: self._membership.say_hello,
             Turn.RESULTS: self._execution.tell_results,
             Turn.FENCINGS: self._fencing.tell_results,
@@ -156,8 +166,9 @@ class Replica:
         return self._read_status(None)
 
     def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
-        """Return the status, with or without private attributes and the operation history."""
-        status = self._read_status(None if with_history else lambda _node: ())
+        """Return the status to show, with or without private attributes and operation history."""
+        status = self._read_shown_status(None if with_history else lambda _node: ())
+        status = with_presumed_rows(status, self._restarts.holds) if with_history else status
         return with_private_attributes(status, self._state) if with_private else status
 
     def shared_reports(self) -> SharedReports:
@@ -166,10 +177,18 @@ class Replica:
 
     def make_witness(self) -> Witness:
         """Return who tells, between events, what has changed."""
-        return Witness(self._log, self._read_status, self._has_quorum, self._is_at_rest)
+        return Witness(self._log, self._read_shown_status, self._has_quorum, self._is_at_rest)
 
     def _has_quorum(self) -> bool:
         return self._membership.word.is_quorate and self._outlet.is_engine_up
+
+    def _read_shown_status(self, rows_of: RowsOf | None) -> ClusterStatus:
+        """Return the status in which quorum and remote nodes outlast a planned restart."""
+        status = as_connected(self._read_status(rows_of), self._restarts.holds)
+        view = self._log.view
+        if status.is_quorate or view is None or not self._has_quorum():
+            return status
+        return replace(status, is_quorate=holds_votes_after_restarts(view, status))
 
     def _read_status(self, rows_of: RowsOf | None) -> ClusterStatus:
         view = self._log.view
@@ -182,6 +201,7 @@ class Replica:
             is_quorate=self._has_quorum() and (view.is_quorate if view else not awaited),
             awaited=awaited,
             behind=self._log.behind(),
+            restarting=self._restarts.nodes,
             repetitions=self._progress.repetitions,
             now_ms=self._outlet.wall_ms,
             rows_of=rows_of,
@@ -208,7 +228,7 @@ class Replica:
 
     def is_settled(self) -> bool:
         """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
-        status = self.status_for_client(with_private=False, with_history=False)
+        status = self._read_status(lambda _node: ())
         has_doubt = any(node.is_unclean or node.is_silent for node in status.nodes)
         return status.is_quorate and not (has_doubt or self._answering.is_change_pending)
 
@@ -237,6 +257,7 @@ class Replica:
             "requests": str(len(self._answering.waiting)),
             "change-pending": "yes" if self._answering.is_change_pending else "",
             "barred": "after a stall" if self._membership.is_barred else "",
+            "restarting": ", ".join(self._restarts.nodes),
             "awaited-copies": ", ".join(self._log.awaited),
             "watchdog-ms": str(self._watchdog.reset_ms or ""),
             "watchdog-bound": "yes" if self._watchdog.is_bound else "",
@@ -404,6 +425,7 @@ class Replica:
             membership.view_established,
             watchdog.view_established,
             waits.view_established,
+            self._restarts.view_established,
             answering.view_established,
             leaving.view_established,
         )

@@ -46,7 +46,9 @@ REPORT_MS = 1_000
 LATE_REASON = "a late result"
 """What a result says that was told a second time, long after; it must never be believed."""
 STONITH_CLASS = "stonith"
-FAILURES = ("fail", "refuse", "hang", "lie")
+REJECTIONS = {"not-installed": 5, "misconfigured": 6}
+"""Troubles with a hard and a fatal exit status."""
+FAILURES = ("fail", "refuse", "hang", "lie", *REJECTIONS)
 RECORDED_TASKS = ("start", "promote", "migrate_from")
 DRAIN_US_MAX = 15_000_000
 
@@ -303,6 +305,8 @@ class AgentHost:
     def _exit_status(self, run: Run, trouble: str) -> int:
         if trouble in ("fail", "refuse", "hang"):
             return OCF_ERROR
+        if trouble in REJECTIONS:
+            return REJECTIONS[trouble]
         if trouble == "missing":
             return OCF_NOT_INSTALLED
         action = run.operation.action

@@ -1,4 +1,6 @@
-"""Rules N1 and N2: nothing healthy is stopped or demoted, and no node is fenced, without a reason.
+"""Rules N1 to N3: nothing healthy is stopped or demoted, and no node is fenced, without a reason.
+
+Nor is a failure forgotten without one (N3): the cluster's decisions about it would go with it.
 
 Reasons come from the world: the injected faults, the administrators' requests, what the agents
 really did, and the state of the machines. What a daemon says about its motives is never read.
@@ -8,7 +10,7 @@ A reason may take effect late, for example when a fence device works again. So i
 cluster has come to rest (`Rest`). From then on, the next stop or fencing needs a new reason.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
@@ -18,6 +20,7 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName, OperationId, base_name
 from paceline.model.operation import OperationResult
 from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.status import NodeStatus
 from paceline.replica.effects import Effect, ExecuteFence
 from paceline.replica.events import EngineLost, Event, OperationFinished, Submitted
 from paceline.replica.requests import FenceNode, SetAttributes
@@ -81,6 +84,8 @@ class Rest:
     """The nodes that were up."""
     attributes: frozenset[tuple[NodeName, str, str]]
     running: frozenset[tuple[str, NodeName, bool]]
+    failures: frozenset[tuple[NodeName, str, str]]
+    """The failures on record of the nodes that were up, and their fail counts."""
     compute_plan: Callable[[], Plan]
 
     @cached_property
@@ -89,16 +94,17 @@ class Rest:
 
     def holds_until(self, wall_ms: int) -> bool:
         """Say whether nothing was left to do, to notice or to expire."""
-        plan = self._plan
         placed = {
             (base_name(each.resource), each.node, each.role == "Promoted")
-            for each in plan.placements
+            for each in self._plan.placements
         }
-        return (
-            all(action.kind is ActionKind.PSEUDO for action in plan.actions)
-            and not 0 < plan.recheck_at_ms <= wall_ms + LOOK_MS
-            and placed == self.running
-        )
+        return self.is_decided_until(wall_ms) and placed == self.running
+
+    def is_decided_until(self, wall_ms: int) -> bool:
+        """Say whether nothing was left to do or to expire. A blocked service may be dead."""
+        plan = self._plan
+        is_done = all(action.kind is ActionKind.PSEUDO for action in plan.actions)
+        return is_done and not 0 < plan.recheck_at_ms <= wall_ms + LOOK_MS
 
 
 @dataclass(slots=True)
@@ -328,7 +334,9 @@ class HarmJudge:
         if not all(_is_idle(daemon, len(up)) for daemon in daemons):
             return
         self._plans_at_rest = plans
-        self._rests.append(self._make_rest(daemons[0], frozenset(each.name for each in up)))
+        rest = self._make_rest(daemons[0], frozenset(each.name for each in up))
+        self._check_failures(rest)
+        self._rests.append(rest)
         for node in self._nodes.values():
             if node.witnesses:
                 node.witnesses.update(each.name for each in up)
@@ -357,6 +365,7 @@ class HarmJudge:
                 for copy in self._services.running()
                 if not copy.resource.startswith(FENCE_DEVICE)
             ),
+            failures=frozenset(x for n in status.nodes if n.name in nodes for x in _failures_of(n)),
             compute_plan=compute_plan,
         )
 
@@ -379,6 +388,14 @@ class HarmJudge:
         if (rest := self._find_rest(self._stop_reason_us)) is not None:
             since = f"the cluster was at rest at {rest.at_us / 1_000_000:.1f} s"
             self._accuse("N1", copy.node, f"needless {what} of {copy.resource}: {since}")
+
+    def _check_failures(self, rest: Rest) -> None:
+        """N3: between two rests with no reason, such as around a daemon's restart."""
+        earlier = self._rests_after(self._stop_reason_us)
+        lost = sorted(earlier[-1].failures - rest.failures) if earlier else ()
+        if lost and earlier[-1].is_decided_until(WALL_BASE_MS + self._clock.now_ms):
+            node, what, value = lost[0]
+            self._accuse("N3", node, f"a failure was forgotten or changed: {what} {value}")
 
     def saw_reset(self, machine: Machine, why: str) -> None:
         """N2: a machine resets itself. It cannot know who is cut off, so any loss is a reason."""
@@ -406,6 +423,17 @@ class HarmJudge:
         if self._ledger.asks_for_fencing and self._find_rest(self._stop_reason_us) is None:
             return True
         return self._find_rest(self._fence_reason_us.get(node, 0), node) is None
+
+
+def _failures_of(node: NodeStatus) -> Iterator[tuple[NodeName, str, str]]:
+    """Fence devices and connections are left out: they end with the daemon."""
+    for row in node.history:
+        is_service = row.agent_class != "stonith" and row.agent_type != "remote"
+        if is_service and "_last_failure_" in row.entry_id:
+            yield node.name, row.entry_id, f"{row.task}={row.rc} at {row.last_rc_change_ms}"
+    for name, value in node.attributes:
+        if name.startswith(("fail-count-", "last-failure-")):
+            yield node.name, name, value
 
 
 def _is_idle(daemon: Daemon, members: int) -> bool:

@@ -36,7 +36,7 @@ from paceline.sim.remotes import RemoteMachine
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.watchdog import Watchdog, watchdog_times
-from paceline.sim.wiring import Wiring
+from paceline.sim.wiring import Wiring, without_failures
 
 WALL_BASE_MS = 1_800_000_000_000
 """The wall clock at the world's beginning."""
@@ -306,6 +306,8 @@ class Machine:
         self.disk.lose_daemon()
         if not self._wiring.keeps_volatile_state:
             self.disk.volatile = b""
+        if not self._wiring.keeps_failures:
+            self.disk.volatile = without_failures(self.disk.volatile)
         self._engine.disconnect(self.node_id, departure)
 
     # What the daemon reaches (`daemon.Surroundings`).

@@ -6,7 +6,7 @@ are taken out here, in the made-up surroundings; the product is not touched.
 
 from dataclasses import dataclass
 
-from msgspec import structs
+from msgspec import msgpack, structs
 
 from paceline.model.plan import ActionKind, Plan
 from paceline.model.status import ClusterStatus
@@ -64,6 +64,8 @@ class Wiring:
     """A clean stop disarms the watchdog."""
     keeps_volatile_state: bool = True
     """A daemon gets what the last one of this boot kept in /run."""
+    keeps_failures: bool = True
+    """That includes its node's failed operations."""
     kills_at_limit: bool = True
     """At its time limit an agent is ended before the time-out is told."""
     drops_late_results: bool = True
@@ -236,6 +238,11 @@ PLANTS: dict[str, Plant] = {
         "a restarted daemon knows nothing of what the last one knew",
         ("kill-daemons", "shutdown"),
     ),
+    "forgotten-failures": Plant(
+        Wiring(keeps_failures=False),
+        "a restarted daemon does not know which operations have failed",
+        ("kill-daemon", "service-dies", "agent"),
+    ),
     "still-armed": Plant(
         Wiring(disarms_watchdogs=False),
         "a clean stop leaves the watchdog armed",
@@ -294,6 +301,11 @@ def without_unclean(status: ClusterStatus) -> ClusterStatus:
             for node in status.nodes
         ),
     )
+
+
+def without_failures(volatile: bytes) -> bytes:
+    """Return a daemon's volatile state without the failed operations."""
+    return volatile and msgpack.encode(msgpack.decode(volatile) | {"failures": []})
 
 
 def without_promises(request: WriteJournal) -> WriteJournal:

@@ -73,9 +73,10 @@ class RedundancyAlarm:
                 warning.problem, warning.seen_ms, warning.last_date_ms = now, now_ms, look.time_ms
                 continue
             # A fault does not end because the node that reported it has left.
-            if now is None and warning.is_told and not warning.unreported >= set(look.unreported):
+            is_known = warning.is_told or warning.is_old
+            if now is None and is_known and not warning.unreported >= set(look.unreported):
                 warning.seen_ms = now_ms
-            if now or now_ms - warning.seen_ms >= GONE_MS or not warning.is_told:
+            if now or now_ms - warning.seen_ms >= GONE_MS or not is_known:
                 del self._open[name]
                 if warning.is_told and (look.is_sender or warning.is_sent_here):
                     yield _end(look, warning, now)

@@ -136,6 +136,7 @@ def judge_node(node: NodeState, view: StatusView) -> tuple[str, Level]:
         (node.is_unclean, "unclean", Level.BROKEN),
         (node.is_pending, "joining", Level.BUSY),
         (not node.is_online, "offline", Level.WARNING),
+        (node.name in view.restarting, "being upgraded", Level.BUSY),
         (node.name in view.silent, "not responding", Level.WARNING),
         (node.is_shutting_down, "shutting down", Level.BUSY),
         (node.in_maintenance, "in maintenance", Level.WARNING),

@@ -18,7 +18,7 @@ from paceline.model.values.numbers import clamped_int
 HELD = (
     "blocked", "blocked-several", "blocked-companion", "frozen", "maintenance", "maintenance-mode",
     "maintenance-node", "silent-node", "unmanaged", "no-fence-device", "removed-kept",
-    "left-running",
+    "left-running", "restarting-node",
 )  # fmt: skip
 """Causes that keep a resource as it is, whatever the scores say."""
 
@@ -37,6 +37,7 @@ _SIMPLE = {
     "maintenance-mode": "It is unmanaged because the cluster is in maintenance mode"
     " (maintenance-mode=true).",
     "maintenance-node": "It is unmanaged because node {node} is in maintenance mode.",
+    "restarting-node": "{node} is being upgraded, so the resources there stay as they are.",
     "silent-node": "The Paceline daemon on {node} is not responding, so the resources there are"
     " unmanaged.",
     "left-running": "It was left running on {node}, which is unreachable, and fencing cannot"
@@ -120,6 +121,7 @@ _SHORT = {
     "maintenance": "it is in maintenance mode",
     "maintenance-mode": "the cluster is in maintenance mode",
     "maintenance-node": "its node is in maintenance mode",
+    "restarting-node": "its node is being upgraded",
     "silent-node": "the daemon on its node is not responding",
     "left-running": "it was left running on an unreachable node",
     "no-quorum": "there is no quorum",
@@ -142,6 +144,7 @@ _LEAVES = {
     "standby": "is in standby",
     "standby-after-failure": "was put in standby after a failure (on-fail=standby)",
     "maintenance": "is in maintenance mode",
+    "restarting": "is being upgraded",
     "silent": "has a Paceline daemon that is not responding",
     "shutting-down": "is shutting down",
     "pending": "has not finished joining",

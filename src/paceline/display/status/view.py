@@ -76,6 +76,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """Nodes that went without a goodbye."""
     silent: tuple[NodeName, ...] = ()
     """Members whose daemon does not answer, while their Corosync does."""
+    restarting: tuple[NodeName, ...] = ()
+    """Those of them whose daemon restarts as planned."""
     awaited: tuple[NodeName, ...] = ()
     """Nodes without whose copies of the configuration nothing goes on here."""
     is_engine_blocked: bool = False
@@ -276,6 +278,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         refusals=status.refusals,
         repetitions=status.repetitions,
         silent=tuple(node.name for node in status.nodes if node.is_silent),
+        restarting=tuple(x.name for x in status.nodes if x.is_silent and x.is_restarting),
         is_engine_blocked=status.is_engine_blocked,
         connectivity=expected_connectivity(configuration, now.nodes),
         lost=tuple(node.name for node in status.nodes if node.is_lost and not node.is_online),

@@ -106,6 +106,7 @@ PROBLEM_KINDS = {
     "all-in-standby": ProblemKind(Alert.NEVER, InStatus.HINTED, "standby"),
     "all-in-maintenance": ProblemKind(Alert.NEVER, InStatus.EVIDENT, "maintenance"),
     "node-unhealthy": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "node-restarting": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "node-joining": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "node-leaving": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "patch-stopped": ProblemKind(Alert.NEVER, InStatus.HINTED),

@@ -11,6 +11,7 @@ from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.events import MemberAddress
 from paceline.replica.log.entries import EntryError, Flight, Lineage, ViewEntry
 from paceline.replica.log.journal_records import DurableState
+from paceline.replica.log.tables import NodeRow
 from paceline.replica.log.views import View
 
 
@@ -32,11 +33,14 @@ class TransferWanted(Struct, frozen=True, gc=False, kw_only=True):
 class ViewEstablished(Struct, frozen=True, gc=False, kw_only=True):
     """A view is established. `was_replaced`: this member took over the base's state.
 
-    `superseded` is this member's own copy, where it lost something by that.
+    `superseded` is this member's own copy, where it lost something by that. `own_row_before` and
+    `own_history_before` are what the base knew of this member, before its Hello replaced that.
     """
 
     view: View
     was_replaced: bool
+    own_row_before: NodeRow | None = None
+    own_history_before: tuple[HistoryEntry, ...] = ()
     superseded: DurableState | None = None
     why_superseded: str = ""
 

@@ -480,6 +480,9 @@ class Log:
         drop_private_for_older_members(state)
         drop_unnotified_for_older_members(state)
         in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
+        me = next(hello.node for hello in proposal.hellos if hello.node_id == self.node_id)
+        own_row, own_history = state.nodes.get(me), state.history.get(me)
+        own_rows = own_history.values() if own_history is not None else ()
         self._happened.extend(lose_holders(state, in_step))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
         if not is_continuing:
@@ -501,6 +504,8 @@ class Log:
             ViewEstablished(
                 view=self.view,
                 was_replaced=was_replaced,
+                own_row_before=own_row,
+                own_history_before=own_rows,
                 superseded=superseded,
                 why_superseded=why_superseded,
             )

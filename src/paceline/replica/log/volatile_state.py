@@ -2,7 +2,8 @@
 
 The journal has no node states, watchdog promises or transient attributes. Without them a daemon
 that restarts with no peer to ask would fence a partner that left cleanly, and demote a primary
-whose score it has forgotten. The history is not kept: probes bring it back.
+whose score it has forgotten. Of the history it keeps only the failures (`kept_failures`):
+probes bring back the rest.
 
 The other members may have gone on while no daemon listened here. So each that had a daemon comes
 back as *unheard*: missing, with incarnation 0. Nothing starts until it reports, or is fenced.
@@ -18,6 +19,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.status import FencingRecord, Reach
+from paceline.replica.log.kept_failures import Kept
 from paceline.replica.log.tables import NodeRow, Presence, RemoteRow, ShutdownLock, State, Watchdog
 
 WITH_VOLATILE_STATE = 5
@@ -44,12 +46,16 @@ class VolatileState(Struct, frozen=True, gc=False, kw_only=True):
     witnesses: tuple[tuple[NodeName, tuple[NodeName, ...]], ...]
     locks: tuple[tuple[ResourceId, ShutdownLock], ...]
     activations: tuple[tuple[str, tuple[Activation, ...]], ...]
+    failures: Kept | None = None
+    """None if release 0.4.0 wrote this."""
 
 
 _DECODER = msgspec.msgpack.Decoder(VolatileState)
 
 
-def encode_volatile(state: State, boot_id: str, joining: Container[NodeId]) -> bytes:
+def encode_volatile(
+    state: State, boot_id: str, joining: Container[NodeId], failures: Kept
+) -> bytes:
     """Return the state as bytes; none while a member runs an older release.
 
     `joining` are the nodes with which a view is being agreed. They may establish it and start
@@ -78,18 +84,22 @@ def encode_volatile(state: State, boot_id: str, joining: Container[NodeId]) -> b
             witnesses=state.witnesses.items(),
             locks=state.locks.items(),
             activations=state.activations.items(),
+            failures=failures,
         )
     )
 
 
-def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> None:
-    """Add what an earlier daemon knew. Bytes of another boot or format change nothing."""
+def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> Kept | None:
+    """Add what an earlier daemon knew, and return the failures that it kept.
+
+    Bytes of another boot or format change nothing.
+    """
     try:
         known = _DECODER.decode(kept)
     except msgspec.MsgspecError:
-        return
+        return None
     if known.boot_id != boot_id:
-        return
+        return None
     # A member that stayed up and has reached the same position knows more, and must be the base.
     state.update_core(
         position=known.position - 1,
@@ -109,6 +119,9 @@ def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> N
         row, now = before.get(name), state.nodes.get(name)
         if row and now and (row.boot_id, row.incarnation) == (promise.boot_id, promise.incarnation):
             state.watchdogs.put(name, replace(promise, incarnation=now.incarnation))
+    rows = dict(known.failures or ()).get(me, ())
+    state.history_of(me).load({(each.resource, each.entry_id): each for each in rows})
+    return known.failures
 
 
 def is_unheard(row: NodeRow) -> bool:

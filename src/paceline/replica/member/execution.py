@@ -21,7 +21,7 @@ from paceline.replica.effects import CancelRecurring, Execute
 from paceline.replica.events import OperationFinished, StartsHeld
 from paceline.replica.identity import Identity, Started
 from paceline.replica.log.apply_remotes import find_doer
-from paceline.replica.log.entries import Flight, HoldChange, Recalled, Reported, Results
+from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled, Reported, Results
 from paceline.replica.log.happenings import (
     BatchApplied,
     FlightBegan,
@@ -36,6 +36,7 @@ from paceline.replica.log.history_rows import MONITORS, is_probe
 from paceline.replica.log.log import Log
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.member.batches import Batches
+from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.remote_links import RemoteLinks
@@ -82,8 +83,9 @@ class Execution:
         outlet: Outlet,
         settings: SettingsReader,
         started: tuple[Started, ...],
+        inherited: InheritedFailures,
     ) -> None:
-        """Begin with nothing; call ids and operation numbers count from 1.
+        """Begin with nothing; call ids and operation numbers go on after the inherited ones.
 
         `started` is what an earlier daemon of this boot began, and nobody stopped.
         """
@@ -92,7 +94,10 @@ class Execution:
         self._outlet = outlet
         self._settings = settings
         self.activations = OwnActivations(identity.node, log.state, started)
-        self._numbers = 0
+        self._inherited = inherited
+        self._numbers = inherited.last_call_id
+        self._corrected: set[ResourceId] = set()
+        """The resources whose inherited rows are on their way to the log."""
         self._waiting: dict[str, Flight] = {}
         self._starts_from: int | None = 0
         """Only plans based on this position or a later one may start anything; None: no plan."""
@@ -122,6 +127,8 @@ class Execution:
             return
         if action.cancels:
             self._cancel(flight)
+        elif action.node == self._identity.node and action.resource in self._corrected:
+            self._report(report_dropped(flight), is_urgent=True)  # The plan does not know them.
         elif action.task in START_LIKE:
             self._waiting[flight.ref] = flight
         else:
@@ -301,8 +308,15 @@ class Execution:
             standing=history.get((action.resource, f"{action.resource}_last_0")),
         )
         report = self.activations.amend(report, begun.flight.action, action, result.entry)
-        report = replace(report, change=change, proofs=proofs)
+        report = replace(self._inherited.without_repetition(report), change=change, proofs=proofs)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
+        if change is not None and change.step is HoldStep.TAKEN:
+            self._report_inherited(self._inherited.find_on_remote(change))
+
+    def _report_inherited(self, reports: Iterable[Reported]) -> None:
+        for report in reports:
+            self._report(report, is_urgent=True)
+        self._numbers = max(self._numbers, self._inherited.last_call_id)
 
     def _read_deeds(self, node: NodeName, taken: Taken) -> tuple[Recalled, ...]:
         """Return what a remote node says of itself; our call ids go on after those of others."""
@@ -357,6 +371,7 @@ class Execution:
 
     def _batch_is_over(self, number: int) -> None:
         self._batches.delivered(number)
+        self._corrected.clear()
         self._outlet.want(Turn.RESULTS)
 
     def view_established(self, happening: ViewEstablished) -> None:
@@ -365,6 +380,9 @@ class Execution:
         if self._starts_from is not None:
             self._starts_from = 0  # After a merge, positions may be lower than they were.
         self.links.follow_log()
+        corrections = self._inherited.find_corrections(happening)
+        self._corrected.update(row.resource for each in corrections for row in each.rows)
+        self._report_inherited(corrections)
         self._batches.send_again()
         self._outlet.want(Turn.RESULTS)
 

@@ -51,6 +51,7 @@ def read_status(
     is_quorate: bool,
     awaited: tuple[NodeName, ...],
     behind: tuple[NodeName, ...],
+    restarting: tuple[NodeName, ...] = (),
     repetitions: tuple[Repetition, ...] = (),
     now_ms: int,
     rows_of: RowsOf | None = None,
@@ -73,6 +74,7 @@ def read_status(
         _member(state, row, settings, rows_of, is_barred=row.name in barred)
         for row in state.nodes.values()
     ]
+    members = [replace(x, is_restarting=True) if x.name in restarting else x for x in members]
     known = [row.name for row in state.nodes.values()]
     others = sorted(
         {
@@ -140,7 +142,7 @@ def _published(
     """Return what a member's API service has found, unless nothing there keeps it up to date."""
     # They are public attributes while a member of an earlier release is present.
     attributes = (*(state.private_attributes.get(node.name) or ()), *node.attributes)
-    results = read(attributes) if node.is_online and not node.is_silent else []
+    results = read(attributes) if node.is_online and not node.is_unresponsive else []
     return results if results and runs_checks(attributes) else []
 
 

@@ -5,6 +5,7 @@ from paceline.replica.effects import KeepVolatile
 from paceline.replica.identity import Identity
 from paceline.replica.log.log import Log
 from paceline.replica.log.volatile_state import encode_volatile
+from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer
 
 RECORDS_DELAY_MS = 1000
@@ -17,11 +18,14 @@ Losing it is safe: only a node that is in reach gains records, and that comes ba
 class VolatileKeeper:
     """Writes after every event that changed something, and before this member's next Hello."""
 
-    def __init__(self, identity: Identity, log: Log, outlet: Outlet) -> None:
+    def __init__(
+        self, identity: Identity, log: Log, outlet: Outlet, failures: InheritedFailures
+    ) -> None:
         """Begin with the state that an earlier daemon left, if any."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
+        self._failures = failures
         self._written, self._records_written = self._marks(), log.state.activations.changes
         self._timer = Timer(name="volatile-state", owner=self._write)
 
@@ -50,6 +54,7 @@ class VolatileKeeper:
             state.core.value.is_seen_deadline_over,
             state.core.value.level,
             self._joining(),
+            self._failures.to_keep(),
         )
 
     def _joining(self) -> tuple[NodeId, ...]:
@@ -60,5 +65,7 @@ class VolatileKeeper:
         state = self._log.state
         self._written, self._records_written = self._marks(), state.activations.changes
         self._outlet.cancel_timer(self._timer)
-        content = encode_volatile(state, self._identity.boot_id, self._joining())
+        content = encode_volatile(
+            state, self._identity.boot_id, self._joining(), self._failures.to_keep()
+        )
         self._outlet.emit(KeepVolatile(content=content))

@@ -90,7 +90,7 @@ def _maintenance(work: Work, rsc: Resource) -> Cause:
     if work.options.maintenance_mode:
         return cause("maintenance-mode")
     if node is not None:
-        return cause("silent-node" if _is_silent(node) else "maintenance-node", node=node.name)
+        return cause(f"{_why_left_alone(node)}-node", node=node.name)
     return cause("maintenance", by=_holder(rsc, "maintenance"))
 
 
@@ -203,7 +203,7 @@ def refusal(work: Work, rsc: Resource, node: Node) -> str:
     if node.is_shutting_down:
         return "shutting-down"
     if node.in_maintenance:
-        return "silent" if _is_silent(node) else "maintenance"
+        return _why_left_alone(node)
     if node.is_standby:
         return "standby-after-failure" if node.is_standby_by_failure else "standby"
     if node.is_pending:
@@ -215,8 +215,11 @@ def refusal(work: Work, rsc: Resource, node: Node) -> str:
     return ""
 
 
-def _is_silent(node: Node) -> bool:
-    return node.status is not None and node.status.is_silent
+def _why_left_alone(node: Node) -> str:
+    """Return why a node counts as in maintenance."""
+    if node.status is None or not node.status.is_silent:
+        return "maintenance"
+    return "restarting" if node.status.is_restarting else "silent"
 
 
 def _moved(work: Work, rsc: Resource) -> Iterator[Cause]:

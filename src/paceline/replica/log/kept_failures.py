@@ -1,0 +1,90 @@
+"""The part of a node's history that outlasts a restart of its daemon.
+
+A probe finds out again what runs, but not what has failed. Yet `on-fail`, the bans after hard and
+fatal errors, and `failure-timeout` all follow from the failure's row. So a resource with a failure
+keeps its rows, and is not probed. Only its monitors' rows go, because the monitors have ended.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import Agent
+from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.replica.activations import is_recorded
+from paceline.replica.log.entries import Flight
+from paceline.replica.log.history_rows import MONITORS, is_promoted, is_stopped, rows_by_resource
+from paceline.replica.log.tables import State
+
+Kept = tuple[tuple[NodeName, tuple[HistoryEntry, ...]], ...]
+"""The kept rows, by node."""
+_RECOVERY = ("demote", "stop")
+_CHANGES_NOTHING = (*MONITORS, "notify")
+
+
+def is_failure_row(row: HistoryEntry) -> bool:
+    """Say whether this is the row of a resource's last failure."""
+    return row.entry_id.endswith("_last_failure_0")
+
+
+def has_fail_count(state: State, node: NodeName, resource: str) -> bool:
+    """Say whether a failure of a resource on a node was counted, and not cleaned up."""
+    prefix = f"fail-count-{resource}#"
+    return any(name.startswith(prefix) for name, _ in state.attributes.get(node) or ())
+
+
+def rows_to_keep(
+    history: Sequence[HistoryEntry], flights: Iterable[Flight] = ()
+) -> tuple[HistoryEntry, ...]:
+    """Return the rows of one node that are still true for its next daemon.
+
+    `flights` are the actions on that node whose results the next daemon will not get.
+    """
+    failures = {str(row.resource): row for row in history if is_failure_row(row)}
+    if not failures:
+        return ()
+    tasks = {str(x.action.resource): x.action.task for x in flights if _changes_state(x)}
+    by_resource = rows_by_resource(row for row in history if row.resource in failures)
+    return tuple(
+        row
+        for resource, rows in by_resource.items()
+        if _stay_true(rows, failures[resource], tasks.get(resource, ""))
+        for row in _without_monitors(rows, failures[resource])
+    )
+
+
+def _changes_state(flight: Flight) -> bool:
+    action = flight.action
+    return action.task not in _CHANGES_NOTHING and not action.cancels
+
+
+def _stay_true(rows: Sequence[HistoryEntry], failure: HistoryEntry, task_in_flight: str) -> bool:
+    """Say whether the scheduler may go on from these rows without a probe."""
+    if any(row.outcome is OperationOutcome.PENDING for row in rows):
+        return False
+    since = [x.task for x in rows if not x.interval_ms and x.call_id > failure.call_id]
+    is_recovering = all(task == "demote" for task in since)
+    agent = Agent(
+        agent_class=failure.agent_class, provider=failure.provider, agent_type=failure.agent_type
+    )
+    if not is_recorded(agent):  # A fence device or a connection ends with the daemon.
+        return not task_in_flight and is_stopped(rows)
+    # The scheduler repeats the step of a recovery. Of any other operation, only a probe can tell.
+    return not task_in_flight or (is_recovering and task_in_flight in _RECOVERY)
+
+
+def _without_monitors(rows: Sequence[HistoryEntry], failure: HistoryEntry) -> list[HistoryEntry]:
+    kept = [row for row in rows if not row.interval_ms or row is failure]
+    newest = max(rows, key=lambda row: (row.call_id, row.last_rc_change_ms))
+    is_same_monitor = (newest.task, newest.interval_ms) == (failure.task, failure.interval_ms)
+    if newest in kept or not is_same_monitor or is_stopped(rows):
+        return kept
+    # The monitor that failed has succeeded since, which ended the failure. A start says the same.
+    last_id = f"{failure.resource}_last_0"
+    task = "promote" if is_promoted(rows) else "start"
+    when = {"call_id": newest.call_id, "last_rc_change_ms": newest.last_rc_change_ms}
+    return [
+        replace(row, task=task, rc=0, target_rc=0, **when) if row.entry_id == last_id else row
+        for row in kept
+    ]
