@@ -51,6 +51,7 @@ from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
 from paceline.daemon.addresses import repair_policy
+from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import check_configuration, check_watchdog_timeout
 from paceline.daemon.device_checks import DeviceChecks
@@ -90,6 +91,8 @@ SHUTDOWN_MS_MAX = 30 * 60 * 1000
 THREADS = 4
 """For what holds the loop too long: a look at a submitted configuration, at files, at processes."""
 CLOSE_MS_MAX = 2_000
+JOIN_MS_MAX = 10_000
+"""After a planned restart, clients wait so long for a daemon that has joined the others."""
 ENGINE_BLOCKED = (
     "Corosync has not accepted any message for 15 s: resources keep running, but nothing can be "
     "changed or recovered. If the Corosync log ends with 'A new membership was formed' on all "
@@ -153,6 +156,7 @@ class Daemon:
         self._feeder: WatchdogFeeder | None = None
         self._reset_ms = 0
         self._start_state = settings.start_state
+        self._announcement = make_announcement()
         self._notes = NoteLog(
             settings,
             node=os.uname().nodename.partition(".")[0],
@@ -273,6 +277,7 @@ class Daemon:
                 leave=lambda status: driver.leaving.set_result(
                     Leave(exit_status=status, why="restarting; resources keep running")
                 ),
+                announcement=self._announcement,
             )
             driver.leaving.add_done_callback(lambda _: upgrade.close())
             return await self._serve(
@@ -514,7 +519,10 @@ class Daemon:
             reports=reporter.reports,
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
-        await server.open()
+        restart = self._announcement.file
+        is_awaited = restart.is_current()
+        if not is_awaited:
+            await server.open()
         self._link_remote_key()
         read_key = partial(LocalNodeFiles(node_paths(os.environ)).read, FileName.REMOTE_AUTHKEY)
         dialer = Dialer(inlet, read_key, answerer.answer_remote)
@@ -526,6 +534,10 @@ class Daemon:
         gc.collect()
         gc.freeze()
         self._loop.call_soon(self._meter.begin_anew)  # once this turn is over
+        if is_awaited:  # Before its first view, a daemon knows less than the last one has stored.
+            await driver.wait_until(lambda: _has_view(driver), timeout_ms=JOIN_MS_MAX)
+            await server.open()
+        restart.remove()
         self._notifier.tell(f"READY=1\nSTATUS=node {identity.node}")
         keepers = [
             asyncio.ensure_future(self._feed_watchdog()),
@@ -622,6 +634,11 @@ class Daemon:
             loop.stop()
         elif not self._driver.leaving.done():
             self._driver.leaving.set_result(Leave(exit_status=EXIT_BUG, why="internal error"))
+
+
+def _has_view(driver: Driver) -> bool:
+    status = driver.replica.status_for_client(with_private=False, with_history=False)
+    return bool(status.coordinator)
 
 
 def _folders(settings: Settings, boot_id: str) -> AgentFolders:

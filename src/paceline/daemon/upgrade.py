@@ -1,11 +1,12 @@
 """The daemon's part in a package upgrade that moves no service.
 
     SIGUSR1, before the files are replaced: let running agents end, start no others, create `paused`
-    SIGUSR2, afterwards: exit as soon as no agent runs, without leaving the cluster
+    SIGUSR2, afterwards: announce the restart, and exit as soon as no agent runs, without leaving
 
 Agents call our tools, which must not load files of two versions. After the exit, systemd starts
-the new daemon, and that takes the services over as it does after a crash. The pause also ends when
-`paused` is removed, or lasts too long. Packages of all later releases rely on this.
+the new daemon, and that takes the services over as it does after a crash. Only the `announcement`
+tells the two apart. The pause also ends when `paused` is removed, or lasts too long. Packages of
+all later releases rely on this.
 """
 
 import asyncio
@@ -17,6 +18,7 @@ from pathlib import Path
 
 from paceline.adapters.executor.executor import AgentExecutor
 from paceline.adapters.node_paths import EXIT_RESTART, PAUSE_WAIT_SECONDS_MAX, PAUSED_FILE
+from paceline.daemon.announcement import Announcement
 from paceline.daemon.notes import NoteLog
 
 LOOK_SECONDS = 0.05
@@ -38,8 +40,13 @@ class Upgrade:
         is_idle: Callable[[], bool],
         is_stopping: Callable[[], bool],
         leave: Callable[[int], None],
+        announcement: Announcement | None = None,
     ) -> None:
-        """Listen for the signals. `leave` ends the daemon with this exit status."""
+        """Listen for the signals. `leave` ends the daemon with this exit status.
+
+        A remote node makes no announcement: its cluster node just connects again.
+        """
+        self._announcement = announcement
         self._executor, self._notes = executor, notes
         self._is_idle, self._is_stopping, self._leave = is_idle, is_stopping, leave
         self._file = runtime / PAUSED_FILE
@@ -78,11 +85,17 @@ class Upgrade:
 
     async def _restart(self) -> None:
         self._notes.say("notice", "restart-asked", "restart requested: waiting until no agent runs")
+        if self._announcement is not None:
+            await asyncio.to_thread(self._announcement.tell_members)
         await self._end_agents()
-        if self._is_stopping():  # It would leave its services behind.
-            self._resume()
-        else:
+        if self._announcement is not None and not self._is_stopping():
+            await asyncio.to_thread(self._announcement.tell_clients)
+        if not self._is_stopping():  # Else it would leave its services behind.
             self._leave(EXIT_RESTART)
+            return
+        self._resume()
+        if self._announcement is not None:
+            self._announcement.file.remove()
 
     async def _end_agents(self) -> None:
         """Return when the executor is paused and no agent runs. Monitors go on during a start."""

@@ -10,13 +10,17 @@ from typing import TYPE_CHECKING, cast
 
 from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.adapters.clients.daemon import ActingDaemon, DaemonClient
-from paceline.adapters.clients.live_cib import LiveCib
+from paceline.adapters.clients.live_cib import LiveCib, snapshot_of
+from paceline.adapters.clients.raw_socket import runtime_dir
+from paceline.adapters.clients.restart_file import RestartFile
 from paceline.adapters.storage.cib_file import CibFile
 from paceline.adapters.storage.local_files import LocalFiles
 from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.dispatch.run import Places
 from paceline.commands.request.contract import Ports
-from paceline.ports.cib_store import CibStore
+from paceline.model.errors import UnreachableError
+from paceline.ports.cib_store import CibSnapshot, CibStore
+from paceline.ports.daemon import StateAnswer
 from paceline.ports.waits import SILENT, Waits
 from paceline.runtime.progress import AwaitedDaemon
 
@@ -63,6 +67,9 @@ def make_ports(places: Places) -> Ports:
         or session.environment.get("PCS.SETTINGS.corosync_conf_file")
         or COROSYNC_CONF,
         now_ms=lambda: time.time_ns() // 1_000_000,
+        read_during_restart=lambda: (
+            _read_during_restart(session.environment) if session.user == "root" else None
+        ),
         open_node=lambda: make_node(session.environment, session.waits),
         open_peers=lambda: make_peers(
             session.environment, session.waits, request_timeout_ms=places.request_timeout_ms
@@ -76,6 +83,17 @@ def make_ports(places: Places) -> Ports:
         open_past_of=lambda node: make_past_of(node, session.environment, session.waits),
         open_agent_runner=lambda: make_agent_runner(session.environment, session.waits),
     )
+
+
+def _read_during_restart(environment: Mapping[str, str]) -> CibSnapshot | None:
+    last = RestartFile(runtime_dir(environment)).read()
+    if last is None:
+        return None
+    try:
+        daemon = DaemonClient(environment, waits_for_restart=False)
+        return snapshot_of(daemon.state("configuration", "status"))
+    except UnreachableError:
+        return snapshot_of(StateAnswer(last))
 
 
 def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":

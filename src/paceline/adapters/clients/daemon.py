@@ -5,9 +5,11 @@ Only what starts fast is imported here: the command line and the tools that agen
 
 import json
 import os
+import time
 from collections.abc import Mapping
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
+from paceline.adapters.clients.restart_file import RestartFile
 from paceline.model.errors import UnreachableError
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
@@ -17,23 +19,43 @@ ANSWER_BYTES_MAX = 256 * 1024 * 1024
 CHUNK_BYTES = 1 << 16
 ANSWER_SLACK_MS = 5_000
 """What the socket waits longer than the daemon itself does."""
+RESTART_LOOK_S = 0.05
+READS = ("state", "internals", "watch", "wait")
+"""These requests change nothing, so they may be sent again."""
 
 
 class DaemonClient(Daemon):
     """A client of the daemon's socket. Each question uses a connection of its own."""
 
-    def __init__(self, environment: Mapping[str, str] | None = None) -> None:
+    def __init__(
+        self, environment: Mapping[str, str] | None = None, *, waits_for_restart: bool = True
+    ) -> None:
         """Remember where the socket is; nothing is opened before the first question."""
         folder = runtime_dir(os.environ if environment is None else environment)
         self._path = f"{folder}/daemon.sock"
+        self._restart = RestartFile(folder) if waits_for_restart else None
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = TIMEOUT_MS) -> JsonRecord:
-        """Send one request and return the answer.
+        """Send one request and return the answer. During a planned restart, wait for the daemon.
 
         Raises UnreachableError where nothing listens, AnswerLostError where the connection breaks
         or the time is over once something was sent.
         """
         line = json.dumps(request, separators=(",", ":")).encode() + b"\n"
+        while True:
+            was_restarting = self._is_restarting()  # It may be over by the time that this fails.
+            try:
+                return self._ask_once(line, timeout_ms)
+            except UnreachableError as error:
+                may_repeat = request.get("do") in READS or not isinstance(error, AnswerLostError)
+                if not (may_repeat and (was_restarting or self._is_restarting())):
+                    raise
+            time.sleep(RESTART_LOOK_S)
+
+    def _is_restarting(self) -> bool:
+        return self._restart is not None and self._restart.is_current()
+
+    def _ask_once(self, line: bytes, timeout_ms: int) -> JsonRecord:
         link = RawSocket(AF_UNIX, SOCK_STREAM)
         try:
             link.settimeout((timeout_ms + ANSWER_SLACK_MS) / 1000)

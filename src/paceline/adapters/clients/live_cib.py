@@ -14,7 +14,7 @@ from paceline.ports.cib_store import (
     VersionMovedError,
     outcome_of,
 )
-from paceline.ports.daemon import AnswerLostError, ChangeAnswer, Daemon
+from paceline.ports.daemon import AnswerLostError, ChangeAnswer, Daemon, StateAnswer
 
 if TYPE_CHECKING:
     from paceline.model.status import ClusterStatus
@@ -77,18 +77,7 @@ class LiveCib:
         answer = _ask(
             lambda: self._daemon.state("configuration", "status", with_history=self._with_history)
         )
-        if answer.is_denied:
-            raise refusal("not-permitted", answer.message)
-        if not answer.is_ok:
-            raise UnreachableError(answer.message)
-        return CibSnapshot(
-            document=answer.configuration,
-            version=answer.version,
-            status=_read_status(answer.status),
-            is_pending=answer.is_pending,
-            is_partial=answer.is_partial,
-            is_read_only=answer.is_read_only,
-        )
+        return snapshot_of(answer)
 
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
         """Submit the configuration and wait until it is durable, or not yet.
@@ -145,6 +134,22 @@ class LiveCib:
             except UnreachableError as error:
                 lost = error
         raise UnreachableError(f"{UNKNOWN} ({lost})") from lost
+
+
+def snapshot_of(answer: StateAnswer) -> CibSnapshot:
+    """Return the state in a daemon's answer. Raises as `LiveCib.read` if that is a refusal."""
+    if answer.is_denied:
+        raise refusal("not-permitted", answer.message)
+    if not answer.is_ok:
+        raise UnreachableError(answer.message)
+    return CibSnapshot(
+        document=answer.configuration,
+        version=answer.version,
+        status=_read_status(answer.status),
+        is_pending=answer.is_pending,
+        is_partial=answer.is_partial,
+        is_read_only=answer.is_read_only,
+    )
 
 
 def _epoch_after(document: bytes) -> int:

@@ -43,18 +43,27 @@ class Shared(Generic[T]):
 class Followed(Generic[T]):
     """What a command shows as JSON; it is run again when the daemon says that something changed."""
 
-    def __init__(self, run: Run, daemon: Daemon, words: Sequence[str], kind: type[T]) -> None:
-        """Run nothing yet."""
+    def __init__(
+        self,
+        run: Run,
+        daemon: Daemon,
+        words: Sequence[str],
+        kind: type[T],
+        is_restarting: Callable[[], bool] = lambda: False,
+    ) -> None:
+        """Run nothing yet. While the daemon `is_restarting`, the command is run for each look."""
+        self._is_restarting = is_restarting
         self._run, self._daemon, self._words, self._kind = run, daemon, words, kind
         self._mark, self._stale_s = "", 0.0
         self._value: T | None = None
 
     def look(self) -> T | None:
         """Return it as it is now; None where no daemon answers, or the command fails. Blocks."""
-        mark = watch(self._daemon, "", 0)
-        if not mark:
+        was_restarting, mark = self._is_restarting(), watch(self._daemon, "", 0)
+        if not (mark or was_restarting or self._is_restarting()):
             return None
-        if self._value is None or mark != self._mark or time.monotonic() >= self._stale_s:
+        is_new = not mark or mark != self._mark
+        if self._value is None or is_new or time.monotonic() >= self._stale_s:
             shown = "".join(self._run((*self._words, AS_JSON)).out)
             self._value = msgspec.json.decode(shown, type=self._kind) if shown else None
             self._mark, self._stale_s = mark, time.monotonic() + FRESH_S

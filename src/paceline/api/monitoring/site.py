@@ -8,6 +8,7 @@ import asyncio
 import logging
 import re
 import time
+from collections.abc import Callable
 from http import HTTPStatus
 from ipaddress import ip_address
 from pathlib import Path
@@ -42,9 +43,16 @@ _PATH = re.compile("/(metrics|health|events)|/(resource|promoted|replica)/([^/]+
 class MonitoringSite:
     """The paths, and who may ask."""
 
-    def __init__(self, run: Run, daemon: Daemon, cib_file: Path, events: EventStream) -> None:
-        """Run commands by `run`; nothing is done until somebody asks."""
-        health = Followed(run, daemon, ("monitoring", "health"), Health)
+    def __init__(
+        self,
+        run: Run,
+        daemon: Daemon,
+        cib_file: Path,
+        events: EventStream,
+        is_restarting: Callable[[], bool] = lambda: False,
+    ) -> None:
+        """Run commands by `run`. Requests to `daemon` must not wait while it `is_restarting`."""
+        health = Followed(run, daemon, ("monitoring", "health"), Health, is_restarting)
         self._health = Shared(health.look, keep_s=HEALTH_KEEP_S)
         self._settings = Shared(SettingsReader(daemon, cib_file).running, keep_s=HEALTH_KEEP_S)
         self._stored = Shared(SettingsReader(daemon, cib_file).stored, keep_s=HEALTH_KEEP_S)

@@ -14,9 +14,11 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.alerts.troubles import troubles_of
 from paceline.display.problems import headline
-from paceline.display.status.health import NO_DAEMON, Health, health_of
+from paceline.display.status.health import CHANGED_MEANWHILE, NO_DAEMON, Health, health_of
 from paceline.model.errors import UnreachableError
 from paceline.model.rights import Right
+from paceline.model.status import ClusterStatus
+from paceline.model.text.tool_output import read_quorum
 from paceline.problems.finder import find_problems
 from paceline.services.databases import read_databases
 
@@ -26,9 +28,7 @@ def health(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     try:
-        known = gather(ports, ports.cib.read(), Depth.HEALTH)
-        databases = read_databases(known.snapshot.configuration, known.snapshot.status)
-        found = health_of(known.view, known.view.local_node, find_problems(known), databases)
+        found = _find_health(ports)
     except UnreachableError:
         found = Health(problem=NO_DAEMON)
     status = 1 if found.problem else 0
@@ -41,6 +41,30 @@ def health(request: Request, ports: Ports) -> Outcome:
         *(f"Replica here: {name}, lag {lag} bytes" for name, lag in found.replicas.items()),
     )
     return Outcome(text="\n".join(lines), status=status)
+
+
+def _find_health(ports: Ports) -> Health:
+    """A load balancer cannot wait for a daemon that restarts, so it gets the last state.
+
+    That stays true while Corosync's membership and quorum do: no agent runs here, and the others
+    take nothing over from a member before they have fenced it.
+    """
+    last = ports.read_during_restart()
+    known = gather(ports, last or ports.cib.read(), Depth.HEALTH)
+    status = known.snapshot.status
+    if last is not None and not _is_membership_intact(ports, status):
+        return Health(problem=CHANGED_MEANWHILE)
+    databases = read_databases(known.snapshot.configuration, status)
+    return health_of(known.view, known.view.local_node, find_problems(known), databases)
+
+
+def _is_membership_intact(ports: Ports, status: ClusterStatus) -> bool:
+    """Say whether Corosync still has these members and this quorum. Raises UnreachableError."""
+    report = read_quorum(ports.open_engine_tools().quorum_text())
+    if report is None or (status.is_quorate and "Quorate" not in report.flags):
+        return False
+    members = {each.node_id for each in report.members}
+    return all(each.node_id in members for each in status.nodes if each.is_member)
 
 
 def troubles(request: Request, ports: Ports) -> Outcome:

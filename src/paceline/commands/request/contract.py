@@ -208,6 +208,8 @@ class Ports:
     interrupts: Interrupts = NO_INTERRUPTS
     read_before_change: Callable[[], CibSnapshot | None] = lambda: None
     """The running cluster as it was before this command first changed it; None until then."""
+    read_during_restart: Callable[[], CibSnapshot | None] = lambda: None
+    """While this node's daemon restarts for an upgrade, its last state, at once; else None."""
     preview_warnings: Callable[[CibSnapshot, bytes], list[str]] = lambda _before, _after: []
     """Returns the warnings that a change of the running cluster to a document would cause."""
     run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands

@@ -12,6 +12,7 @@ from paceline.model.state import ResourceState
 from paceline.services.databases import Database
 
 NO_DAEMON = "the Paceline daemon on this node is not responding"
+CHANGED_MEANWHILE = "a node or quorum was lost while the Paceline daemon on this node restarts"
 _UNHEALTHY = {
     "node-unclean": "this node is waiting to be fenced",
     "no-quorum": "there is no quorum",

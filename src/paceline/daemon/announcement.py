@@ -1,0 +1,64 @@
+"""Announce a daemon's restart: to the other members, and to the clients on this node.
+
+A daemon does this for itself (`daemon.upgrade`). One of release 0.4.0 cannot, so the package's
+script runs this module as a program just before it asks for the restart.
+"""
+
+import os
+import sys
+from contextlib import suppress
+
+from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.clients.raw_socket import runtime_dir
+from paceline.adapters.clients.restart_file import RestartFile
+from paceline.model.errors import UnreachableError
+from paceline.model.restart import RESTART_ATTRIBUTE
+from paceline.ports.daemon import Daemon
+
+ANSWER_MS_MAX = 5_000
+"""A restart does not wait longer for a cluster that cannot take its announcement."""
+IDLE_MS_MAX = 30_000
+
+
+class Announcement:
+    """The two steps. Either may fail: the restart is then reported like a crash."""
+
+    def __init__(self, daemon: Daemon, file: RestartFile) -> None:
+        """Speak for this daemon, through its socket."""
+        self._daemon, self.file = daemon, file
+
+    def tell_members(self) -> None:
+        """Set the attribute, and wait until it is delivered."""
+        with suppress(UnreachableError):
+            state = self._daemon.state("status", with_history=False, timeout_ms=ANSWER_MS_MAX)
+            for node in state.nodes:
+                if node["name"] == state.status["local_node"]:
+                    values = {RESTART_ATTRIBUTE: str(node["incarnation"])}
+                    self._daemon.set_attributes(values, private=True, timeout_ms=ANSWER_MS_MAX)
+
+    def tell_clients(self) -> None:
+        """Store the state. It stays true only if no agent runs between now and the exit."""
+        with suppress(UnreachableError, OSError):
+            request = {"do": "state", "parts": ["configuration", "status"]}
+            self.file.write(self._daemon.ask(request, timeout_ms=ANSWER_MS_MAX))
+
+
+def make_announcement() -> Announcement:
+    """Return the announcement of this node's daemon."""
+    return Announcement(DaemonClient(), RestartFile(runtime_dir(os.environ)))
+
+
+def main() -> int:
+    """Announce the restart of the running daemon, unless it will do that itself."""
+    daemon, announcement = DaemonClient(), make_announcement()
+    with suppress(UnreachableError):
+        if "restarting" not in daemon.internals().values:
+            is_idle = daemon.wait("idle", timeout_ms=IDLE_MS_MAX).is_ok
+            announcement.tell_members()
+            if is_idle:
+                announcement.tell_clients()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,100 @@
+"""While the daemon restarts, health checks get its last state, and other clients wait."""
+
+import json
+import os
+import socket
+import threading
+import time
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from paceline.adapters.clients.daemon import DaemonClient
+from paceline.adapters.clients.restart_file import RestartFile
+from paceline.commands.dispatch.run import Session, run_words
+from paceline.model.errors import UnreachableError
+from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
+from paceline.runtime.wiring import make_ports
+
+CIB = """<cib epoch="1" admin_epoch="0" num_updates="0"><configuration><crm_config/>
+<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>
+<clone id="db-clone"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
+</meta_attributes><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"/></clone>
+</resources><constraints/></configuration></cib>"""
+PROMOTED = HistoryEntry(
+    entry_id="db_last_0", resource="db", agent_class="ocf", provider="heartbeat",
+    agent_type="Stateful", task="promote",
+)  # fmt: skip
+UP = {"is_member": True, "is_online": True, "is_expected": True, "is_seen": True}
+STATUS = ClusterStatus(
+    now_ms=1,
+    is_quorate=True,
+    coordinator="n1",
+    local_node="n1",
+    nodes=(
+        NodeStatus(name="n1", node_id=1, history=(PROMOTED,), **UP),
+        NodeStatus(name="n2", node_id=2, **UP),
+    ),
+)
+
+
+def quorum_text(flags: str, *members: int) -> str:
+    rows = "".join(f"         {each}          1 n{each}\n" for each in members)
+    return (
+        f"Highest expected: 2\nQuorum:           1\nFlags:            2Node {flags}\n\n"
+        f"Membership information\n----------------------\n    Nodeid      Votes Name\n{rows}"
+    )
+
+
+def promoted(folder: Path, corosync: str) -> list[str]:
+    tools, out = SimpleNamespace(quorum_text=lambda: corosync), []
+    environment = {"PACELINE_RUNTIME_DIR": str(folder)}
+    run_words(
+        ("monitoring", "health", "--output-format=json"),
+        session=Session(program="pcs", user="root", cwd="/", environment=environment),
+        terminal=SimpleNamespace(out=out.append, err=print),
+        make_ports=lambda places: replace(make_ports(places), open_engine_tools=lambda: tools),
+    )
+    return json.loads("".join(out))["promoted"]
+
+
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    state = {
+        "ok": True,
+        "version": "1",
+        "configuration": CIB,
+        "status": msgspec.to_builtins(STATUS),
+    }
+    RestartFile(str(tmp_path)).write(state)
+    return tmp_path
+
+
+def test_primary_stays_promoted_while_corosync_keeps_its_members_and_quorum(folder: Path) -> None:
+    assert promoted(folder, quorum_text("Quorate", 1, 2)) == ["db", "db-clone"]
+    assert promoted(folder, quorum_text("Quorate", 1)) == []
+    assert promoted(folder, quorum_text("", 1, 2)) == []
+    assert promoted(folder, "Cannot initialize CMAP service") == []
+
+
+def test_overdue_restart_counts_for_nothing(folder: Path) -> None:
+    os.utime(folder / "restarting", (time.time() - 26,) * 2)
+    assert promoted(folder, quorum_text("Quorate", 1, 2)) == []
+    with pytest.raises(UnreachableError):
+        DaemonClient({"PACELINE_RUNTIME_DIR": str(folder)}).state()
+
+
+def test_read_that_the_old_daemon_drops_is_answered_by_the_new_one(folder: Path) -> None:
+    def serve() -> None:
+        for answer in (b"", b'{"ok":true,"version":"new"}\n'):
+            server = socket.create_server(str(folder / "daemon.sock"), family=socket.AF_UNIX)
+            with server, server.accept()[0] as link:
+                (folder / "daemon.sock").unlink()
+                link.recv(1000)
+                link.sendall(answer)
+
+    threading.Thread(target=serve, daemon=True).start()
+    assert DaemonClient({"PACELINE_RUNTIME_DIR": str(folder)}).state().version == "new"
