@@ -9,6 +9,8 @@ A running daemon is paused before the files are replaced, and restarted afterwar
 `paceline.daemon.upgrade` describes. For a downgrade it must be stopped.
 """
 
+from pathlib import Path
+
 from package_lock import PYTHONS
 
 from paceline import __version__
@@ -57,6 +59,32 @@ wait_until() {
 }"""
 
 
+# The API service of 0.4.0 stops answering when its files are replaced, until it has loaded the new
+# ones before they are compiled. A load balancer gives up meanwhile. So a stand-in takes its place
+# before that. It runs from hard links to the old files, and passes the port on to the new service.
+OLD_LIBRARIES, STAND_IN = "/opt/paceline/previous", "paceline-api-previous.service"
+STAND_IN_PROGRAM = (Path(__file__).parent / "api_stand_in.py").read_text()
+START_STAND_IN = f"""\
+if systemctl -q is-active paceline-api.service &&
+    [ "$(systemctl show --value -p KillMode paceline-api.service)" != process ] &&
+    rm -rf {OLD_LIBRARIES} && cp -al /opt/paceline/libraries {OLD_LIBRARIES}; then
+    cat >{OLD_LIBRARIES}/api_stand_in.py <<'END' || true
+{STAND_IN_PROGRAM}END
+    systemd-run -q --collect --unit={STAND_IN} --service-type=notify \\
+        /opt/paceline/bin/python -I -B {OLD_LIBRARIES}/api_stand_in.py || true
+fi"""
+END_STAND_IN = f"""\
+systemctl stop {STAND_IN} 2>/dev/null || true
+rm -rf {OLD_LIBRARIES}"""
+RESTART_API = f"""\
+if [ -e {OLD_LIBRARIES} ]; then
+    systemctl restart paceline-api.service || true
+{END_STAND_IN}
+else
+    systemctl try-restart paceline-api.service
+fi"""
+
+
 def _pause_or_refuse(is_upgrade: str) -> str:
     """Return the script that prepares a running daemon; `is_upgrade` is a shell condition."""
     return f"""\
@@ -68,6 +96,7 @@ if find_daemon && {is_upgrade}; then
         echo "An operation is still running on this node. Try again after: pcs status wait" >&2
         exit 1
     fi
+{START_STAND_IN}
 else
 {REFUSE_IF_RUNNING}
 fi"""
@@ -76,7 +105,13 @@ fi"""
 RESTART_DAEMON = f"""\
 {FIND_DAEMON}
 has_restarted() {{ [ ! -e /proc/$pid ] && systemctl -q is-active $unit; }}
-if find_daemon && kill -USR2 $pid; then
+# A daemon of 0.4.0 does not announce its restart. It is not idle while it is paused.
+announce() {{
+    rm -f {PAUSED}
+    [ $unit != paceline.service ] ||
+        /opt/paceline/bin/python -I -m paceline.daemon.announcement || true
+}}
+if find_daemon && announce && kill -USR2 $pid; then
     if wait_until {RESTART_WAIT_SECONDS} has_restarted; then
         echo "Restarted $unit. The services of this node kept running."
     elif [ -e /proc/$pid ]; then
@@ -118,13 +153,13 @@ for cache in $(find /opt/paceline/libraries -name __pycache__); do
 done
 find /opt/paceline/libraries -depth -type d -empty -delete"""
 
-SET_UP = """\
+SET_UP = f"""\
 if ! /opt/paceline/bin/paceline install; then
     echo "Paceline is unpacked in /opt/paceline, and not set up. When the reason above is gone:" >&2
     echo "  /opt/paceline/bin/paceline install" >&2
 fi
 if [ -d /run/systemd/system ]; then
-    systemctl try-restart paceline-api.service
+{RESTART_API}
     # It may have restarted, and given up, while the files of two releases were there.
     if systemctl -q is-failed paceline-api && systemctl -q is-enabled paceline-api; then
         systemctl reset-failed paceline-api.service
@@ -143,6 +178,7 @@ BEFORE_REMOVAL = f"""\
 {REFUSE_IF_RUNNING}
 [ ! -d /run/systemd/system ] ||
     systemctl -q disable --now paceline-api.service paceline.service paceline-remote.service || true
+{END_STAND_IN}
 {REMOVE_COMPILED}
 rm -f /opt/paceline/bin/python"""
 
@@ -232,6 +268,10 @@ case $1 in
         [ ! -e /opt/paceline/bin/python ] ||
             /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true
         {RELEASE_API}
+        if [ -e {OLD_LIBRARIES} ]; then
+{END_STAND_IN}
+            systemctl start paceline-api.service || true
+        fi
         rm -f {PAUSED}
         exit 0 ;;
     *) exit 0 ;;

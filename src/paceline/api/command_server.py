@@ -35,6 +35,7 @@ from paceline.adapters.clients.command_socket import (
     PING,
     PONG,
     TOO_LONG,
+    UNDO_S_MAX,
     WORDS_MAX,
 )
 from paceline.adapters.process.interrupts import SignalInterrupts
@@ -49,7 +50,7 @@ from paceline.api.client_environment import (
 from paceline.api.command_places import CommandPlaces
 from paceline.api.parts import Part
 from paceline.api.quick_workers import QuickWorkers
-from paceline.api.warm_up import warm_up
+from paceline.api.warm_up import is_preloaded, warm_up
 from paceline.cib.access.authorize import UNRESTRICTED
 from paceline.commands.dispatch.reading import read_words
 from paceline.commands.dispatch.run import Places, Session, run_words
@@ -175,6 +176,8 @@ class CommandServer:
         self._listener, self._environment, self._parts = listener, environment, parts
         self._places = CommandPlaces()
         self._waiting: list[_Newcomer] = []
+        self._is_retired = False
+        self._news: Callable[[], Sequence[socket.socket]] = tuple
         folder = os.path.dirname(listener.getsockname())
         self._quick = QuickWorkers(folder, environment, self._close_sockets)
 
@@ -185,15 +188,47 @@ class CommandServer:
         for part in self._parts:
             part.hear()
 
-    def serve(self, *, until: Callable[[], bool]) -> None:
-        """Serve until the condition holds; it is asked before each fork. Raises PartFailedError."""
+    def serve(
+        self, *, until: Callable[[], bool], news: Callable[[], Sequence[socket.socket]] = tuple
+    ) -> None:
+        """Serve until the condition holds. Raises PartFailedError.
+
+        It is asked before each fork, and as soon as one of the sockets of `news` is readable.
+        """
+        self._news = news
         while True:
-            sockets = [self._listener, *self._quick.sockets()]
+            sockets = [self._listener, *self._quick.sockets(), *news()]
             sockets += (each for part in self._parts for each in part.sockets())
             ready, _, _ = select.select(sockets, [], [], LOOK_S if self._waiting else IDLE_S)
             if until():
                 return
             self._attend(ready)
+
+    def retire(self) -> None:
+        """Load no more modules: those of two releases must not meet in one process.
+
+        Only the preloaded commands are still run. Clients run all others in their own process.
+        """
+        self._is_retired = True
+        self._quick.close()
+        for part in self._parts:
+            part.retire()
+
+    def serve_waiting(self) -> None:
+        """Serve the connections that have already come. Raises PartFailedError."""
+        while select.select([self._listener], [], [], 0)[0]:
+            self._attend([self._listener])
+
+    def end_commands(self) -> None:
+        """End the commands that run, and give them time to undo their temporary changes."""
+        for process in self._places.processes():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(process, signal.SIGTERM)
+        until_s = time.monotonic() + UNDO_S_MAX
+        while self._places.processes() and time.monotonic() < until_s:
+            time.sleep(LOOK_S)
+            for process in _ended():
+                self._places.end(process)
 
     def _attend(self, ready: Collection[socket.socket]) -> None:
         """Let in who has a place, and send away who has waited too long."""
@@ -232,11 +267,16 @@ class CommandServer:
         self._close_all()
         if one.user != 0:
             os.nice(NICENESS_OF_OTHERS)
-        _serve_one(one.link, self._environment, lambda asks: self._places.say(slot, is_asking=asks))
+        _serve_one(
+            one.link,
+            self._environment,
+            lambda asks: self._places.say(slot, is_asking=asks),
+            is_retired=self._is_retired,
+        )
 
     def _close_sockets(self) -> None:
         """Close, in a forked process, all sockets but those of the quick workers."""
-        for each in (self._listener, *(one.link for one in self._waiting)):
+        for each in (self._listener, *self._news(), *(one.link for one in self._waiting)):
             each.close()
         for part in self._parts:
             part.close()
@@ -266,13 +306,17 @@ def _ended() -> Iterator[int]:
 
 
 def _serve_one(
-    link: socket.socket, environment: Mapping[str, str], on_question: Callable[[bool], None]
+    link: socket.socket,
+    environment: Mapping[str, str],
+    on_question: Callable[[bool], None],
+    *,
+    is_retired: bool,
 ) -> NoReturn:
     """Serve one connection in a child process, and end the process."""
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     status = 1
     try:
-        status = _run_one(link, environment, on_question)
+        status = _run_one(link, environment, on_question, is_retired=is_retired)
     except OSError:
         # The client is gone: nobody is left to tell.
         pass
@@ -290,7 +334,11 @@ def _serve_one(
 
 
 def _run_one(
-    link: socket.socket, environment: Mapping[str, str], on_question: Callable[[bool], None]
+    link: socket.socket,
+    environment: Mapping[str, str],
+    on_question: Callable[[bool], None],
+    *,
+    is_retired: bool,
 ) -> int:
     asker = read_asker(link)
     terminal = SocketTerminal(link, on_question)
@@ -315,7 +363,8 @@ def _run_one(
     has_own_files = has_own_zone_file(asked.environment) or has_own_agents(
         environment, asked.environment
     )
-    if has_own_files and asker.uid == 0 and not asked.user:
+    needs_modules = is_retired and not (asked.program in PROGRAMS and is_preloaded(asked.words))
+    if needs_modules or (has_own_files and asker.uid == 0 and not asked.user):
         terminal.send({"in_place": True})
         return 0
     use_time_zone(environment, asked.environment)

@@ -82,6 +82,7 @@ def serve_https(
                 await asyncio.wait_for(ended.wait(), left_s)
             return_free_pages()
         loop.remove_reader(lifeline)
+        await server.drain()
         await server.stop()
 
     asyncio.run(serve())

@@ -1,6 +1,7 @@
 """`paceline-api`: the main process. It runs commands, and starts the other parts when needed.
 
 It stays single-threaded, because it forks, and it imports the parts only in their own processes.
+When it restarts, a fork of it serves until its successor is ready (`handover`).
 """
 
 import contextlib
@@ -17,6 +18,7 @@ from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.api.command_server import CommandServer
+from paceline.api.handover import Handover, Predecessor, is_being_restarted
 from paceline.api.listeners import is_served, listen_tcp, listen_unix
 from paceline.api.parts import Lifeline, Part, PartFailedError
 from paceline.api.watched_work import WatchedWork
@@ -38,6 +40,31 @@ class _PlainFormatter(logging.Formatter):
         return as_plain_text(super().format(record))
 
 
+class _StopSignal:
+    """Notes SIGTERM and SIGINT, and wakes the main loop. They still end a forked process."""
+
+    def __init__(self) -> None:
+        self.is_received = False
+        self._service = os.getpid()
+        self._readable, self._writable = socket.socketpair()
+        for number in ENDING_SIGNALS:
+            signal.signal(number, self._note)
+        os.register_at_fork(after_in_child=self._reset)
+
+    def sockets(self) -> list[socket.socket]:
+        return [self._readable]
+
+    def _note(self, _number: int, _frame: object) -> None:
+        if os.getpid() != self._service:
+            os._exit(1)
+        self.is_received = True
+        self._writable.send(b".")
+
+    def _reset(self) -> None:
+        for number in ENDING_SIGNALS:
+            signal.signal(number, signal.SIG_DFL)
+
+
 def main() -> int:
     """Run the API service until SIGTERM; return the exit status."""
     handler = logging.StreamHandler(sys.stderr)
@@ -45,43 +72,90 @@ def main() -> int:
     logging.basicConfig(level=logging.INFO, handlers=[handler])
     environment = dict(os.environ)
     paths, files = node_paths(environment), InstalledFiles()
+    stop, predecessor = _StopSignal(), Predecessor(paths.runtime)
     try:
-        port = listen_tcp((), PORT)
+        port = predecessor.port or listen_tcp((), PORT)
     except OSError as error:
         LOG.error("cannot listen on port %d: %s", PORT, error.strerror or error)
         return 1
+    # The predecessor runs the commands, also those of health checks, until this service is ready.
+    command_socket = paths.command_socket.with_suffix(".next" if predecessor.port else ".sock")
     try:
         for opened in LocalNodeFiles(paths).close_secrets():
             LOG.warning(
                 "%s was accessible to other users: its contents may have been exposed", opened
             )
-        listener = listen_unix(paths.command_socket)
+        listener = listen_unix(command_socket)
     except OSError as error:
         LOG.error("the API service cannot start: %s", error)
         return 1
-    parts = _make_parts(environment, port)
-    _exit_on_signals()
+    tasks = predecessor.tasks or _listen_for_tasks(paths.pcsd_socket)
+    parts = _make_parts(environment, port, tasks)
+    server = CommandServer(listener, environment, parts)
     try:
-        server = CommandServer(listener, environment, parts)
         server.start_parts()
+        command_socket.rename(paths.command_socket)
+        predecessor.dismiss()
         _tell_ready(environment)
         LOG.info("listening on port %d", PORT)
-        server.serve(until=files.were_replaced)
+        _serve_until_restart_or_stop(server, files, stop)
+        if not stop.is_received or is_being_restarted(environment):
+            _leave_predecessor(server, parts, paths.runtime, [*port, *filter(None, [tasks])])
+            if stop.is_received:
+                return 0
+            os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
+        status = 0
     except PartFailedError as error:
         LOG.error("the process %s has exited", error)
-        return 1
-    finally:
+        status = 1
+    except OSError as error:
+        LOG.error("the API service has failed: %s", error)
+        status = 1
+    for part in parts:
+        part.stop()
+    server.end_commands()
+    return status
+
+
+def _serve_until_restart_or_stop(
+    server: CommandServer, files: InstalledFiles, stop: _StopSignal
+) -> None:
+    """Serve until SIGTERM, or until other files are completely installed."""
+    server.serve(until=lambda: stop.is_received or files.were_replaced(), news=stop.sockets)
+    if not stop.is_received:
+        LOG.info("Paceline's files were replaced: restarting")
+        server.retire()
+        server.serve(
+            until=lambda: stop.is_received or files.are_settled(sys.executable, sys.argv[0]),
+            news=stop.sockets,
+        )
+
+
+def _leave_predecessor(
+    server: CommandServer, parts: Sequence[Part], folder: Path, sockets: Sequence[socket.socket]
+) -> None:
+    """Fork a process that goes on serving until the next service is ready. Raises OSError."""
+    server.retire()
+    handover = Handover(folder, sockets)
+    if os.fork():
+        handover.close()
+        return
+    try:
+        with contextlib.suppress(PartFailedError):
+            server.serve(until=handover.is_over, news=handover.sockets)
+            handover.close()
+            server.serve_waiting()
         for part in parts:
             part.stop()
-    # Modules are loaded on demand, and those of two releases must not meet in one process.
-    LOG.info("Paceline's files were replaced: restarting")
-    files.wait_until_settled(sys.executable, sys.argv[0])
-    return os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
+    finally:
+        os._exit(0)
 
 
-def _make_parts(environment: Mapping[str, str], port: Sequence[socket.socket]) -> list[Part]:
+def _make_parts(
+    environment: Mapping[str, str], port: Sequence[socket.socket], tasks: socket.socket | None
+) -> list[Part]:
     paths = node_paths(environment)
-    tasks, work = _listen_for_tasks(paths.pcsd_socket), WatchedWork(paths.state / CIB_NAME)
+    work = WatchedWork(paths.state / CIB_NAME)
     return [
         Part(
             HTTPS_PROCESS,
@@ -119,24 +193,6 @@ def _listen_for_tasks(path: Path) -> socket.socket | None:
     except OSError as error:
         LOG.warning("cannot listen on %s: %s", path, error.strerror or error)
     return None
-
-
-def _exit_on_signals() -> None:
-    """Leave `main` through its clean-up, which no forked process may do."""
-    service = os.getpid()
-
-    def leave(_number: int, _frame: object) -> None:
-        if os.getpid() != service:
-            os._exit(1)
-        sys.exit(0)
-
-    def reset() -> None:
-        for number in ENDING_SIGNALS:
-            signal.signal(number, signal.SIG_DFL)
-
-    for number in ENDING_SIGNALS:
-        signal.signal(number, leave)
-    os.register_at_fork(after_in_child=reset)
 
 
 def _tell_ready(environment: Mapping[str, str]) -> None:

@@ -60,16 +60,23 @@ class Part:
         self._name, self._run, self._is_wanted = name, run, is_wanted
         self._listeners = listeners
         self._link: socket.socket | None = None
-        self._is_done = False
+        self._is_done = self._is_retired = False
+
+    def retire(self) -> None:
+        """Start no process any more. Connections wait for the service that comes next."""
+        self._is_retired = True
 
     def sockets(self) -> Sequence[socket.socket]:
         """Return the sockets that `attend` wants to hear from."""
-        return self._listeners if self._link is None else (self._link,)
+        if self._link is not None:
+            return (self._link,)
+        return () if self._is_retired else self._listeners
 
     def attend(self, ready: Collection[socket.socket], close_others: Callable[[], None]) -> None:
         """Start the process if it is needed, or notice its end. Raises PartFailedError."""
         if self._link is None:
-            if any(each in ready for each in self._listeners) or self._is_wanted():
+            is_needed = any(each in ready for each in self._listeners) or self._is_wanted()
+            if is_needed and not self._is_retired:
                 self.start(close_others)
         elif self._link in ready:
             self.hear()

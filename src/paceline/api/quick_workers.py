@@ -74,9 +74,10 @@ class QuickWorkers:
                 worker.close()
 
     def close(self) -> None:
-        """Close all sockets in a forked process: a worker ends when its connection is closed."""
+        """Close all sockets: a worker ends when its connection is closed in every process."""
         for each in (*self._listeners, *self._busy, *self._idle_since_s):
             each.close()
+        self._listeners, self._busy, self._idle_since_s = (), [], {}
 
     def _pass_on(self, link: socket.socket) -> None:
         worker = self._idle_since_s.popitem()[0] if self._idle_since_s else self._start(link)

@@ -105,6 +105,8 @@ class ReadinessWatch:
 
     def _verify(self) -> list[Readiness]:
         said = self._run(("service", "verify", "--local", AS_JSON))
+        if said.is_declined:  # The next service examines the node.
+            return []
         try:
             results = msgspec.json.decode("".join(said.out), type=_Verified).results
         except msgspec.DecodeError:

@@ -55,7 +55,7 @@ OPEN_REQUEST_BYTES_MAX = 8 * 1024
 CALLS_AT_ONCE_MAX = 32
 OPEN_CALLS_WAITING_MAX = 64
 """Calls without a token that may wait for a thread: strangers cannot fill the queue."""
-SHUTDOWN_S_MAX = 2.0
+SHUTDOWN_S_MAX, DRAIN_LOOK_S = 2.0, 0.02
 WEB_LOOK_S = 2.0
 """How soon the web port is opened or closed after its certificate was installed or removed."""
 
@@ -99,6 +99,7 @@ class NodeServer:
         self._http: web.Server | None = None
         self._listeners: list[socket.socket] = []
         self._tasks: set[asyncio.Task[None]] = set()
+        self._accepting: list[asyncio.Task[None]] = []
         self._garbage_timer: asyncio.TimerHandle | None = None
         self._serving, self._used_s = 0, time.monotonic()
 
@@ -113,8 +114,7 @@ class NodeServer:
             auto_decompress=False,
             keepalive_timeout=self._idle_s_max,
         )
-        for listener in self._listeners:
-            self._begin(self._accept(listener))
+        self._accepting += (self._begin(self._accept(each)) for each in self._listeners)
 
     def unused_s(self) -> float:
         """Return for how long no client was connected and no request was being served."""
@@ -124,7 +124,7 @@ class NodeServer:
         """Serve a unix socket too, once started: without TLS, the kernel says who asks."""
         self._on_socket[PCSD_TASKS] = tasks
         self._listeners.append(listener)
-        self._begin(self._accept(listener))
+        self._accepting.append(self._begin(self._accept(listener)))
 
     def serve_site(self, site: Site) -> None:
         """Serve a site's paths on the port too."""
@@ -133,7 +133,15 @@ class NodeServer:
     def serve_web_port(self, *, hosts: tuple[str, ...], port: int) -> None:
         """Serve the sites, and nothing else, on a second port while the user has a certificate."""
         self._web_port = port
-        self._begin(self._keep_web_port(hosts, port))
+        self._accepting.append(self._begin(self._keep_web_port(hosts, port)))
+
+    async def drain(self) -> None:
+        """Leave new connections to the next server, and give the open ones a moment to finish."""
+        for task in self._accepting:
+            task.cancel()
+        until_s = time.monotonic() + SHUTDOWN_S_MAX
+        while (self._tasks or self._open) and time.monotonic() < until_s:  # noqa: ASYNC110  # brief
+            await asyncio.sleep(DRAIN_LOOK_S)
 
     async def stop(self) -> None:
         """Close every connection; what runs in threads ends by itself."""
@@ -150,10 +158,11 @@ class NodeServer:
 
     # Connections
 
-    def _begin(self, work: Coroutine[None, None, None]) -> None:
+    def _begin(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
         task = asyncio.get_running_loop().create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        return task
 
     async def _keep_web_port(self, hosts: tuple[str, ...], port: int) -> None:
         is_reported = False

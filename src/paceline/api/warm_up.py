@@ -6,7 +6,7 @@ memory afterwards.
 
 import gc
 import pkgutil
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from importlib import import_module
 
 from paceline.commands.dispatch.table import commands_in
@@ -14,15 +14,27 @@ from paceline.commands.tools.table import TOOLS, load_tool
 from paceline.runtime.wiring import make_node
 
 COMMANDS = ("status.status", "overview", "monitoring.health", "monitoring.metrics")
+PRELOADED = (
+    ("status",),
+    ("overview",),
+    *(("monitoring", x) for x in ("health", "metrics", "troubles")),
+)
+"""The words of those commands. They only read, so a service whose files were replaced runs them."""
 RARE_TOOLS = frozenset({"crm_simulate", "crm_diff", "crm_shadow", "cibsecret", "iso8601"})
 PACKAGES = ("paceline.scheduler",)
 MODULES = (
     "paceline.adapters.programs.drbd",
+    "paceline.adapters.programs.quorumtool",
     "paceline.commands.status.warnings",
     "paceline.commands.tools.stored_attributes",
     "paceline.model.text.file_text",
 )
 """Packages and modules that those commands import only when they run."""
+
+
+def is_preloaded(words: Sequence[str]) -> bool:
+    """Say whether a command line is one of the frequent commands, with options only."""
+    return tuple(word for word in words if not word.startswith("-")) in PRELOADED
 
 
 def warm_up(environment: Mapping[str, str]) -> None:

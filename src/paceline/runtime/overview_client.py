@@ -48,6 +48,8 @@ class Said(Struct, frozen=True, kw_only=True):
     is_ok: bool
     out: tuple[str, ...] = ()
     err: tuple[str, ...] = ()
+    is_declined: bool = False
+    """The service did not run it, because it is restarting or has no place for it."""
 
     @property
     def lines(self) -> list[str]:
@@ -105,6 +107,9 @@ def run_in_service(
             err=partial(keep, err),
             ask=lambda *_: next(unasked, None),
         )
+        if status is None:
+            keep(err, "Error: the API service is restarting or busy, and did nothing; try again")
+            return Said(is_ok=False, err=tuple(err), is_declined=True)
     except EOFError:
         pass
     except OSError as error:

@@ -190,6 +190,8 @@ After=network-online.target
 Type=notify
 ExecStart={programs}/paceline-api
 Restart=on-failure
+# The service ends its other processes itself. In a restart, they answer until the new one is ready.
+KillMode=process
 # An out-of-memory kill of one command must not end the others, or the calls of agents.
 OOMPolicy=continue
 RuntimeDirectoryPreserve=yes

@@ -14,20 +14,21 @@ class InstalledFiles:
 
     def __init__(self) -> None:
         """Look at the files."""
-        self.identity = _identity()
+        self.identity = self._seen = _identity()
+        self._seen_s = time.monotonic()
 
     def were_replaced(self) -> bool:
         """Say whether other files are there now. Missing ones do not count: they cannot start."""
         return _identity() not in (self.identity, None)
 
-    def wait_until_settled(self, *programs: str) -> None:
-        """Wait until the files have not changed for a moment, and these programs exist.
+    def are_settled(self, *programs: str) -> bool:
+        """Say whether the files have not changed for a moment, and these programs exist.
 
         A downgrade removes the links to our programs, and the older package makes them again.
         """
-        seen = self.identity
-        while seen != (seen := _identity()) or not all(map(os.path.exists, programs)):
-            time.sleep(SETTLE_S)
+        if (found := _identity()) != self._seen or not all(map(os.path.exists, programs)):
+            self._seen, self._seen_s = found, time.monotonic()
+        return time.monotonic() - self._seen_s >= SETTLE_S
 
 
 def _identity() -> tuple[int, int] | None:
