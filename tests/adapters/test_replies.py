@@ -66,6 +66,23 @@ def test_first_look_has_the_kernels_ages_and_an_old_connection_is_no_new_client(
     assert (traffic.reply_age_ms, traffic.new_clients, traffic.working) == (2500, (), 1)
 
 
+@pytest.mark.parametrize(
+    ("looks", "is_awaited"),
+    [
+        pytest.param([(0, 1), (PAGE, 1)], True, id="page after a wait"),
+        pytest.param([(0, 1), (PAGE, 2)], False, id="error for another client"),
+        pytest.param([(PAGE, 1), (PAGE, 1), (2 * PAGE, 1)], False, id="message of a WebSocket"),
+    ],
+)
+def test_only_a_first_reply_that_took_time_is_awaited(looks, is_awaited):
+    history = ReplyHistory((80,))
+    for second, (size, cookie) in enumerate(looks):
+        found = [sent(size, port=80, cookie=cookie, received_age_ms=500)]
+        traffic = history.look(found, (), now_ms=1000 * second, is_all=True)
+    assert traffic.reply_age_ms is not None
+    assert (traffic.awaited_age_ms is not None) == is_awaited
+
+
 def test_idle_connection_is_no_request_in_progress():
     found = [WAITING, sent(HANDSHAKE, cookie=2, sent_age_ms=20_000, received_age_ms=20_004)]
     assert ReplyHistory((443,)).look(found, (), now_ms=0, is_all=True).working == 1

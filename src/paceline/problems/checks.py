@@ -111,7 +111,7 @@ def _doubted(check: ServiceCheck, seen: CheckResult, doubt: Condition, place: st
         return warning(
             code="service-overloaded",
             title=f"{name} is overloaded on {place}",
-            cause=f"The server still completes requests, but too slowly for the check of {asked}. "
+            cause=f"The server still completes requests, but is too busy for the check of {asked}. "
             "It stays where it is, because the load would follow it to another node.",
             remedies=(
                 Remedy(text=f"On {place}, look in the access log for the source of the load"),

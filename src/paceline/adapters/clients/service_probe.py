@@ -17,11 +17,9 @@ from functools import cache
 
 from paceline.model.service import http_answers as http
 from paceline.model.service.check_result import DATABASE_SAYS, NO_ANSWER
-from paceline.model.service.check_settings import Target
+from paceline.model.service.check_settings import CONNECT_MS_MAX, Target
 from paceline.model.service.observation import Answer, Outcome
 
-CONNECT_S_MAX = 1.2
-"""Room for one lost SYN. Longer waits would only delay noticing that the address is back."""
 ANSWER_BYTES_MAX = 65_536
 """Cookies and security policies can make the head of an answer long."""
 REDIRECTS_MAX = 5
@@ -100,7 +98,7 @@ class _Visit:
         link = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
         try:
             # Not the time that is left: a slow redirect must not look like a dead network.
-            link.settimeout(min(self._timeout_s, CONNECT_S_MAX))
+            link.settimeout(min(self._timeout_s, CONNECT_MS_MAX / 1000))
             if target.scheme == "tcp":
                 _hide_from_server(link)
             link.connect((address, target.port))

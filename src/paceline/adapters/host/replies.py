@@ -10,7 +10,7 @@ acknowledged more than an alert has, and if one of these holds:
 - The handshake or the connection is over, and has got more than those that are kept waiting.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_address
 
@@ -46,6 +46,7 @@ class _Port:
 
     def __init__(self, number: int) -> None:
         self.reply_ms: int | None = None
+        self.awaited_ms: int | None = None
         self.new_clients_ms: dict[bytes, int] = {}
         self.working = self.queued = self.waiting = 0
         self._may_have_tls = number != PLAIN_PORT
@@ -55,6 +56,8 @@ class _Port:
         self._tracks: dict[int, _Track] = {}
         self._older: dict[int, _Track] = {}
         """The news of a connection's end can come one look after it has left the table."""
+        self._unanswered: set[int] = set()
+        """The connections that were seen waiting for their first reply."""
 
     def look(
         self, found: Sequence[TcpSocket], nodes: Collection[bytes], now_ms: int, last_ms: int | None
@@ -71,10 +74,13 @@ class _Port:
         self.working = len(working)
         self.waiting = len([each for each in (*working, *unread) if _is_quiet(each)])
         has_proxy = len([each for each in working if each.peer in nodes]) > CHECKS_MAX
-        sent_ms = (
-            _sent_ms(x, now_ms, last_ms) for x in answered if has_proxy or x.peer not in nodes
-        )
-        self.reply_ms = _latest(self.reply_ms, *sent_ms)
+        sent_ms = {
+            each.cookie: _sent_ms(each, now_ms, last_ms)
+            for each in answered
+            if has_proxy or each.peer not in nodes
+        }
+        self.reply_ms = _latest(self.reply_ms, *sent_ms.values())
+        self._follow_waiting(working, sent_ms)
         for each in (
             x for x in connections if x.written and x.acknowledged and x.peer not in nodes
         ):
@@ -108,6 +114,13 @@ class _Port:
                 has_reply=before.has_reply or is_reply,
             )
         return answered
+
+    def _follow_waiting(self, working: Sequence[TcpSocket], sent_ms: Mapping[int, int]) -> None:
+        """Later replies do not count: they may be the messages of a WebSocket."""
+        self.awaited_ms = _latest(self.awaited_ms, *map(sent_ms.get, self._unanswered))
+        known = self._older | self._tracks
+        cookies = self._unanswered.union(each.cookie for each in working if _is_quiet(each))
+        self._unanswered = {x for x in cookies if x in known and not known[x].has_reply}
 
     def _measure_handshake(self, connections: Sequence[TcpSocket]) -> None:
         sizes = [
@@ -169,8 +182,10 @@ class ReplyHistory:
         if most := max(each.waiting for each in ports):
             self._telling = [each for each in ports if 2 * each.waiting > most]
         reply_ms = _latest(*(each.reply_ms for each in self._telling))
+        awaited_ms = _latest(*(each.awaited_ms for each in self._telling))
         return Traffic(
             reply_age_ms=None if reply_ms is None else now_ms - reply_ms,
+            awaited_age_ms=None if awaited_ms is None else now_ms - awaited_ms,
             new_clients=tuple(
                 NewClient(address=str(ip_address(local)), port=number, age_ms=now_ms - began_ms)
                 for number, port in self._ports.items()

@@ -10,6 +10,8 @@ from paceline.model.secrecy.secret_names import is_secret_name, masked_url
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
 INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
+CONNECT_MS_MAX = 1_200
+"""Room for one lost SYN. Longer waits would only delay noticing that the address is back."""
 DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
 CHECKS_MAX = 8
 """For one resource. In an outage, every node runs all of them."""

@@ -129,6 +129,8 @@ class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     reply_age_ms: int | None = None
     """How long ago the server last answered a request; None if that is unknown."""
+    awaited_age_ms: int | None = None
+    """The same for the first answer on a connection, if its client had to wait for that."""
     new_clients: tuple[NewClient, ...] = ()
     working: int = 0
     """Requests that the server has read and not yet answered."""

@@ -173,6 +173,8 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: 
     is_shedding = seen.status == HTTPStatus.SERVICE_UNAVAILABLE and traffic.working >= CROWD
     if (is_waiting or is_shedding) and _completes_requests(evidence, seen):
         return Condition.OVERLOADED
+    if _turns_away_excess(evidence, seen):
+        return Condition.OVERLOADED
     if own is None or own.outcome is Outcome.CHECKER or seen.outcome is Outcome.UNAVAILABLE:
         return Condition.UNCONFIRMED
     if own.outcome.passes and not overlap(own.streak, _not_before(seen.streak, began_ms)):
@@ -210,6 +212,17 @@ def _completes_requests(evidence: Evidence, seen: Sighting) -> bool:
         if patient.outcome is Outcome.ERROR and patient.status != HTTPStatus.SERVICE_UNAVAILABLE:
             return False
     return _is_since(evidence, _traffic(evidence).reply_age_ms, seen.changed_ms)
+
+
+def _turns_away_excess(evidence: Evidence, seen: Sighting) -> bool:
+    """A full queue may give any error at once, such as 502 with PHP-FPM. So does a dead backend.
+
+    The difference is that many other requests wait, and get their answers.
+    """
+    traffic, took_ms = _traffic(evidence), seen.streak.ended_ms - seen.streak.last_ms
+    is_prompt = seen.outcome is Outcome.ERROR and took_ms < QUICK_MS
+    has_answers = _is_since(evidence, traffic.awaited_age_ms, seen.changed_ms)
+    return is_prompt and traffic.working >= CROWD and has_answers
 
 
 def _confirm_block(finding: Finding, link: Link) -> Finding:

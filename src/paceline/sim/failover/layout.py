@@ -39,6 +39,8 @@ class Layout:
     """The kernel does not show the connections, as those of a container."""
     proxy_timeout_ms: int | None = None
     """After this long without an answer from its backend, the server answers 504."""
+    shed_status: int = 503
+    """What the server answers if it has no room for a request."""
     first: str = "node1"
     """The node on which the service starts."""
     prefers_first: bool = False
@@ -85,6 +87,7 @@ def draw_layout(seed: int) -> Layout:
         has_rate_limit=chance.percent(25),
         start_ms=chance.weighted([(0, 7), (5_000, 2), (40_000, 1)]),
         lag_ms=chance.pick([20, 20, 80, 200]),
+        shed_status=chance.pick([503, 502]),
     )
 
 

@@ -6,7 +6,7 @@ from functools import partial
 
 from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.check_result import NO_ANSWER, REFUSED
-from paceline.model.service.check_settings import Target
+from paceline.model.service.check_settings import CONNECT_MS_MAX, Target
 from paceline.model.service.observation import Answer, Hearing, NewClient, Outcome, Traffic
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 from paceline.sim.chance import Chance
@@ -25,15 +25,18 @@ CLIENTS_PER_S = 5
 FIRST_REPLY_MS, FORGET_MS = 4_000, 5_000
 """Without keep-alive, a slow reply shows only after this long of measuring without such a gap."""
 
+
+def _error(status: int) -> Answer:
+    return Answer(outcome=Outcome.ERROR, text=f"HTTP status {status}", status=status)
+
+
 _UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
 _FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
-_UNAVAILABLE = Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
-_TIMED_OUT = Answer(outcome=Outcome.ERROR, text="HTTP status 504", status=504)
 _ANSWERS = {
     Response.PAGE: Answer(outcome=Outcome.SERVED),
     Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
     Response.SILENCE: Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} the timeout"),
-    Response.BAD_GATEWAY: Answer(outcome=Outcome.ERROR, text="HTTP status 502", status=502),
+    Response.BAD_GATEWAY: _error(502),
     Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404"),
     Response.MAINTENANCE: Answer(outcome=Outcome.MAINTENANCE, text="HTTP status 503"),
 }
@@ -52,6 +55,8 @@ class Replies:
     def request(self, target: Target, timeout_ms: int, deliver: Callable[[Answer], None]) -> None:
         """Make a request. One that gets no answer succeeds if a repair comes in time."""
         answer, wait_ms = self._try(target)
+        if answer is _UNREACHABLE:
+            timeout_ms = min(timeout_ms, CONNECT_MS_MAX)
         if wait_ms is None and timeout_ms > RESEND_MS:
             again = partial(self.request, target, timeout_ms - RESEND_MS, deliver)
             self._site.clock.after_ms(RESEND_MS, again)
@@ -88,15 +93,17 @@ class Replies:
             return _UNREACHABLE, None
         if response is Response.SILENCE:
             if layout.proxy_timeout_ms and not site.has(node, Kind.FROZEN):
-                return _TIMED_OUT, layout.proxy_timeout_ms
+                return _error(504), layout.proxy_timeout_ms
             return _ANSWERS[response], None
         answer, requests = _ANSWERS[response], site.servers[node].requests
         is_shed = site.has(node, Kind.SHEDDING) and self._chance.between(0, requests) > WORKERS
         is_denied = node != self._node and site.has(self._node, Kind.DENIED)
         if self._is_limited(node) or is_denied or site.has(node, Kind.ALLOW_LIST):
             answer = _FORBIDDEN
-        elif is_shed or target.path in layout.wrong_checks or (target.via and layout.needs_address):
-            answer = _UNAVAILABLE
+        elif is_shed:
+            answer = _error(layout.shed_status)
+        elif target.path in layout.wrong_checks or (target.via and layout.needs_address):
+            answer = _error(503)
         return answer, queued * self._chance.between(800, 1_200) // REQUESTS_PER_S
 
     def _queued(self, node: str) -> int:
@@ -149,6 +156,7 @@ class Replies:
             age_ms = 0  # To the kernel, a 504 is a reply.
         return Traffic(
             reply_age_ms=None if is_new else age_ms,
+            awaited_age_ms=age_ms if (server.requests or stuck) and not is_new else None,
             new_clients=()
             if is_new
             else (NewClient(address=ADDRESSES[0], port=80, age_ms=age_ms),),

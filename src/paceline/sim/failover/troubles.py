@@ -40,7 +40,7 @@ class Kind(StrEnum):
     SPIKE = "spike"
     """More visitors than workers. They queue."""
     SHEDDING = "shedding"
-    """A spike in which the server answers 503 if no worker is free."""
+    """A spike in which the server answers with an error if no worker is free."""
     NOT_READY = "not-ready"
     """The examination finds an obstacle that is none."""
     DNS = "dns"
