@@ -11,7 +11,7 @@ from paceline.model.service.decision import Condition
 from paceline.model.service.observation import Answer, Hearing, Outcome, Passes, Traffic
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.results import verdict_of
-from paceline.services.questions import AskServer, Publish, SavePasses
+from paceline.services.questions import AskKernel, AskServer, Publish, SavePasses
 
 
 @pytest.fixture(scope="module")
@@ -85,6 +85,12 @@ def test_dead_end_of_a_redirect_fails_only_if_it_was_once_served(still, earlier,
         outcome=Outcome.SHALLOW, text="x", destination="https://a:443", suspected=Outcome.REFUSED
     )
     assert verdict(still.wait(4)).is_outage is fails
+
+
+def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):
+    still.answer = lambda *_: Answer(outcome=Outcome.NO_ANSWER, destination="https://a:8443")
+    asked = [x.ports for _, x in still.wait(6).effects if isinstance(x, AskKernel)]
+    assert asked[-1] == (80, 443, 8443)
 
 
 def test_check_that_passed_before_all_nodes_restarted_still_moves_the_service(still, tmp_path):

@@ -5,7 +5,7 @@ node reports a failure, every node asks everything: often at first, and then les
 """
 
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_address, ip_interface, ip_network
 
@@ -87,6 +87,7 @@ class Observer:
         self._answered_ms: dict[Question, int] = {}
         self._sightings: dict[tuple[str, str], Sighting] = {}
         self._passed: set[tuple[str, str]] = set()
+        self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
         self._traffic: tuple[Traffic | None, int] = None, 0
         self._holder, self._holder_ms = "", 0
@@ -206,7 +207,7 @@ class Observer:
             question = AskKernel(
                 resource=name,
                 addresses=watched.addresses,
-                ports=_ports_of(watched.checks),
+                ports=_ports_of(watched.checks, self._destination_ports.values()),
                 ignored=tuple(x.address for x in evidence.observations.values() if x.address),
             )
             yield question, PAUSES_MS[0][1]
@@ -290,6 +291,9 @@ class Observer:
             reached = question.check, _with_destination(question.check, answer)
             served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))
+        port = (parse_target(answer.destination) if answer.destination else question.target).port
+        if answer.destination:
+            self._destination_ports[question.check] = port
         changed_ms = streak.first_ms
         if (before := self._sightings.get(key)) and before.outcome.passes == outcome.passes:
             if before.outcome.is_timeout == outcome.is_timeout:
@@ -300,7 +304,7 @@ class Observer:
             place=question.place,
             outcome=outcome,
             status=answer.status,
-            port=(parse_target(answer.destination) if answer.destination else question.target).port,
+            port=port,
             streak=streak,
             changed_after_ms=changed_ms - streak.first_ms,
             has_passed=key in self._passed,
@@ -318,7 +322,7 @@ def _with_destination(check: str, answer: Answer) -> str:
     return f"{check}>{zlib.crc32(answer.destination.encode()):08x}" if answer.destination else check
 
 
-def _ports_of(checks: Sequence[ServiceCheck]) -> tuple[int, ...]:
-    """A site's clients may be redirected from the port that is checked."""
-    ports = {parse_target(each.url).port for each in checks}
+def _ports_of(checks: Sequence[ServiceCheck], destinations: Iterable[int]) -> tuple[int, ...]:
+    """A site's clients may be redirected from the port that is checked, or never use it."""
+    ports = {parse_target(each.url).port for each in checks}.union(destinations)
     return tuple(sorted(ports if ports.isdisjoint(WEB_PORTS) else ports.union(WEB_PORTS)))
