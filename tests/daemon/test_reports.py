@@ -84,6 +84,29 @@ def test_report_that_became_a_public_attribute_is_deleted() -> None:
     assert request.values == ((REPORT_ATTRIBUTE, None),)
 
 
+@pytest.mark.parametrize(
+    ("facts", "others", "removed"),
+    [
+        ({}, {}, []),
+        ({"api_down_since_ms": 1}, {"n2": ()}, []),
+        ({"api_down_since_ms": 1}, {}, ["paceline-avoid-a", "paceline-avoid-b"]),
+        (
+            {"api_down_since_ms": 1, "dead_interfaces": (DeadInterface(name="eth0"),)},
+            {},
+            ["paceline-avoid-b"],
+        ),
+    ],
+)
+def test_only_member_ends_its_marks_if_no_api_service_can(facts, others, removed) -> None:
+    own = (("paceline-avoid-a", "no-carrier"), ("paceline-avoid-b", "failed"), ("pingd", "1"))
+    shared = SharedReports(True, {"n1": 1}, {}, attributes={"n1": own, **others})
+    request = (
+        Ring().members["n1"].update(NodeReport(node="n1", **facts), shared, now_ms=0, wall_ms=0)
+    )
+    assert request is not None
+    assert [name for name, value in request.values if value is None] == removed
+
+
 def test_report_of_an_earlier_daemon_is_ignored() -> None:
     ring = Ring()
     ring.look(2)

@@ -23,6 +23,7 @@ from paceline.ports.clock import Clock
 from paceline.replica.identity import Identity
 from paceline.replica.member.status import SharedReports
 from paceline.replica.requests import SetAttributes
+from paceline.services.failover.marks import find_unattended_marks
 
 LOOK_MS = 2_000
 REPEAT_MS = 600_000
@@ -90,6 +91,8 @@ class ReportExchange:
         )
         if node in shared.public:  # An old member joined while the report was on its way.
             return SetAttributes(node=node, values=((REPORT_ATTRIBUTE, None),))
+        if marks := find_unattended_marks(own, shared.attributes):
+            return SetAttributes(node=node, values=tuple((name, None) for name in marks))
         if not shared.can_share or node not in shared.incarnations:
             return None
         passed_ms = now_ms - self._sent_ms

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
+from types import MappingProxyType
 from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
@@ -160,13 +161,15 @@ def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatu
 class SharedReports(NamedTuple):
     """The members' reports on their hosts, undecoded, and the present members' incarnations.
 
-    `public` are the nodes whose report was stored as an ordinary attribute.
+    `public` are the nodes whose report was stored as an ordinary attribute. `attributes` has
+    the ordinary attributes of each present member.
     """
 
     can_share: bool
     incarnations: Mapping[str, int]
     texts: Mapping[str, str]
     public: tuple[str, ...] = ()
+    attributes: Mapping[str, tuple[tuple[str, str], ...]] = MappingProxyType({})
 
 
 def read_shared_reports(state: State, view: View | None) -> SharedReports:
@@ -186,6 +189,7 @@ def read_shared_reports(state: State, view: View | None) -> SharedReports:
             for row in present
             if any(name == REPORT_ATTRIBUTE for name, _ in state.attributes.get(row.name) or ())
         ),
+        attributes={row.name: state.attributes.get(row.name) or () for row in present},
     )
 
 

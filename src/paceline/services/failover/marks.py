@@ -4,9 +4,10 @@ A location rule gives every node without a mark the same bonus. So the scheduler
 to such a node if there is one, and never stops it: no score gets lower.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from enum import StrEnum
 
+from paceline.model.health.node_report import NodeReport
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.status import NodeStatus
 
@@ -31,3 +32,18 @@ NETWORK_MARKS = (Mark.NO_CARRIER, Mark.CUT_OFF)
 def marks_of(nodes: Iterable[NodeStatus], resource: str) -> dict[str, str]:
     """Return the mark of each of these nodes; "" for none."""
     return {node.name: dict(node.attributes).get(AVOID_PREFIX + resource, "") for node in nodes}
+
+
+def find_unattended_marks(
+    report: NodeReport, attributes: Mapping[str, Iterable[tuple[str, str]]]
+) -> list[str]:
+    """Return the marks that a node's daemon removes. `attributes` has those of each member.
+
+    The only member runs every service. If its API service is down, nobody ends its marks, and the
+    next node to join would draw the services for a trouble that may be long over.
+    """
+    if not report.api_down_since_ms or attributes.keys() != {report.node}:
+        return []
+    still_true = (Mark.NO_CARRIER,) if report.dead_interfaces else ()
+    own = attributes[report.node]
+    return [name for name, mark in own if name.startswith(AVOID_PREFIX) and mark not in still_true]

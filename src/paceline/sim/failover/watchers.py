@@ -11,6 +11,7 @@ from paceline.model.service.decision import Decision, decisions_in
 from paceline.model.service.observation import Answer, Passes
 from paceline.model.service.readiness import INTERVAL_MS, READINESS_PREFIX
 from paceline.model.snapshot import Snapshot
+from paceline.services.failover.marks import find_unattended_marks
 from paceline.services.observer import Interfaces
 from paceline.services.questions import (
     AbortConnections,
@@ -81,7 +82,7 @@ class Watcher:
         self._boot_ms = chance.between(10_000, 1_000_000_000)
         self._epoch_ms = EPOCH_MS + chance.between(-2_000, 2_000)
         self._watch: Watch | None = None
-        self._passes = Passes()
+        self._passes, self._reported = Passes(), NodeReport(node=node)
         self._next_step: Moment | None = None
         self._is_reading, self._read_ms, self._sent_ms = False, 0, 0
         self._logged: dict[object, str] = {}
@@ -116,13 +117,20 @@ class Watcher:
         self._clock.after_ms(hold_ms + self._chance.between(0, REPORT_MS), self._report)
 
     def _report(self) -> None:
-        report = NodeReport(
+        self._reported = NodeReport(
             node=self._node,
             dead_interfaces=self._replies.dead_interfaces(),
             api_down_since_ms=0 if self._watch else self._epoch_ms,
         )
         if not self._site.has(self._node, Kind.POWER):
-            self._set_own(REPORT_ATTRIBUTE, report)
+            self._set_own(REPORT_ATTRIBUTE, self._reported)
+
+    def _remove_unattended_marks(self) -> None:
+        members = (x for x in self._cluster.snapshot(self._node).status.nodes if x.is_online)
+        marks = find_unattended_marks(self._reported, {x.name: x.attributes for x in members})
+        if marks:
+            self._site.log(self._node, f"its daemon removes {', '.join(marks)}")
+            self._cluster.set_attributes(self._node, [(x, None) for x in marks], is_private=False)
 
     def _keep_examining(self) -> None:
         self._examine()
@@ -150,6 +158,8 @@ class Watcher:
         if self._watch:
             self._watch.follow(self._cluster.snapshot(self._node), self._now_ms)
             self._step()
+        elif not self._site.has(self._node, Kind.POWER):
+            self._remove_unattended_marks()
 
     def _read_interfaces(self) -> None:
         layout = self._site.layout
