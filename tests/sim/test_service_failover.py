@@ -101,6 +101,7 @@ def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, 
         slow("not-ready node1 0 40", {**COLD, "wrong_checks": ("/",)}),
         slow("no-route node1 0 30, no-route node2 2 30", {}),
         slow("no-route node1 0 30, cable node2 3 35", {}),
+        ("no-route node2 0 62, gateway node1 40 60", {}),
         slow("not-ready node2 0 70, no-route node1 35 60", COLD),
     ],
 )
@@ -240,9 +241,13 @@ def test_hidden_fault_only_delays_the_move(script, layout, downtime_s):
     assert result.downtime_ms <= downtime_s * 1000
 
 
-@pytest.mark.long
-def test_server_that_sheds_nearly_all_requests_stays():
-    assert path(play("shedding all 0 120", visitors=3_000)) == ""
+@pytest.mark.parametrize("status", [502, slow(503)])
+def test_server_that_sheds_nearly_all_requests_stays(status):
+    assert path(play("shedding all 0 60", visitors=30_000, shed_status=status)) == ""
+
+
+def test_backend_that_dies_in_a_spike_is_left():
+    assert path(play("shedding all 0 70, backend node1 10 70", shed_status=502)) == "node2"
 
 
 @pytest.mark.long
@@ -289,6 +294,8 @@ def test_more_seeds_pass():
         pytest.param(69300, id="two checks meet a rate limit"),
         pytest.param(71557, id="another node decides after a route was lost"),
         pytest.param(71564, id="server freezes during a spike"),
+        pytest.param(72878, id="gateway lost beside a warm standby that is not ready"),
+        pytest.param(73316, id="node joins one that has an old mark and no API service"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

@@ -15,6 +15,8 @@ from msgspec.structs import replace
 
 from paceline.model.service.readiness import (
     CERTIFICATE_EXPIRED,
+    FIREWALL,
+    NO_ROUTE,
     NOT_STREAMING,
     Obstacle,
     Readiness,
@@ -138,7 +140,7 @@ def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> It
             yield _Lack(f"firewall {own.node} {port}", _closed(own.node, port, other.node))
     if other.has_default_route and own.has_default_route is False:
         obstacle = Obstacle(
-            code="no-route",
+            code=NO_ROUTE,
             text=f"{own.node} has no default route, which clients in other networks need",
             advice=f"Add the one that {other.node} has. To see it, run there",
             command="ip route show default; ip -6 route show default",
@@ -151,7 +153,7 @@ def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> It
 
 def _closed(node: str, port: int, source: str) -> Obstacle:
     return Obstacle(
-        code="firewall",
+        code=FIREWALL,
         text=f"port {port} of {node} cannot be reached from {source}",
         advice=f"Allow port {port}/tcp in the firewall of {node}. To see its rules, run there",
         command="nft list ruleset",

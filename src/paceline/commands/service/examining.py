@@ -30,7 +30,14 @@ from paceline.model.findings import Findings
 from paceline.model.health.node_report import interface_of
 from paceline.model.reports import Report, Severity
 from paceline.model.secrecy.masking import masked_output
-from paceline.model.service.readiness import FILE_MISSING, SERVER_SILENT, Obstacle, Readiness
+from paceline.model.service.readiness import (
+    BAD_ADDRESS,
+    BAD_INTERFACE,
+    FILE_MISSING,
+    SERVER_SILENT,
+    Obstacle,
+    Readiness,
+)
 from paceline.model.service.services import Service
 from paceline.model.state import ResourceState
 from paceline.ports.host_calls import HostInspected, RunProgram
@@ -40,7 +47,7 @@ OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 _DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
 _GUESSES = (CANNOT_BE_WARM, "not-listening")
 """These errors rest only on the text of a configuration, so they are hints."""
-_FROM_A_MOVE = ("running-outside", "port-in-use", "bad-address", SERVER_SILENT)
+_FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT)
 """The service itself causes these while it starts or stops."""
 
 
@@ -172,10 +179,10 @@ def _address(name: str, ip: str, nic: str, node: str, host: HostInspected) -> It
     interface, _ = find_interface(ip, host)
     if problem := find_network_problem(ip, node, host):
         advice = f"On {node}, check the addresses"
-        yield Obstacle(code="bad-address", text=problem, advice=advice, command="ip address")
+        yield Obstacle(code=BAD_ADDRESS, text=problem, advice=advice, command="ip address")
     elif nic and interface and interface_of(nic) not in host.interfaces.values():
         yield Obstacle(
-            code="bad-interface",
+            code=BAD_INTERFACE,
             text=f"{name} needs the interface {nic}, and that of {node} is {interface}",
             advice="Let the agent choose the interface, which restarts the service",
             command=f"pcs resource update {name} nic=",

@@ -17,7 +17,8 @@ READINESS_PREFIX = "paceline-ready-"
 INTERVAL_MS = 30_000
 """How often a node examines itself. It takes a few tenths of a second of processor time."""
 FILE_MISSING, SERVER_SILENT, NOT_STREAMING = "file-missing", "no-answer", "not-streaming"
-CERTIFICATE_EXPIRED = "certificate-expired"
+CERTIFICATE_EXPIRED, FIREWALL, NO_ROUTE = "certificate-expired", "firewall", "no-route"
+BAD_ADDRESS, BAD_INTERFACE = "bad-address", "bad-interface"
 
 
 class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):

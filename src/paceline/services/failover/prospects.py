@@ -2,7 +2,15 @@
 
 from paceline.model.service.decision import NETWORK_TROUBLES, Condition, Prospect
 from paceline.model.service.observation import Outcome, Sighting, Streak
-from paceline.model.service.readiness import INTERVAL_MS, SERVER_SILENT
+from paceline.model.service.readiness import (
+    BAD_ADDRESS,
+    BAD_INTERFACE,
+    CERTIFICATE_EXPIRED,
+    FIREWALL,
+    INTERVAL_MS,
+    NO_ROUTE,
+    SERVER_SILENT,
+)
 from paceline.services.failover.diagnosis import Finding
 from paceline.services.failover.evidence import Evidence, overlap
 from paceline.services.failover.marks import NETWORK_MARKS, Mark
@@ -11,6 +19,8 @@ ANSWER_MS_MAX = 4_000
 """How old a standby's answer may be when the service is sent there."""
 CARRIER_BACK_MS = 3_000
 """After a switch has restarted, its ports come up one after another."""
+_BARRIERS = (CERTIFICATE_EXPIRED, FIREWALL, NO_ROUTE, BAD_ADDRESS, BAD_INTERFACE)
+"""These obstacles can keep all clients from a server that passes the check at its own address."""
 
 
 def assess(
@@ -29,6 +39,9 @@ def assess(
     obstacles = set(evidence.standing.not_ready.get(node, ()))
     if prospect is Prospect.ANSWERS and obstacles == {SERVER_SILENT}:
         return prospect  # Its answer is newer than its examination.
+    if prospect is Prospect.ANSWERS and finding.is_partial and obstacles:
+        # The clients that are still served lose nothing for certain, and the others gain.
+        return Prospect.READY if obstacles.isdisjoint(_BARRIERS) else Prospect.DOUBTFUL
     if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
         return Prospect.DOUBTFUL
     return Prospect.DOUBTFUL if prospect is Prospect.READY and has_failed else prospect
