@@ -150,6 +150,7 @@ missing_more_machines() {
     have exportfs || say nfs-kernel-server - "an NFS server as a resource"
     have haproxy || say haproxy - "a load balancer as a resource"
     have mariadbd || say mariadb-server - "a Galera cluster as a resource"
+    have bc || say bc - "MariaDB's agent compares positions with it"
     have rsync || say rsync - "Galera copies its state by it"
     have busybox || say busybox-static - "the web server in their image"
     missing_remoted
