@@ -53,7 +53,7 @@ def test_pacemaker_s_file_sets_start_state_port_and_variables_for_agents(tmp_pat
 def test_trailing_comment_and_invalid_number_are_warned_of(tmp_path: Path) -> None:
     file = tmp_path / "paceline.conf"
     file.write_text(
-        'PACELINE_HISTORY_DAYS=7 # a week\nPACELINE_HISTORY_MIB=1G\n'
+        "PACELINE_HISTORY_DAYS=7 # a week\nPACELINE_HISTORY_MIB=1G\n"
         'PACELINE_WATCHDOG="/dev/w" # x\n'
         "PACELINE_WATCHDOG_TIMEOUT=10s\nMY_PASSWORD=a#b\n"
     )
