@@ -8,6 +8,8 @@ from collections.abc import Iterator
 
 from lxml import etree
 
+from paceline.cib.tree import Element, attributes_of
+
 _NAMED_BY_USERS = frozenset({"primitive", "group", "clone", "node"})
 _PRODUCTS_OWN = ("dc-version", "have-watchdog", "last-lrm-refresh", "paceline-")
 """The beginnings of the names of attributes that no user has set."""
@@ -19,7 +21,7 @@ def find_changes(first_xml: str, now_xml: str) -> tuple[str, ...]:
     return (*(f"+{x}" for x in sorted(now - first)), *(f"-{x}" for x in sorted(first - now)))
 
 
-def _facts(parent: etree._Element, place: str) -> Iterator[str]:
+def _facts(parent: Element, place: str) -> Iterator[str]:
     """Yield a fact for each element below `parent` that says something. An empty set does not."""
     members = [each.get("id", "") for each in parent.iterfind("primitive")]
     if parent.tag == "group":
@@ -29,7 +31,7 @@ def _facts(parent: etree._Element, place: str) -> Iterator[str]:
             continue
         values = [
             f"{name}={value}"
-            for name, value in sorted(child.items())
+            for name, value in sorted(attributes_of(child).items())
             if name != "id" or child.tag in _NAMED_BY_USERS
         ]
         fact = f"{place}/{child.tag}"
