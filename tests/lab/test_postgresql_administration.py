@@ -5,6 +5,7 @@ The tests share three nodes and run in order. `./dev postgresql` has the mistake
 
 import json
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import paf_guide
 import pytest
@@ -13,6 +14,7 @@ from tests.harness.labs import CheckedLab
 
 from paceline.lab import Member
 from paceline.lab.layout import PUBLIC
+from paceline.lab.members import Completed
 from paceline.lab.postgresql.database import ADDRESS, DISK_MIB, Database, wait_for
 
 pytestmark = [
@@ -107,6 +109,19 @@ def test_settings_and_rules_are_checked_first_and_reach_every_node(database: Dat
     for node in database.lab.spec.node_names:
         assert database.administer(node, sql) == "9MB|50|reject"
     assert not any(each["pending_restart"] for each in shown(database)["members"])
+
+
+def test_of_two_settings_at_once_none_is_lost(database: Database) -> None:
+    def set_on(node: str) -> Completed:
+        return database.lab.node(node).shell(f"paceline service set db my.{node}=on")
+
+    nodes = ("worker1", "worker2")
+    with ThreadPoolExecutor() as pool:
+        ends = dict(zip(nodes, pool.map(set_on, nodes), strict=True))
+    assert any(each.is_ok for each in ends.values())
+    for node, end in ends.items():
+        assert (f"my.{node}" in shown(database)["settings"]) == end.is_ok, end
+        assert end.is_ok or "someone else changed" in end.err
 
 
 def test_rule_that_locks_out_the_local_login_can_be_removed(database: Database) -> None:

@@ -9,7 +9,7 @@ from tests.commands.service.hosts_with_postgresql import INITDB, install_postgre
 from tests.commands.service.hosts_with_servers import RUNNING
 
 from paceline.model.postgresql.report import Fault, Phase, Slot, Standby
-from paceline.ports.host_calls import HostChanged, PathKind, PathState, WriteFile
+from paceline.ports.host_calls import HostChanged, PathKind, PathState, RunProgram, WriteFile
 
 ADD = "paceline service add postgresql pg --address 192.168.222.60/24"
 MAIN = "/var/lib/postgresql/15/main"
@@ -219,6 +219,29 @@ def test_replica_is_known_by_the_names_of_its_resource_and_its_clone(cluster: Cl
     cluster.run("paceline service switchover pg node2")
     health = json.loads(cluster.run("paceline monitoring health --json"))
     assert health["replicas"].keys() == {"pg", "pg-clone"}
+
+
+@pytest.mark.parametrize(
+    ("other", "status", "settings"),
+    [("my.b=on", 1, {"my.b": "on"}), ("--hba 'host all x all reject'", 0, {"my.a": "on"})],
+)
+def test_set_does_not_overwrite_one_that_came_during_its_checks(
+    cluster: Cluster, other: str, status: int, settings: dict[str, str]
+) -> None:
+    cluster.run(ADD)
+    system = cluster.systems["node3"]
+    accepting = system.run
+
+    def overtake(program: RunProgram) -> HostChanged:
+        system.run = accepting
+        cluster.run(f"paceline service set pg {other}")
+        return accepting(program)
+
+    system.run = overtake
+    said = cluster.run("paceline service set pg my.a=on", status)
+    assert ("someone else changed resource pg" in said) == bool(status)
+    assert cluster.shown()["settings"] == settings
+    assert len(cluster.shown()["hba_rules"]) == 1 - status
 
 
 def test_nodes_are_added_and_removed_but_never_the_primary(cluster: Cluster) -> None:

@@ -27,6 +27,7 @@ from paceline.commands.request.design_warning import DesignWarning
 from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.options import ParsedWords
+from paceline.commands.request.own_reads import OwnReads
 from paceline.commands.request.request_timeout import request_timeout_ms
 from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.errors import InvalidRequestError, UnreachableError
@@ -215,6 +216,9 @@ def _run_command(
     try:
         _check_options(route.command, parsed)
         ports = make_ports(_places(route.command, request, session))
+        if ports.cib.is_live:
+            reads = OwnReads(ports.cib)
+            ports = replace(ports, cib=reads, check_not_overtaken=reads.check_not_overtaken)
         ports = replace(
             ports,
             run_command=partial(_run_step, session, partial(_with_store, make_ports, ports.cib)),

@@ -18,6 +18,7 @@ from paceline.ports.text_files import TextFiles
 from paceline.ports.waits import SILENT, Waits
 
 if TYPE_CHECKING:  # slow to load, and most commands need none of it
+    from paceline.cib.tree import Element
     from paceline.ports.agents import AgentRunner
     from paceline.ports.alerts import Alerts
     from paceline.ports.checkpoints import Checkpoints
@@ -210,6 +211,8 @@ class Ports:
     """The running cluster as it was before this command first changed it; None until then."""
     read_during_restart: Callable[[], CibSnapshot | None] = lambda: None
     """While this node's daemon restarts for an upgrade, its last state, at once; else None."""
+    check_not_overtaken: Callable[["Element", "Element"], None] = lambda _current, _wanted: None
+    """Refuses to overwrite what others have changed since this command's first read."""
     preview_warnings: Callable[[CibSnapshot, bytes], list[str]] = lambda _before, _after: []
     """Returns the warnings that a change of the running cluster to a document would cause."""
     run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands

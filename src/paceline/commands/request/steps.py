@@ -134,7 +134,8 @@ class Steps:
         """Print commands that edit the CIB, and apply all of them as one change, or none.
 
         They run on a copy, as with `-f FILE`, so they cannot use `--wait`. A dry run checks them on
-        a copy that has its earlier changes. Raises InvalidRequestError, UnreachableError.
+        a copy that has its earlier changes. They are refused if they would overwrite what someone
+        else has changed since this command began. Raises InvalidRequestError, UnreachableError.
         """
         for words in commands:
             self._request.progress(f"+ {masked_command(words)}")
@@ -145,6 +146,7 @@ class Steps:
 
         def change(root: Element) -> str:
             played = parse_cib(self._play(commands, serialize(root), warns=warns))
+            self._ports.check_not_overtaken(root, played)
             root[:] = list(played)
             return ""
 

@@ -16,6 +16,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.own_reads import OVERTAKEN
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
@@ -44,7 +45,7 @@ from paceline.commands.service.state import wait_for_check, wait_until_running
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.services import Service
@@ -235,8 +236,13 @@ def _apply(
     if offers_ports or job.request.has("open-ports"):
         offer_ports(job, plan)
     prepare_nodes(job, plan)
-    with taking_over(job, found):
-        job.steps.configure(commands)
+    try:
+        with taking_over(job, found):
+            job.steps.configure(commands)
+    except InvalidRequestError as error:
+        if any(each.code == OVERTAKEN for each in error.reports):
+            job.steps.attempt("service", "repair", job.name)  # The nodes have files of this plan.
+        raise
 
 
 def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
