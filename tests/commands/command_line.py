@@ -110,6 +110,8 @@ class PatientDaemon(Daemon):
         self.seen: list[str] = []
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
+        if request["do"] == "identify":
+            return {"ok": True, "node": "web1", "pid": 4711, "stamp": "9f3a1c22"}
         assert request["do"] == "wait"
         self.seen.append(self._cib.document.decode())
         return {"ok": self._settles, "message": "" if self._settles else "it took too long"}

@@ -27,6 +27,7 @@ CALLS: dict[str, tuple[Callable[[Daemon], object], wire.Ask]] = {
         wire.AskStoreAttributes(values={"a": None}),
     ),
     "internals": (Daemon.internals, wire.AskInternals()),
+    "identify": (Daemon.identify, wire.AskIdentify()),
     "wait": (
         lambda daemon: daemon.wait("quorate", timeout_ms=5, waited_ms=7, slack_ms=9),
         wire.AskWait(until=wire.Goal.QUORATE, timeout_ms=5, waited_ms=7),

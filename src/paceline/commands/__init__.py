@@ -59,7 +59,8 @@ To add a command:
 4. Add an example to `dispatch/examples.txt`. Help shows it, and a test runs it.
 
 A command that is made of other commands (`init`, `service add`) runs them with `request/steps.py`,
-and asks with `request/questions.py`.
+and asks with `request/questions.py`. One that changes something in order to change it back uses
+`request/temporary_change.py`.
 
 To add an option: name it in the command's `options` as help is to show it, `force` or
 `group=<group id>`, and ask for it: `request.has("force")`, `request.value("group")`.

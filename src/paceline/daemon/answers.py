@@ -4,12 +4,14 @@ import asyncio
 import pwd
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass
+from functools import partial
 from itertools import count
 from typing import ParamSpec, Protocol, TypeVar, assert_never
 
 import msgspec
 from msgspec.structs import replace
 
+from paceline.adapters.process.stamps import stamp_of_process
 from paceline.adapters.remote.frames import Question
 from paceline.cib.access.own_values import find_invalid_attribute
 from paceline.cib.access.remote_scope import (
@@ -56,6 +58,7 @@ from paceline.ports.daemon_protocol import (
     AskFence,
     AskForgetFencing,
     AskForgetNode,
+    AskIdentify,
     AskInternals,
     AskRelease,
     AskSetAttributes,
@@ -117,6 +120,8 @@ UNPLANNABLE = (
 Json = dict[str, object]
 PlanTrial = Callable[[bytes, bytes, ClusterStatus], Awaitable[str]]
 """Takes the running and the submitted configuration; returns why only the latter has no plan."""
+ProcessStamp = Callable[[int], str]
+"""Returns the stamp of the process with this pid, and "" if none runs."""
 _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
 
@@ -219,6 +224,7 @@ class Answerer:
         clock: Clock,
         check_configuration: Checker,
         find_plan_error: PlanTrial | None = None,
+        stamp_of: ProcessStamp | None = None,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
         reports: Callable[[], tuple[NodeReport, ...]] = tuple,
@@ -235,6 +241,7 @@ class Answerer:
         self._clock = clock
         self._check = check_configuration
         self._find_plan_error = find_plan_error
+        self.stamp_of = stamp_of or partial(stamp_of_process, identity.boot_id)
         self._numbers = count(1)
         self._unmanaged: Unmanaged | None = None
 
@@ -252,6 +259,9 @@ class Answerer:
                 return encode_line(await self._wait(ask, peer))
             case AskWatch():
                 return encode_line(await self._watch(ask))
+            case AskIdentify():
+                owner = {"node": self._identity.node, "pid": peer.pid}
+                return encode_line({"ok": True, **owner, "stamp": self.stamp_of(peer.pid)})
             case AskInternals():
                 internals = self._internals() | await self._blanked(ask, peer)
                 return encode_line({"ok": True, "internals": internals})

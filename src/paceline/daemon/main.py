@@ -50,6 +50,7 @@ from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
+from paceline.daemon.abandoned_changes import AbandonedChanges
 from paceline.daemon.addresses import repair_policy
 from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
@@ -545,6 +546,7 @@ class Daemon:
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
             asyncio.ensure_future(devices.run(driver)),
+            asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]

@@ -32,6 +32,7 @@ from paceline.cib.access.effect_facts import State
 from paceline.cib.access.effects import Change, find_unpermitted
 from paceline.cib.access.own_values import may_be_own
 from paceline.cib.access.remote_scope import OwnWork
+from paceline.cib.access.temporary_stops import without_permitted_stops
 from paceline.cib.options.node_attributes import SHUTDOWN, TERMINATE
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.model.errors import InvalidRequestError
@@ -49,6 +50,7 @@ from paceline.ports.daemon_protocol import (
     AskFence,
     AskForgetFencing,
     AskForgetNode,
+    AskIdentify,
     AskInternals,
     AskRelease,
     AskSetAttributes,
@@ -70,6 +72,7 @@ RIGHTS: Mapping[type[Ask], Right] = {
     AskInternals: Right.READ,
     AskWait: Right.NOTHING,
     AskWatch: Right.NOTHING,
+    AskIdentify: Right.NOTHING,
     AskConfigure: Right.WRITE,
     AskTryConfigure: Right.WRITE,
     AskSetAttributes: Right.WRITE,
@@ -265,7 +268,7 @@ def _find_configure_refusal(
         new = parse_cib(ask.configuration.encode())
         for status in new.findall("status"):
             new.remove(status)
-        denied = find_denied(before.root, new, permissions)
+        denied = find_denied(*without_permitted_stops(before.root, new, permissions), permissions)
         after = State(root=new, status=before.status)
         return _refusal(
             denied and f"{denied}: this needs write permission on that element",

@@ -19,12 +19,16 @@ OUTAGES_MAX = 10
 BAR_COLUMNS = 30
 ROUTINE_TASKS = (PROBE, "notify")
 _MOVES = (
+    (r"paceline-temporary-(move|restart)-(\S+)\.pid\S+ added", r"\1 of \2 requested"),
+    (r"paceline-temporary-\w+-(\S+)\.pid\S+ removed", r"temporary constraint of \1 removed"),
     (r"cli-prefer-(\S+) added", r"move of \1 requested"),
     (r"cli-prefer-(\S+) removed", r"move constraint of \1 removed"),
     (r"cli-ban-(\S+)-on-(\S+) added", r"\1 banned from \2"),
     (r"cli-ban-(\S+)-on-(\S+) removed", r"ban of \1 from \2 removed"),
 )
-_BOOKKEEPING = re.compile(r"constraint cli-\S+ removed|paceline-patch|^node \S+ .*\bmaster-")
+_BOOKKEEPING = re.compile(
+    r"constraint (cli|paceline-temporary)-\S+ removed|paceline-patch|^node \S+ .*\bmaster-"
+)
 
 
 def time_text(time_ms: int, *, has_ms: bool = False) -> str:

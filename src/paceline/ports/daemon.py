@@ -88,6 +88,16 @@ class InternalsAnswer(DaemonAnswer):
         self.values = {name: str(value) for name, value in self._mapping("internals").items()}
 
 
+class IdentityAnswer(DaemonAnswer):
+    """The asking process as the daemon knows it. `stamp` is empty if the daemon cannot tell."""
+
+    def __init__(self, record: JsonRecord) -> None:
+        """Read the answer."""
+        super().__init__(record)
+        self.node, self.stamp = self._text("node"), self._text("stamp")
+        self.pid = int(self._text("pid") or 0)
+
+
 class Daemon(ABC):
     """Requests to the daemon. A subclass provides the transport, `ask`.
 
@@ -121,6 +131,10 @@ class Daemon(ABC):
     def internals(self, *, timeout_ms: int = TIMEOUT_MS) -> InternalsAnswer:
         """Read the daemon's internal state and metrics."""
         return InternalsAnswer(self.ask(_request("internals"), timeout_ms=timeout_ms))
+
+    def identify(self) -> IdentityAnswer:
+        """Ask how the daemon knows this process."""
+        return IdentityAnswer(self.ask(_request("identify")))
 
     def wait(
         self, until: GoalName, *, timeout_ms: int, waited_ms: int = 0, slack_ms: int = 0

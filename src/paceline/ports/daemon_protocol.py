@@ -66,6 +66,10 @@ version-moved, the client asks again.
 The mark is another one whenever the state may have changed. The answer comes as soon as it is not
 `seen`, or when the time is over.
 
+    {"do": "identify"}  -> {"ok": true, "node": "NAME", "pid": 4711, "stamp": "9f3a1c22"}
+
+That is the asking process, as the owner of a temporary change. Daemons up to 0.4.0 refuse it.
+
     {"do": "internals"}          -> {"ok": true, "internals": {"name": "value", ...}}
     {"do": "subscribe", "level": "notice"}
       -> {"ok": true}, then a line per note:
@@ -259,6 +263,12 @@ class AskWatch(Struct, frozen=True, kw_only=True, tag_field="do", tag="watch"):
     user: str = ""
 
 
+class AskIdentify(Struct, frozen=True, kw_only=True, tag_field="do", tag="identify"):
+    """Ask how the daemon knows the asking process (`model.temporary_change.Owner`)."""
+
+    user: str = ""
+
+
 class AskInternals(Struct, frozen=True, kw_only=True, tag_field="do", tag="internals"):
     """Read figures for people."""
 
@@ -286,7 +296,8 @@ AskChange = (
     | AskRelease
     | AskShutdown
 )
-Ask = AskState | AskChange | AskStoreAttributes | AskWait | AskWatch | AskInternals | AskSubscribe
+_AskOther = AskStoreAttributes | AskWait | AskWatch | AskIdentify | AskInternals | AskSubscribe
+Ask = AskState | AskChange | _AskOther
 _WithValues = AskSetAttributes | AskStoreAttributes | AskSetTicket
 
 _DECODER: msgspec.json.Decoder[Ask] = msgspec.json.Decoder(Ask)

@@ -27,6 +27,7 @@ CHECKS: tuple[Check, ...] = (
     nodes.node_problems,
     failures.failure_problems,
     resources.service_problems,
+    resources.temporary_problems,
     resources.disabled_parts,
     databases.database_problems,
     checks.check_problems,

@@ -170,6 +170,7 @@ def _disabled(part: Part, holder: str) -> Problem:
         subject=resource(name),
         title=f"{name} is disabled, and other resources need it",
         remedies=(Remedy(text="Enable it", command=join(("pcs", part.area, "enable", name))),),
+        caused_by=(problem_id("temporary-change", name),),
     )
 
 

@@ -21,6 +21,7 @@ from paceline.model.health.problem import (
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import own_meta, with_inner
 from paceline.model.state import ResourceState
+from paceline.model.temporary_change import temporary_changes
 from paceline.problems.beginnings import down_since_ms, faults_behind
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
@@ -59,6 +60,19 @@ def service_problems(known: Known) -> Iterator[Problem]:
             yield from _not_promoted(known, top, parts)
 
 
+def temporary_problems(known: Known) -> Iterator[Problem]:
+    """Yield each resource that a running command stops or places."""
+    for name, change in temporary_changes(known.snapshot.configuration):
+        yield Problem(
+            code="temporary-change",
+            severity=Severity.BUSY,
+            subject=resource(name),
+            title=change.describe(),
+            cause="The cluster undoes this when the command ends or is killed, or when "
+            f"{change.owner.node} is known to be down.",
+        )
+
+
 def disabled_parts(known: Known) -> Iterator[Problem]:
     """Yield each service that is disabled only in part: it looks alive, and may serve nobody."""
     configuration = known.snapshot.configuration
@@ -89,7 +103,11 @@ def disabled_parts(known: Known) -> Iterator[Problem]:
                     ),
                     Remedy(text=f"If all of {name} is to be stopped, use 'paceline service stop'"),
                 ),
-                caused_by=tuple(problem_id("dependency-disabled", each) for each in disabled),
+                caused_by=tuple(
+                    problem_id(code, each)
+                    for code in ("temporary-change", "dependency-disabled")
+                    for each in disabled
+                ),
             )
 
 

@@ -22,6 +22,7 @@ L6  a service that keeps failing leaves its node, also after a clock was wrong (
 L7  of two nodes with a quorum device, one serves alone after a power cut (`admins.drills`)
 N1  no healthy service is stopped or demoted without a reason (`harm_judge`)
 N2  no node is fenced or reset without a reason (`harm_judge`)
+C1  no temporary change outlives its command (`admins.operators`)
 raised  the product's program broke
 """
 

@@ -5,6 +5,8 @@ from tests.commands.command_line import CommandLine
 from tests.commands.tools.test_crm_resource import CIB
 from tests.commands.tools.tool_bench import Bench, FakeDaemon, FakeStore
 
+from paceline.cib.edit.temporary import end_changes
+from paceline.cib.tree import parse_cib, serialize
 from paceline.commands.tools.crm_resource.tool import crm_resource
 from paceline.model.errors import UnreachableError
 from paceline.ports.cib_store import PushOutcome
@@ -59,18 +61,18 @@ class VanishingStore(FakeStore):
 
 
 @pytest.mark.parametrize("node", [(), ("-N", "n2")])
-def test_printed_command_undoes_a_stop_that_the_tool_could_not_undo(node: tuple[str, ...]) -> None:
+def test_tool_says_that_the_cluster_ends_a_stop_that_it_could_not(node: tuple[str, ...]) -> None:
     bench, store, warnings = Bench(), VanishingStore(), list[str]()
     store.document = with_meta("target-role", "Started")
     before = CommandLine(store.document.decode())
     bench.ports = bench.ports._replace(cib=store, daemon=FakeDaemon(), write_err=warnings.append)
     assert bench.run(crm_resource, "--restart", "-r", "C-clone", *node).status == 102
+    assert "The cluster undoes it" in warnings[0]
 
-    after = CommandLine(store.document.decode())
-    assert shown(after) != shown(before)
-    for command in warnings[0].splitlines()[-1].split(";"):
-        after.ok(command.strip().removeprefix("pcs "))
-    assert shown(after) == shown(before)
+    root = parse_cib(store.document)
+    assert shown(CommandLine(store.document.decode())) != shown(before)
+    end_changes(root, lambda _: True)
+    assert shown(CommandLine(serialize(root).decode())) == shown(before)
 
 
 def test_restart_of_an_instance_keeps_an_existing_ban_from_the_promoted_role() -> None:

@@ -32,8 +32,8 @@ def test_move_lifts_its_constraint_when_the_resource_did_not_move() -> None:
     assert "was not moved to node 'worker2'" in err
     assert "pcs why A worker2" in err
     assert pcs.daemon is not None
-    assert "cli-prefer-A" in pcs.daemon.seen[0]
-    assert "cli-prefer-A" not in pcs.text
+    assert 'rsc="A" role="Started" node="worker2" score="INFINITY"' in pcs.daemon.seen[0]
+    assert "<rsc_location" not in pcs.text
 
 
 def test_move_lifts_its_constraint_when_the_cluster_does_not_settle() -> None:
@@ -41,7 +41,7 @@ def test_move_lifts_its_constraint_when_the_cluster_does_not_settle() -> None:
     status, _out, err = pcs("resource move A worker2")
     assert status == 1
     assert "did not settle in time" in err
-    assert "cli-prefer-A" not in pcs.text
+    assert "<rsc_location" not in pcs.text
 
 
 def test_move_with_a_lifetime_keeps_its_constraint_until_that_ends() -> None:
@@ -76,8 +76,8 @@ def test_move_without_a_node_leaves_where_it_runs() -> None:
     pcs = CommandLine(RUNNING, settles=True)
     pcs("resource move A")
     assert pcs.daemon is not None
-    assert 'id="cli-ban-A-on-worker1"' in pcs.daemon.seen[0]
-    assert "cli-ban" not in pcs.text
+    assert 'rsc="A" role="Started" node="worker1" score="-INFINITY"' in pcs.daemon.seen[0]
+    assert "<rsc_location" not in pcs.text
 
 
 def test_move_changes_nothing_when_the_time_to_wait_is_no_time() -> None:
@@ -85,7 +85,7 @@ def test_move_changes_nothing_when_the_time_to_wait_is_no_time() -> None:
     status, _out, err = pcs("resource move A worker2 --wait=abc")
     assert status == 1
     assert "'abc' is not a valid number of seconds to wait" in err
-    assert "cli-prefer-A" not in pcs.text
+    assert "<rsc_location" not in pcs.text
 
 
 def test_move_fails_when_the_resource_did_not_leave() -> None:
@@ -133,7 +133,7 @@ def test_promoted_role_leaves_where_it_is_when_no_node_is_given() -> None:
     pcs = promotable()
     pcs("resource move A-clone --promoted")
     assert pcs.daemon is not None
-    assert 'id="cli-ban-A-clone-on-worker1"' in pcs.daemon.seen[0]
+    assert 'rsc="A-clone" role="Promoted" node="worker1" score="-INFINITY"' in pcs.daemon.seen[0]
 
 
 def test_move_tells_what_would_happen_and_ends_when_it_is_a_dry_run() -> None:
@@ -182,9 +182,9 @@ def test_restart_on_one_node_holds_only_that_instance_of_a_clone() -> None:
     pcs = promotable()
     pcs("resource restart A-clone worker2")
     assert pcs.daemon is not None
-    assert 'id="cli-ban-A-clone-on-worker2"' in pcs.daemon.seen[0]
+    assert 'rsc="A-clone" node="worker2" score="-INFINITY"' in pcs.daemon.seen[0]
     assert "Stopped" not in pcs.daemon.seen[0]
-    assert "cli-ban" not in pcs.text
+    assert "<rsc_location" not in pcs.text
     status, _out, err = CommandLine(RUNNING)("resource restart A worker1")
     assert status == 1
     assert "for a clone or bundle" in err
@@ -255,7 +255,7 @@ def test_a_strict_move_goes_on_where_nothing_else_is_affected() -> None:
     pcs = _pair(pinned)
     pcs("resource move A worker2 --strict")
     assert pcs.daemon is not None
-    assert 'id="cli-prefer-A"' in pcs.daemon.seen[0]
+    assert 'rsc="A" role="Started" node="worker2" score="INFINITY"' in pcs.daemon.seen[0]
 
 
 def test_a_strict_move_of_nothing_says_that_there_is_no_such_resource() -> None:

@@ -45,11 +45,8 @@ def test_run_marks_waits_and_takes_the_marks_away() -> None:
     assert pcs.daemon is not None
     (during,) = pcs.daemon.seen
     for resource in "AB":
-        assert (
-            f'<rsc_location id="pcs-relocate-{resource}" rsc="{resource}" score="INFINITY"'
-            ' node="worker2"/>' in during
-        )
-    assert "pcs-relocate" not in pcs.text
+        assert f'rsc="{resource}" node="worker2" score="INFINITY"' in during
+    assert "paceline-temporary" not in pcs.text
 
 
 def test_run_takes_the_marks_away_where_the_cluster_does_not_settle() -> None:
@@ -57,7 +54,7 @@ def test_run_takes_the_marks_away_where_the_cluster_does_not_settle() -> None:
     status, _out, err = pcs("resource relocate run A")
     assert status == 1
     assert "did not settle in time" in err
-    assert "pcs-relocate" not in pcs.text
+    assert "paceline-temporary" not in pcs.text
 
 
 def test_dry_run_says_the_same_and_changes_nothing() -> None:
@@ -70,8 +67,8 @@ def test_only_what_is_named_moves() -> None:
     pcs = CommandLine(CIB, settles=True)
     pcs.ok("resource relocate run B")
     assert pcs.daemon is not None
-    assert 'rsc="A" score="INFINITY"' not in pcs.daemon.seen[0]
-    assert 'rsc="B" score="INFINITY"' in pcs.daemon.seen[0]
+    assert 'rsc="A" node="worker2" score="INFINITY"' not in pcs.daemon.seen[0]
+    assert 'rsc="B" node="worker2" score="INFINITY"' in pcs.daemon.seen[0]
 
 
 def test_unknown_resources_are_all_named_and_nothing_moves() -> None:

@@ -386,7 +386,7 @@ def test_service_without_an_address_restarts_on_its_node(cluster: Cluster) -> No
     cluster.run("paceline service add unit app --unit redis-server")
     cluster.run("paceline service move app node2")
     assert "is running on node2" in cluster.run("paceline service restart app")
-    assert "restarting" not in cluster.run("pcs constraint --full")
+    assert "paceline-temporary" not in cluster.run("pcs constraint --full")
 
 
 def test_port_on_another_address_is_only_a_warning(cluster: Cluster) -> None:

@@ -7,6 +7,7 @@ import pytest
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.hosts_with_servers import RUNNING, install
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
+from tests.commands.system_in_memory import MemorySystem
 
 from paceline.ports.host_calls import HostChanged, Listener
 
@@ -47,6 +48,33 @@ def test_address_changes_with_its_check_in_one_step_that_can_be_undone(cluster):
     assert all(each in config for each in ("ip=192.168.222.29", "nic=eth0", "testregex=shop"))
     cluster.run("paceline config undo")
     assert shown(cluster)["check"]["url"] == "http://192.168.222.30/health"
+
+
+@pytest.mark.parametrize(
+    ("other", "status"),
+    [(f"{UPDATE} --more-addresses 192.168.222.28", 1), ("pcs resource meta web priority=3", 0)],
+)
+def test_update_is_refused_if_another_changed_the_same_meanwhile(
+    cluster, other, status, monkeypatch
+):
+    cluster.run(WEB)
+    inspect, others = MemorySystem.inspect, [other]
+
+    def overtake(system, request):
+        while others:
+            cluster.run(others.pop())
+        return inspect(system, request)
+
+    monkeypatch.setattr(MemorySystem, "inspect", overtake)
+    said = cluster.run(f"{UPDATE} --address 192.168.222.29", status)
+    assert ("someone else changed resource web" in said) == bool(status)
+    if status:
+        assert shown(cluster)["options"]["address"] == "192.168.222.30/24"
+        cluster.run(f"{UPDATE} --address 192.168.222.29")
+        assert shown(cluster)["options"]["more-addresses"].startswith("192.168.222.28")
+    else:
+        assert "priority=3" in cluster.run("pcs resource config web")
+    assert shown(cluster)["check"]["url"].startswith("http://192.168.222.29")
 
 
 def test_address_that_was_changed_by_hand_can_be_changed_back(cluster):
@@ -197,10 +225,10 @@ def test_warm_service_stays_with_the_only_server_that_answers(cluster):
 
 
 @pytest.mark.parametrize("options", ["", "--warm", "--warm=no"])
-def test_update_removes_the_ban_that_a_killed_one_has_left(cluster, options):
+def test_update_removes_the_ban_that_a_killed_one_of_an_older_release_has_left(cluster, options):
     cluster.run(f"{WEB} --warm")
-    steps = cluster.run(f"{UPDATE} --warm=no --dry-run").splitlines()
-    cluster.run(next(x[2:] for x in steps if x.startswith("+ pcs constraint location")))
+    rule = "constraint-id=location-web-server-clone-ending score=-INFINITY '#uname ne node1'"
+    cluster.run(f"pcs constraint location web-server-clone rule {rule}")
     assert "can fail over to node2" in cluster.run(f"{UPDATE} {options}")
 
 

@@ -214,6 +214,9 @@ def test_cleanup_of_a_member_is_for_its_group(force: str, cleaned: list[str]) ->
     assert made.daemon.asked[0]["resources"] == cleaned
 
 
+BAN_OF_RESTART = "paceline-temporary-restart-C-clone.pid4711-9f3a1c22.n1"
+
+
 class Watching(FakeDaemon):
     """Keeps the configuration that it finds whenever it is waited for, and stops nothing."""
 
@@ -223,13 +226,14 @@ class Watching(FakeDaemon):
         self._made = made
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 60_000) -> JsonRecord:
-        self.seen.append((roles(self._made), set(constraints(self._made))))
+        if request["do"] == "wait":
+            self.seen.append((roles(self._made), set(constraints(self._made))))
         return super().ask(request, timeout_ms=timeout_ms)
 
 
 @pytest.mark.parametrize(
     ("node", "role", "ban"),
-    [("", "Stopped", set()), ("-N n2", "Started", {"cli-ban-C-clone-on-n2"})],
+    [("", "Stopped", set()), ("-N n2", "Started", {BAN_OF_RESTART})],
 )
 def test_restart_stops_what_is_asked_and_restores_all(node: str, role: str, ban: set[str]) -> None:
     made = after(f"-r C {ROLE} Started -f")

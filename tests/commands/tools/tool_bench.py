@@ -40,6 +40,8 @@ class FakeDaemon(Daemon):
             raise UnreachableError("no daemon answers")
         if request["do"] == "state":
             return {"ok": True, "version": "1", "status": STATUS}
+        if request["do"] == "identify":
+            return {"ok": True, "node": "n1", "pid": 4711, "stamp": "9f3a1c22"}
         self.asked.append(request)
         return {"ok": True}
 

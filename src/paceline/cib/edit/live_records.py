@@ -2,13 +2,15 @@
 
 They say, for example, which node has a database's latest commits. An earlier value is false today,
 and can get a node with old data promoted. So whatever exports or compares a configuration calls
-`without_live_records`, and whatever puts one back calls `keep_live_records`.
+`without_live_records`, and whatever puts one back calls `keep_live_records`. Both treat the
+temporary changes of running commands in the same way.
 """
 
 import re
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 
+from paceline.cib.edit.temporary import end_changes, keep_temporary
 from paceline.cib.nvsets import add_set, pair_name
 from paceline.cib.options.node_attributes import FENCE_TEST_PROBLEM, PATCH_PROGRESS, PROMOTION_SCORE
 from paceline.cib.tree import (
@@ -50,6 +52,7 @@ def database_record_names(pairs: Iterable[tuple[str, str]]) -> frozenset[str]:
 def without_live_records(root: Element) -> Element:
     """Return a copy of a configuration that has no live records."""
     root = deepcopy(root)
+    end_changes(root, lambda _: True)
     for pairs in _find_pairs(root, live_record_names(root)).values():
         _remove_pairs(pairs)
     return root
@@ -61,6 +64,7 @@ def keep_live_records(root: Element, running: Element) -> str:
     Returns a message for the user if any differed. A resource that is new to the cluster may bring
     the records of another project's agent, which needs them after a migration from Pacemaker.
     """
+    keep_temporary(root, running)
     names = live_record_names(root, running)
     now, brought = _find_pairs(running, names), _find_pairs(root, names)
     protected = {*live_record_names(running), *_own_names(root), *(name for _, name in now)}

@@ -4,6 +4,7 @@ from paceline.cib.edit.constraints import LOCATION, iterate_constraints
 from paceline.cib.edit.rule_effects import Effect, effect_of_date
 from paceline.cib.names import clean_id
 from paceline.cib.tree import Element, add_element, get_section, remove
+from paceline.model.values.node_name import is_same_name
 
 
 def ban_id(resource: str, node: str) -> str:
@@ -68,6 +69,20 @@ def find_moves(root: Element, resource: str = "") -> list[Element]:
 
     every = iterate_constraints(root, (LOCATION,))
     return [each for each in every if is_meant(each.get("id", ""), each.get("rsc", ""))]
+
+
+def find_contradicting(
+    root: Element, resource: str, node: str, *, is_target: bool
+) -> list[Element]:
+    """Return the moves and bans that would keep a resource off a target, or else on a node."""
+
+    def contradicts(each: Element) -> bool:
+        is_here = is_same_name(node_of(each), node)
+        return (
+            is_here != is_target if each.get("id") == move_id(resource) else is_here and is_target
+        )
+
+    return list(filter(contradicts, find_moves(root, resource)))
 
 
 def node_of(constraint: Element) -> str:

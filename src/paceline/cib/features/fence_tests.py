@@ -17,6 +17,7 @@ from paceline.cib.options.node_attributes import FENCE_TEST_PROBLEM
 from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, nodes, remove
+from paceline.model.temporary_change import Owner, Purpose, TemporaryChange
 from paceline.model.values.durations import parse_duration_ms
 
 PROBLEM_ATTRIBUTE = FENCE_TEST_PROBLEM
@@ -97,8 +98,13 @@ def schedule_text(root: Element) -> str:
     return own_value(option_sets_of(root), FENCE_TESTS)
 
 
-def mark(root: Element, name: str, *, problem: str, standby_until_ms: int = 0) -> None:
-    """Replace the marks of a node; without a problem and a time none is left."""
+def mark(
+    root: Element, name: str, *, problem: str, standby_until_ms: int = 0, owner: Owner | None = None
+) -> None:
+    """Replace the marks of a node; without a problem and a time none is left.
+
+    The standby ends with its `owner`. The time limit is for nodes of an older release.
+    """
     for node in (each for each in nodes(root) if each.get("uname") == name):
         standby = _standby_id(node)
         for old in [one for one in node if one.get("id") == standby]:
@@ -110,6 +116,8 @@ def mark(root: Element, name: str, *, problem: str, standby_until_ms: int = 0) -
             until = DateCompare(operation="lt", date=date_of_seconds(standby_until_ms // 1000))
             add_rule(root, nvset, until, f"{standby}-rule")
             add_pair(root, nvset, "standby", "on")
+            if owner is not None:
+                nvset[-1].set("id", TemporaryChange(Purpose.TEST, name, owner).id)
 
 
 def under_test(root: Element, now_ms: int) -> tuple[str, ...]:

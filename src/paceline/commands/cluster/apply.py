@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Sequence
+from contextlib import nullcontext
 from functools import partial
 
 from paceline.cib.access.masking import secrets_of_document
@@ -21,6 +22,7 @@ from paceline.commands.corosync.options import choice
 from paceline.commands.dispatch.run import Session
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.deleting import stopped_first
 from paceline.commands.request.edit import (
     edit_cib,
     forecast_of,
@@ -203,10 +205,9 @@ def apply(request: Request, ports: Ports) -> Outcome:
     going = _going(found) if ports.cib.is_live else []
     removals = _removal_lines(ports, snapshot, going)
     request.progress("\n".join((*difference_lines(found), *removals)))
-    if going and not request.has("dry-run"):
-        if removals and request.is_terminal and not request.has("yes"):
-            _confirm(request, ports, snapshot)
-        _stop_what_goes(request, ports, going)
+    stops_first = going and not request.has("dry-run")
+    if stops_first and removals and request.is_terminal and not request.has("yes"):
+        _confirm(request, ports, snapshot)
     sections = sections_of(commands)
 
     def change(root: Element) -> str:
@@ -217,7 +218,9 @@ def apply(request: Request, ports: Ports) -> Outcome:
             _replace(root, again, section)
         return ""
 
-    edit_cib(request, ports, change, first=partial(_disable, going) if going else None)
+    disable, wait = partial(_disable, going), partial(_wait_until_stopped, request, ports, going)
+    with stopped_first(request, ports, going, wait, disable) if stops_first else nullcontext():
+        edit_cib(request, ports, change, first=disable if going else None)
     wait_if_asked(request, ports)
     return Outcome()
 
@@ -260,9 +263,7 @@ def _disable(names: Sequence[str], root: Element) -> str:
     return ""
 
 
-def _stop_what_goes(request: Request, ports: Ports, names: Sequence[str]) -> None:
-    """Disable the resources that are to be deleted, and wait until they have stopped."""
-    edit_cib(request, ports, partial(_disable, names))
+def _wait_until_stopped(request: Request, ports: Ports, names: Sequence[str]) -> None:
     answer = wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     if not answer.is_ok:
         message = (

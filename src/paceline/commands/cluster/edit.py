@@ -3,6 +3,7 @@
 from copy import deepcopy
 
 from paceline.cib.diff.preserve import Brought, keep_comments
+from paceline.cib.edit.temporary import hide_temporary
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.cib.xml_text import XmlTextError, parse_text
 from paceline.commands.cluster.cib import SCOPES
@@ -37,7 +38,9 @@ def edit(request: Request, ports: Ports) -> Outcome:
     scope = _read_scope(request)
     check_wait(request, ports)
     document = ports.cib.read().document
-    element = _find(parse_cib(document), scope)
+    whole = parse_cib(document)
+    hide_temporary(whole)
+    element = _find(whole, scope)
     if element is None:
         raise refusal("scope-empty", f"unable to get cib: there is no '{scope}'")
     element.tail = None

@@ -5,7 +5,7 @@ any other, and on a file, only the configuration is changed; each command says w
 """
 
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from shlex import quote
@@ -48,6 +48,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.deleting import stopped_first
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.waiting import (
     check_wait,
@@ -182,9 +183,15 @@ def _disable(names: Sequence[str], root: Element) -> str:
     return ""
 
 
-def _close_first(request: Request, ports: Ports, names: Sequence[str]) -> None:
-    """Have all stopped on the nodes. Raises InvalidRequestError where something may run on."""
-    edit_cib(request, ports, partial(_disable, names))
+def _closing(request: Request, ports: Ports, names: Sequence[str]) -> AbstractContextManager[None]:
+    """Keep the connections to the remote nodes among these closed during the block."""
+    ids = [x.resource.get("id", "") for x in remote_nodes(read_cib(ports)) if x.name in names]
+    wait = partial(_wait_until_closed, request, ports, names)
+    return stopped_first(request, ports, ids, wait, partial(_disable, names))
+
+
+def _wait_until_closed(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """Wait until all has stopped there. Raises InvalidRequestError if something may run on."""
     wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     status = ports.cib.read().status
     for node in status.nodes if status is not None else ():
@@ -304,8 +311,6 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
 
     hosts = _find_hosts(request, ports, choose)
     stops_first = bool(hosts) and not request.is_forced and not request.has("no-stop")
-    if stops_first and not request.has("dry-run"):
-        _close_first(request, ports, list(hosts))
 
     def change(root: Element) -> str:
         if not ports.cib.is_live:
@@ -326,7 +331,10 @@ def remove_remote(request: Request, ports: Ports) -> Outcome:
         _drop_entries(root, hosts)
         return ""
 
-    edit_cib(request, ports, change, first=partial(_disable, list(hosts)) if stops_first else None)
+    is_closed = stops_first and not request.has("dry-run")
+    with _closing(request, ports, list(hosts)) if is_closed else nullcontext():
+        first = partial(_disable, list(hosts)) if stops_first else None
+        edit_cib(request, ports, change, first=first)
     for name in filter(hosts.get, hosts):
         remote_host.empty(request, ports, name)
     wait_if_asked(request, ports)

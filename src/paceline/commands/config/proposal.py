@@ -15,12 +15,15 @@ from msgspec import Struct
 from paceline.cib.access.masking import find_secrets, secrets_of_document
 from paceline.cib.diff.carry_over import carry_over
 from paceline.cib.edit.resources import find_resource
+from paceline.cib.edit.temporary import hide_temporary
 from paceline.cib.tree import Element, get_configuration, get_section, remove, serialize
 from paceline.commands.config.epochs import Conflict, epoch_of, parse_epoch
 from paceline.commands.request.contract import Outcome, Ports, Request
+from paceline.commands.request.deleting import stop_before_deletion
 from paceline.commands.request.edit import check_may_push, edit_cib, forecast_of
 from paceline.commands.request.output_format import wants_json
 from paceline.commands.request.places import places_of, states_in
+from paceline.commands.request.temporary_change import Naming, temporarily
 from paceline.commands.request.waiting import (
     check_wait,
     is_stopped,
@@ -223,6 +226,20 @@ def _apply(request: Request, ports: Ports, steps: Sequence[Element], result: Res
     if not result.stopped_first:
         result.epochs = _push(request, ports, before, after, is_first=True)
         return
+    (only_stopped,) = _stopping(before, result.stopped_first, set())
+    if _configuration(disabled) == _configuration(only_stopped):
+        stop, made = stop_before_deletion(result.stopped_first), list[int]()
+
+        def add(root: Element, naming: Naming) -> None:
+            _check_epoch(request, epoch_of(root))
+            stop.add(root, naming)
+            made[:] = [epoch_of(root) + 1]
+
+        with temporarily(request, ports, stop._replace(add=add)):
+            _wait_until_stopped(request, ports, result.stopped_first)
+            result.epochs = (*made, *_push(request, ports, before, after))
+        return
+    # Constraints or groups go first. If the command dies, nothing may start again without them.
     with ports.interrupts.deferred():
         first = _push(request, ports, before, disabled, is_first=True)
         try:
@@ -260,6 +277,9 @@ def _push(
     What others changed in the meantime is kept. Raises InvalidRequestError if that is impossible.
     """
     made: list[int] = []
+    old, new = deepcopy(old), deepcopy(new)
+    for each in (old, new):
+        hide_temporary(each)
 
     def change(root: Element) -> str:
         if is_first:

@@ -1,10 +1,12 @@
 """`config undo`: revert what one command did to the configuration, and keep later changes."""
 
 from collections.abc import Collection
+from copy import deepcopy
 from functools import partial
 
 from paceline.cib.diff.carry_over import carry_over, differing, settings_of
 from paceline.cib.edit.live_records import undo_target
+from paceline.cib.edit.temporary import hide_temporary
 from paceline.cib.options.node_attributes import PROMOTION_SCORE
 from paceline.cib.tree import Element, nodes, serialize
 from paceline.cib.validate import new_errors
@@ -39,9 +41,12 @@ def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposa
         if _members(before.root) != _members(after.root):
             message = f"cannot undo change {epoch}: it added or removed a node"
             raise refusal("node-change", message, advice="  use 'pcs cluster node add|remove'")
-        if _changes_only_records(before.root, after.root):
+        old, new = _lasting(before.root), _lasting(after.root)
+        if _changes_only_records(old, new):
             kept = f"Nothing to undo: change {epoch} only records the cluster's present state."
-        root, blocking = carry_over(root, after.root, undo_target(before.root, after.root))
+        elif settings_of(old) == settings_of(new) and before.things != after.things:
+            kept = f"Nothing to undo: change {epoch} only began or ended a temporary change."
+        root, blocking = carry_over(root, new, undo_target(old, new))
         if blocking:
             names = ", ".join(sorted({" ".join(each.thing).strip() for each in blocking}))
             moved = Conflict(message=f"A later change has moved or replaced {names}.")
@@ -66,9 +71,18 @@ def _last_by_a_user(epochs: Epochs) -> int:
     newest = epoch_of(epochs.live.root)
     for epoch in range(newest, max(0, newest - SKIPPED_MAX), -1):
         after, before = epochs.find(epoch), epochs.find(epoch - 1)
-        if after is None or before is None or not _changes_only_records(before.root, after.root):
+        if after is None or before is None:
+            return epoch
+        if not _changes_only_records(_lasting(before.root), _lasting(after.root)):
             return epoch
     return newest
+
+
+def _lasting(root: Element) -> Element:
+    """Return a version without its temporary changes, which only their commands begin and end."""
+    root = deepcopy(root)
+    hide_temporary(root)
+    return root
 
 
 def _changes_only_records(before: Element, after: Element) -> bool:

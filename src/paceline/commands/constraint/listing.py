@@ -7,6 +7,7 @@ from paceline.cib.edit.constraints import (
     LOCATION,
     iterate_constraints,
 )
+from paceline.cib.edit.temporary import hide_temporary
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import (
     Alias,
@@ -68,6 +69,7 @@ def _other_format(request: Request, ports: Ports, kinds: tuple[str, ...]) -> Out
         return Outcome(
             text=json.dumps(constraint_record(root, ports.now_ms(), kinds, skipped=hidden))
         )
+    hide_temporary(root)
     commands = constraint_commands(root, request.findings, kinds, skipped=hidden)
     return Outcome(text=";\n".join(commands))
 

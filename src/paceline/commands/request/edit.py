@@ -11,6 +11,7 @@ from paceline.cib.diff.preserve import (
     count_up,
     with_comments,
 )
+from paceline.cib.edit.temporary import edit_around
 from paceline.cib.parse.legacy_syntax import raise_schema
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.cib.validate import find_errors, new_errors
@@ -44,6 +45,7 @@ def edit_cib(
     stored: Element | None = None,
     first: Change | None = None,
     then: Change | None = None,
+    sees_temporary: bool = False,
 ) -> str:
     """Let `change` edit the configuration and push the result; return what `change` returned.
 
@@ -52,6 +54,8 @@ def edit_cib(
 
     `first` and `then` are the edits that the command makes before and after this one, each time
     waiting for the cluster. They are not made here; `--dry-run` includes them in its forecast.
+
+    The temporary changes of running commands are hidden from `change`, unless it `sees_temporary`.
     Raises InvalidRequestError, UnreachableError.
     """
     for _attempt in range(ATTEMPTS_MAX):
@@ -59,7 +63,7 @@ def edit_cib(
         snapshot = ports.cib.read()
         root = parse_cib(snapshot.document)
         before = serialize(root)
-        text = change(root)
+        text = change(root) if sees_temporary else edit_around(root, change)
         request.findings.stop_if_errors()
         after = serialize(root)
         if after == before and not changes_comments(root, snapshot.document, brought):

@@ -1,55 +1,126 @@
-"""Make a change, wait for its effect, and undo it however the command ends."""
+"""Make a change that lasts for one block of a command.
 
-from collections.abc import Callable
-from contextlib import suppress
-from typing import NamedTuple, TypeVar
+The command ends it however the block is left. If it cannot, because it is killed or loses its
+node, the cluster does (`daemon.abandoned_changes`).
+"""
 
-from paceline.commands.request.contract import Request
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
+
+from paceline.cib.edit.temporary import end_changes
+from paceline.cib.tree import Element
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.edit import Change, edit_cib
 from paceline.model.errors import InvalidRequestError, PacelineError
+from paceline.model.findings import Findings
+from paceline.model.temporary_change import Owner, Purpose, TemporaryChange, spelled
+from paceline.ports.cib_store import CibStore
+from paceline.ports.daemon import Daemon
 from paceline.ports.interrupts import Interrupts
 
-Result = TypeVar("Result")
+Naming = Callable[[str], TemporaryChange]
+"""Returns the change for one subject."""
 
 
-class TemporaryChange(NamedTuple):
-    """A change of the running cluster that must not outlast its command."""
+class Temporary(NamedTuple):
+    """A change that must not outlast its command. Those that overlap need different purposes."""
 
-    apply: Callable[[], object]
-    undo: Callable[[], object]
-    """Also called when the outcome of `apply` is unknown."""
+    purpose: Purpose
     what: str
     """Names the change in a sentence, such as "the temporary stop of db"."""
-    undo_command: str
-    """What the user can type in place of `undo`."""
+    add: Callable[[Element, Naming], object]
+    """Adds its elements, with the functions of `cib.edit.temporary`."""
+
+    def begin(self, owner: Owner, root: Element) -> str:
+        """Make the change in a configuration."""
+        self.add(root, lambda subject: TemporaryChange(self.purpose, subject, owner))
+        return ""
+
+    def end(self, owner: Owner, root: Element) -> str:
+        """Remove what `begin` has added, and nothing else."""
+        stored = owner._replace(node=spelled(owner.node))
+        end_changes(root, lambda each: (each.purpose, each.owner) == (self.purpose, stored))
+        return ""
+
+    def planned(self) -> tuple[Change, Change]:
+        """Return the edits that begin and end the change, for a forecast."""
+        return partial(self.begin, Owner("dry-run")), partial(self.end, Owner("dry-run"))
 
 
-def wait_with(
-    change: TemporaryChange,
-    wait: Callable[[], Result],
-    interrupts: Interrupts,
-    warn: Callable[[str], None],
-) -> Result:
-    """Return what `wait` returns while the change is in place. Only `wait` can be interrupted."""
-    with interrupts.deferred():
+def find_owner(daemon: Daemon, cib: CibStore) -> Owner:
+    """Return this process as the daemon sees it. A daemon of an older release cannot tell."""
+    said = daemon.identify()
+    if said.stamp:
+        return Owner(said.node, said.pid, said.stamp)
+    status = cib.read().status
+    return Owner((status.local_node if status else "") or "unknown")
+
+
+def temporarily(
+    request: Request, ports: Ports, change: Temporary, *, outlasts_block: bool = False
+) -> AbstractContextManager[None]:
+    """Keep a change in place during the block, for a pcs command. See `keeping`."""
+
+    def edit(step: Change) -> None:
+        # An error that the block has reported must not keep the change from being ended.
+        own = Findings(is_forced=request.is_forced)
         try:
-            change.apply()
+            edit_cib(replace(request, findings=own), ports, step, sees_temporary=True)
+        finally:
+            for report in own.reports:
+                request.findings.keep(report)
+
+    def begin(step: Change) -> None:
+        edit_cib(request, ports, step, sees_temporary=True)
+
+    return keeping(
+        change,
+        find_owner(ports.daemon, ports.cib),
+        Editor(begin=begin, end=edit, interrupts=ports.interrupts, warn=warning_at_once(request)),
+        outlasts_block=outlasts_block,
+    )
+
+
+class Editor(NamedTuple):
+    """How a command or a tool submits the two edits, and warns its user."""
+
+    begin: Callable[[Change], object]
+    end: Callable[[Change], object]
+    interrupts: Interrupts
+    warn: Callable[[str], None]
+
+
+@contextmanager
+def keeping(
+    change: Temporary, owner: Owner, editor: Editor, *, outlasts_block: bool = False
+) -> Iterator[None]:
+    """Keep a change in place during the block. Only the block can be interrupted.
+
+    With `outlasts_block` it stays after a block that succeeds, until the command deletes its
+    resource or exits.
+    """
+    with editor.interrupts.deferred():
+        try:
+            editor.begin(partial(change.begin, owner))
         except InvalidRequestError:
             raise  # It was refused, so there is nothing to undo.
         except (PacelineError, OSError):
-            _undo(change, warn)
+            _end(change, owner, editor)
             raise
-        is_interrupted = False
         try:
-            with interrupts.allowed():
-                return wait()
-        except KeyboardInterrupt:
-            is_interrupted = True
-            raise
-        finally:
-            _undo(change, warn)
-            if is_interrupted:
+            with editor.interrupts.allowed():
+                yield
+        except BaseException as error:
+            _end(change, owner, editor)
+            if isinstance(error, KeyboardInterrupt):
                 with suppress(OSError):  # The user may be gone.
-                    warn(f"The command was interrupted, and {change.what} was undone.")
+                    editor.warn(f"The command was interrupted, and {change.what} was undone.")
+            raise
+        if not outlasts_block:
+            _end(change, owner, editor)
 
 
 def warning_at_once(request: Request) -> Callable[[str], None]:
@@ -62,13 +133,13 @@ def warning_at_once(request: Request) -> Callable[[str], None]:
     return warn
 
 
-def _undo(change: TemporaryChange, warn: Callable[[str], None]) -> None:
+def _end(change: Temporary, owner: Owner, editor: Editor) -> None:
     try:
-        change.undo()
+        editor.end(partial(change.end, owner))
     except PacelineError:
         with suppress(OSError):
-            warn(
-                f"Could not undo {change.what}, so it may still be in effect. "
-                f"To undo it, run:\n  {change.undo_command}"
+            editor.warn(
+                f"Could not undo {change.what}. The cluster undoes it as soon as it accepts "
+                "changes again."
             )
         raise

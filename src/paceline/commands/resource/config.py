@@ -11,6 +11,7 @@ from paceline.cib.edit.resources import (
     iterate_resources,
     parent_resource,
 )
+from paceline.cib.edit.temporary import hide_temporary
 from paceline.cib.tree import Element, find_section
 from paceline.commands.request.contract import (
     Alias,
@@ -55,6 +56,8 @@ def warn_of_hidden_secrets(request: Request, root: Element) -> None:
 def _show(request: Request, ports: Ports, *, stonith: bool) -> Outcome:
     wanted_format = output_format(request)
     root = read_cib(ports)
+    if wanted_format == "cmd":
+        hide_temporary(root)
     warn_of_hidden_secrets(request, root)
     tops = _chosen(request, root, stonith=stonith)
     if stonith and wanted_format == "json":

@@ -1,6 +1,7 @@
 """`resource delete`, `stonith delete`: a resource goes, with everything that names it."""
 
 from collections.abc import Iterable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 
 from paceline.cib.edit.constraints import COLOCATION, LOCATION, ORDER, TAGS, TICKET
@@ -19,7 +20,8 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.edit import check_permitted, edit_cib
+from paceline.commands.request.deleting import stopped_first
+from paceline.commands.request.edit import check_permitted, edit_cib, read_cib
 from paceline.commands.request.notices import check_fencing_left
 from paceline.commands.request.waiting import is_stopped, wait_for_resources, wait_limit_ms
 from paceline.commands.resource.meta import disable_wholly
@@ -57,8 +59,6 @@ def delete(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     refuse_twice(request.arguments)
     stops_first = ports.cib.is_live and not request.is_forced and not request.has("no-stop")
-    if stops_first and not request.has("dry-run"):
-        _stop_first(request, ports)
 
     def change(root: Element) -> str:
         removal = plan_removal(root, _get_resources(request, root))
@@ -74,7 +74,8 @@ def delete(request: Request, ports: Ports) -> Outcome:
         carry_out(root, removal)
         return ""
 
-    edit_cib(request, ports, change, first=partial(_disable, request) if stops_first else None)
+    with _stopping(request, ports) if stops_first and not request.has("dry-run") else nullcontext():
+        edit_cib(request, ports, change, first=partial(_disable, request) if stops_first else None)
     return Outcome()
 
 
@@ -187,14 +188,20 @@ def _disable(request: Request, root: Element) -> str:
     return ""
 
 
-def _stop_first(request: Request, ports: Ports) -> None:
-    """Disable the resources and wait until they have stopped."""
+def _stopping(request: Request, ports: Ports) -> AbstractContextManager[None]:
+    """Check that the resources can be deleted, and keep them stopped during the block."""
 
     def remove(root: Element) -> None:
         carry_out(root, plan_removal(root, _get_resources(request, root)))
 
     check_permitted(ports, remove)
-    edit_cib(request, ports, partial(_disable, request))
+    disable = partial(_disable, request)
+    disable(read_cib(ports))
+    request.findings.stop_if_errors()
+    return stopped_first(request, ports, request.arguments, partial(_wait, request, ports), disable)
+
+
+def _wait(request: Request, ports: Ports) -> None:
     names = request.arguments
     answer = wait_for_resources(request, ports, wait_limit_ms(request), names, is_stopped)
     if not answer.is_ok:

@@ -1,6 +1,7 @@
 """`resource move`, `ban`, `clear`: where a resource runs, by hand."""
 
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from paceline.cib.edit.constraints import LOCATION, iterate_constraints
@@ -9,6 +10,7 @@ from paceline.cib.edit.moves import (
     add_move,
     ban_id,
     drop,
+    find_contradicting,
     find_moves,
     has_ended,
     move_id,
@@ -23,6 +25,7 @@ from paceline.cib.edit.resources import (
     outer_clone,
     parent_resource,
 )
+from paceline.cib.edit.temporary import add_location, find_temporary, hide_temporary
 from paceline.cib.tree import Element, parse_cib, remove, serialize
 from paceline.commands.node import unknown_node
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -31,7 +34,7 @@ from paceline.commands.request.lifetime import end_of_lifetime, read_lifetime_ms
 from paceline.commands.request.named_resources import report_fence_device, unknown_text
 from paceline.commands.request.places import places_of, states_of, where_it_runs
 from paceline.commands.request.snapshots import cluster_of, with_configuration
-from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.request.waiting import (
     States,
     check_wait,
@@ -44,6 +47,7 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
+from paceline.model.temporary_change import Purpose
 from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
 
@@ -229,16 +233,41 @@ def _move(
     resource_id: str,
     node: str,
     lifetime_ms: int | None,
+    left: str = "",
 ) -> str:
-    """Add the constraint; return the node that it is about."""
-    element = _find(request, root, resource_id, node)
-    _refuse_wrong_target(request, element, "move")
-    _check_node(request, root, node)
-    where = node or _only_place(request, ports, element)
+    """Add the lasting constraint; return its node. `left` is that node, if it is known already."""
+    where = left or _check_move(request, ports, root, resource_id, node)
     drop(root, resource_id, move_id(resource_id))
     until = _until(request, root, resource_id, lifetime_ms, ports.now_ms())
     (add_move if node else add_ban)(root, resource_id, where, _role(request), until)
     return where
+
+
+def _check_move(request: Request, ports: Ports, root: Element, resource_id: str, node: str) -> str:
+    """Return the node to go to, or else the one to leave. Raises InvalidRequestError."""
+    element = _find(request, root, resource_id, node)
+    _refuse_wrong_target(request, element, "move")
+    _check_node(request, root, node)
+    return node or _only_place(request, ports, element)
+
+
+def _temporary_move(request: Request, ports: Ports, resource_id: str, node: str) -> Temporary:
+    """Return the constraint that moves a resource. It replaces only what contradicts it."""
+
+    def add(root: Element, naming: Naming) -> None:
+        where = _check_move(request, ports, root, resource_id, node)
+        for element, other in find_temporary(root):
+            if other.purpose is Purpose.MOVE and element.get("rsc") == resource_id:
+                advice = "  Repeat the command when that one has ended."
+                raise refusal("being-moved", other.describe(), advice=advice)
+        for each in find_contradicting(root, resource_id, where, is_target=bool(node)):
+            remove(each)
+            message = f"Removing constraint {each.get('id')}, which contradicts this move"
+            request.findings.warn("constraint-removed", message)
+        score = "INFINITY" if node else "-INFINITY"
+        add_location(root, naming(resource_id), resource_id, where, score, _role(request))
+
+    return Temporary(Purpose.MOVE, f"the location constraint that moves {resource_id}", add)
 
 
 def move(request: Request, ports: Ports) -> Outcome:
@@ -260,47 +289,39 @@ def move(request: Request, ports: Ports) -> Outcome:
         _refuse_if_it_returns(request, ports, resource_id, node)
     role = _counted_role(request)
     before = places_of(states_of(ports, resource_id), role)
+    constraint = _temporary_move(request, ports, resource_id, node)
 
-    def change(root: Element) -> str:
-        where = _move(request, ports, root, resource_id, node, lifetime_ms)
-        if not node and lifetime_ms is not None:
+    def keep_there(root: Element, left: str = "") -> str:
+        where = _move(request, ports, root, resource_id, node, lifetime_ms, left)
+        if not node:
             _announce_ban(request, resource_id, where)
         return ""
 
-    def clear_constraint(root: Element) -> str:
-        return " ".join(_clear(root, resource_id, ""))
-
     if request.has("dry-run"):
-        edit_cib(request, ports, change, then=clear_constraint if lifetime_ms is None else None)
         if lifetime_ms is None:
+            begin, end = constraint.planned()
+            edit_cib(request, ports, begin, then=end, sees_temporary=True)
             _warn_of_target(request, ports, resource_id, node)
+        else:
+            edit_cib(request, ports, keep_there)
         return Outcome()
 
     def is_there(states: States) -> bool:
         places = places_of(states, role)
         return node in places if node else places not in ((), before)
 
-    has_settled, has_moved, back, states = False, False, "", tuple["ResourceState", ...]()
-
-    def wait() -> None:
-        nonlocal has_settled, has_moved, back, states
+    left = (
+        ""
+        if lifetime_ms is None
+        else _check_move(request, ports, read_cib(ports), resource_id, node)
+    )
+    with temporarily(request, ports, constraint):
         answer = wait_for_change(request, ports, wait_limit_ms(request), [resource_id], is_there)
         has_settled, states = answer.is_ok, states_of(ports, resource_id)
         has_moved = has_settled and is_there(states)
-        if has_moved and lifetime_ms is None:
-            back = _find_return(ports, resource_id)
-
-    def lift() -> None:
-        if not has_moved or lifetime_ms is None:
-            edit_cib(request, ports, clear_constraint)
-
-    constraint = TemporaryChange(
-        apply=lambda: edit_cib(request, ports, change),
-        undo=lift,
-        what=f"the location constraint that moves {resource_id}",
-        undo_command=f"pcs resource clear {resource_id}",
-    )
-    wait_with(constraint, wait, ports.interrupts, warning_at_once(request))
+        back = _find_return(ports, resource_id) if has_moved and lifetime_ms is None else ""
+        if has_moved and lifetime_ms is not None:
+            edit_cib(request, ports, partial(keep_there, left=left))
     if back:
         _report_return(request, resource_id, node, back)
     elif has_moved:
@@ -329,7 +350,8 @@ def _moved(
     after = parse_cib(snapshot.document)
     silent = replace(request, findings=Findings(is_forced=request.is_forced))
     try:
-        _move(silent, ports, after, resource_id, node, None)
+        begin, _ = _temporary_move(silent, ports, resource_id, node).planned()
+        begin(after)
     except InvalidRequestError:
         return None
     return after
@@ -356,7 +378,9 @@ def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node
         return
     now = cluster_of(snapshot, ports.now_ms())
     element = find_resource(parse_cib(snapshot.document), resource_id)
-    back = foresee_return(now, with_configuration(now, after), element)
+    constrained = with_configuration(now, after)
+    hide_temporary(after)
+    back = foresee_return(with_configuration(now, after), constrained, element)
     if not back:
         return
     while element is not None and (parent := parent_resource(element)) is not None:
@@ -384,7 +408,7 @@ def _find_return(ports: Ports, resource_id: str) -> str:
 
     snapshot = ports.cib.read()
     free = parse_cib(snapshot.document)
-    _clear(free, resource_id, "")
+    hide_temporary(free)
     now = cluster_of(snapshot, ports.now_ms())
     return find_return_of_role(with_configuration(now, free), find_resource(free, resource_id))
 
@@ -512,7 +536,9 @@ COMMANDS = (
         options=(*_OPTIONS, "autodelete", "strict"),
         help="Move a resource to a node, or away from its current node (a manual failover). No "
         "constraint is left behind.",
-        details="With lifetime=, a constraint keeps it there for that long. --strict refuses the "
+        details="Bans stay, except one from the node that you name. An earlier move that "
+        "contradicts this one is removed. "
+        "With lifetime=, a constraint keeps it there for that long. --strict refuses the "
         "move if it would affect other resources. With --classic the constraint stays until "
         "'resource clear', as in pcs 0.9.",
     ),

@@ -2,16 +2,18 @@
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from functools import partial
 
-from paceline.cib.edit.constraints import LOCATION, add_constraint, iterate_constraints
+from paceline.cib.edit.constraints import LOCATION, iterate_constraints
 from paceline.cib.edit.resources import RESOURCE_TAGS, find_resource, is_stonith, outer_clone
+from paceline.cib.edit.temporary import add_location
 from paceline.cib.nvsets import add_set
 from paceline.cib.tree import Element, find_section, parse_cib, remove, unique_id
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of, with_configuration
-from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.request.waiting import wait_for_change, wait_limit_ms
 from paceline.foresight.events import Events
 from paceline.foresight.records import action_records
@@ -20,6 +22,7 @@ from paceline.foresight.simulation import Decision, simulate
 from paceline.foresight.summary import Change
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
+from paceline.model.temporary_change import Purpose
 from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.scheduler.work import Role
@@ -73,18 +76,10 @@ def run(request: Request, ports: Ports) -> Outcome:
     if not wishes:
         return Outcome()
     request.progress("\n".join(_announcements(wishes)).rstrip("\n"))
-    marks, moving = {wish.mark for wish in wishes}, [wish.resource for wish in wishes]
-    answer = wait_with(
-        TemporaryChange(
-            apply=lambda: edit_cib(request, ports, lambda root: _set_marks(root, wishes)),
-            undo=lambda: edit_cib(request, ports, lambda root: _remove_marks(root, marks)),
-            what="the creation of the temporary location constraints",
-            undo_command="pcs resource relocate clear",
-        ),
-        lambda: wait_for_change(request, ports, wait_limit_ms(request), moving),
-        ports.interrupts,
-        warning_at_once(request),
-    )
+    moving = [wish.resource for wish in wishes]
+    what = "the creation of the temporary location constraints"
+    with temporarily(request, ports, Temporary(Purpose.MOVE, what, partial(_set_marks, wishes))):
+        answer = wait_for_change(request, ports, wait_limit_ms(request), moving)
     request.progress("\n" + "\n".join(f"Removing constraint {wish.mark}" for wish in wishes))
     if not answer.is_ok:
         request.findings.error(
@@ -94,10 +89,10 @@ def run(request: Request, ports: Ports) -> Outcome:
 
 
 def clear(request: Request, ports: Ports) -> Outcome:
-    """Remove the marks of relocations that were broken off."""
+    """Remove the constraints that a relocation by pcs or by an older release has left."""
     if request.arguments:
         raise UsageError
-    edit_cib(request, ports, lambda root: _remove_marks(root, None))
+    edit_cib(request, ports, _remove_marks)
     return Outcome()
 
 
@@ -159,21 +154,16 @@ def _is_move(change: Change) -> bool:
     return change.source != change.target or change.role_now != change.role_next
 
 
-def _set_marks(root: Element, wishes: tuple[Wish, ...]) -> str:
+def _set_marks(wishes: tuple[Wish, ...], root: Element, naming: Naming) -> None:
     for wish in wishes:
-        fields = [("id", wish.mark), ("rsc", wish.resource), ("score", "INFINITY")]
-        fields.append(("node", wish.node))
-        if wish.is_promoted:
-            fields.append(("role", "Promoted"))
-        add_constraint(root, LOCATION, fields)
-    return ""
+        role = "Promoted" if wish.is_promoted else ""
+        change = naming(wish.mark.removeprefix(MARK))
+        add_location(root, change, wish.resource, wish.node, "INFINITY", role)
 
 
-def _remove_marks(root: Element, marks: Collection[str] | None) -> str:
-    """Remove the marks named; None stands for all."""
+def _remove_marks(root: Element) -> str:
     for one in list(iterate_constraints(root, (LOCATION,))):
-        name = one.get("id", "")
-        if name in marks if marks is not None else name.startswith(MARK):
+        if one.get("id", "").startswith(MARK):
             remove(one)
     return ""
 
@@ -227,5 +217,6 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         help="Remove the constraints that an interrupted 'resource relocate run' left behind.",
+        details="Only pcs and releases before 0.5.0 leave any behind.",
     ),
 )

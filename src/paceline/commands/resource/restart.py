@@ -3,11 +3,11 @@
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.edit import Change, edit_cib, read_cib
+from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.places import places_of, states_of
 from paceline.commands.request.restarting import find_obstacle, temporary_stop
-from paceline.commands.request.temporary_change import wait_with, warning_at_once
+from paceline.commands.request.temporary_change import temporarily
 from paceline.commands.request.waiting import (
     States,
     wait_for_change,
@@ -25,8 +25,8 @@ MANY = ("clone", "master", "bundle")
 def restart(request: Request, ports: Ports) -> Outcome:
     """Restart a resource where it runs: `resource restart ID [NODE] [--wait=SECONDS]`.
 
-    With a node only the instance of a clone or bundle there. What was configured is put back
-    whether it stopped in time or not.
+    With a node only the instance of a clone or bundle there. The stop ends whether it took
+    effect in time or not.
     """
     if not 1 <= len(request.arguments) <= 2:
         raise UsageError
@@ -44,20 +44,13 @@ def restart(request: Request, ports: Ports) -> Outcome:
     limit_ms = wait_limit_ms(request)
     if obstacle := find_obstacle(wanted, node, states):
         raise refusal("not-managed", obstacle)
+    stop = temporary_stop(wanted, node)
     if request.has("dry-run"):
-        edits: list[Change] = []
-        planned = temporary_stop(root, wanted, node, edits.append)
-        planned.apply()
-        planned.undo()
-        edit_cib(request, ports, edits[0], then=edits[1])
+        begin, end = stop.planned()
+        edit_cib(request, ports, begin, then=end, sees_temporary=True)
         return Outcome(text=f"Once it has stopped, {wanted} would be allowed to run again.")
-    stop = temporary_stop(root, wanted, node, lambda change: edit_cib(request, ports, change))
-    has_stopped = wait_with(
-        stop,
-        lambda: _comes_to(request, ports, limit_ms, wanted, node, is_running=False),
-        ports.interrupts,
-        warning_at_once(request),
-    )
+    with temporarily(request, ports, stop):
+        has_stopped = _comes_to(request, ports, limit_ms, wanted, node, is_running=False)
     if not has_stopped:
         request.findings.error(
             "not-stopped",

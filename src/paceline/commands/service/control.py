@@ -4,12 +4,15 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import dropwhile
 
+from paceline.cib.edit.temporary import add_location
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import Element
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.kinds import RECIPES
 from paceline.commands.service.lookup import find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
@@ -21,6 +24,7 @@ from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle
 from paceline.model.service.services import Service
+from paceline.model.temporary_change import Purpose
 from paceline.services.checks.configured import read_checks
 from paceline.services.failover.marks import BONUS, Mark
 from paceline.services.failover.rule import find_failover_rules
@@ -68,12 +72,14 @@ def restart(request: Request, ports: Ports) -> Outcome:
     is_held = bool(members) and server not in (members[0].id, main.id)
     if is_held or len(nodes) != 1 or main.kind == "clone" or request.has("dry-run"):
         return _run(request, ports, service, *words)
-    steps, hold = Steps(request, ports), f"location-{main.id}-restarting"
-    steps.run("constraint", "location", "add", hold, main.id, nodes[0], f"score={BONUS}")
-    try:
+
+    def hold(root: Element, naming: Naming) -> None:
+        add_location(root, naming(main.id), main.id, nodes[0], str(BONUS))
+
+    request.progress(f"Keeping {main.id} on {nodes[0]} during the restart.")
+    what = f"the constraint that keeps {main.id} on {nodes[0]}"
+    with temporarily(request, ports, Temporary(Purpose.HOLD, what, hold)):
         return _run(request, ports, service, *words)
-    finally:
-        steps.run("constraint", "delete", hold)
 
 
 def _restart_warm(request: Request, ports: Ports, service: Service, view: StatusView) -> Outcome:

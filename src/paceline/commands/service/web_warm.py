@@ -9,20 +9,22 @@ from collections.abc import Mapping, Sequence
 from ipaddress import ip_interface
 from urllib.parse import urlsplit
 
+from paceline.cib.edit.temporary import add_ban_from_others, hide_temporary
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.tree import has_id
+from paceline.cib.tree import Element, has_id
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.addresses import find_own_address
 from paceline.commands.service.recipe import Check, Job, Words, address_of
 from paceline.commands.service.setups import mount_points
 from paceline.commands.service.web_servers import Listen
 from paceline.display.services import serving_nodes
-from paceline.model.errors import InvalidRequestError
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.observation import Outcome
 from paceline.model.service.readiness import SERVER_SILENT
+from paceline.model.temporary_change import Purpose
 from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.services.checks.configured import read_checks
 
@@ -77,28 +79,28 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     """Return the commands that make a configured service warm or cold. Its server keeps running."""
     root, server, clone = read_cib(job.ports), f"{job.name}-server", clone_of(job)
     ban = f"location-{clone}-ending"
-    lift = ("constraint", "delete", ban)
     if has_id(root, clone) == is_warm or not job.request.has("warm"):
-        return (lift,) if has_id(root, ban) else ()  # A command that was killed has left it.
+        # A killed command of release 0.4.0 may have left its ban.
+        return (("constraint", "delete", ban),) if has_id(root, ban) else ()
     if is_warm:
         return (("resource", "group", "remove", job.name, server), *warm_commands(job))
     holders = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (job.name,))
-    # A primitive that is found on several nodes would be restarted.
-    only_there = ("score=-INFINITY", f"#uname ne {next(iter(holders), job.nodes[0])}")
-    with job.ports.interrupts.deferred():
-        if not has_id(root, ban):
-            job.steps.run(
-                "constraint", "location", clone, "rule", f"constraint-id={ban}", *only_there
-            )
-        try:
-            with job.ports.interrupts.allowed():
-                job.steps.run("status", "wait", "10min")
-        except (InvalidRequestError, KeyboardInterrupt):
-            job.steps.run(*lift)
-            raise
+    node = next(iter(holders), job.nodes[0])
+
+    def add(root: Element, naming: Naming) -> None:
+        add_ban_from_others(root, naming(clone), node)
+
+    # A primitive that is found on several nodes would be restarted. The ban goes with the clone.
+    job.request.progress(f"Stopping {server} on all nodes except {node}.")
+    change = Temporary(Purpose.COLD, f"the stop of {server} on the other nodes", add)
+    if not job.steps.is_dry_run:
+        with temporarily(job.request, job.ports, change, outlasts_block=True):
+            job.steps.run("status", "wait", "10min")
+    root = read_cib(job.ports)
+    hide_temporary(root)
     ids = (
         each.get("id", "")
-        for each in read_cib(job.ports).iterfind("configuration/constraints/*")
+        for each in root.iterfind("configuration/constraints/*")
         if clone in each.attrib.values()
     )
     return (

@@ -31,6 +31,7 @@ from paceline.commands.request.snapshots import (
     view_of_snapshot,
     with_configuration,
 )
+from paceline.commands.request.temporary_change import find_owner
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.commands.stonith.fence import FENCE_MS_MAX
 from paceline.display.dates import length_text
@@ -125,7 +126,8 @@ def _begin(
     for other in under_test(root, now_ms):
         advice = f"  if that test was interrupted:  pcs stonith test {quote(other)} --cancel"
         raise refusal("test-under-way", f"a fencing test of {other} is in progress", advice=advice)
-    mark(root, name, problem=NOT_OVER, standby_until_ms=now_ms + 2 * wait_ms + FENCE_MS_MAX)
+    until_ms, owner = now_ms + 2 * wait_ms + FENCE_MS_MAX, find_owner(ports.daemon, ports.cib)
+    mark(root, name, problem=NOT_OVER, standby_until_ms=until_ms, owner=owner)
     now = cluster_of(read, now_ms)
     emptied = with_configuration(now, root)
     found = [*objections_to_fencing(now, node), *objections_before(now, emptied, node)]

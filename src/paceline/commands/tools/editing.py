@@ -22,10 +22,15 @@ NOT_CONFORMING = "Call failed: Update does not conform to the configured schema"
 
 
 def edit(
-    ports: ToolPorts, change: "Callable[[Element], str]", brought: "Brought | None" = None
+    ports: ToolPorts,
+    change: "Callable[[Element], str]",
+    brought: "Brought | None" = None,
+    *,
+    sees_temporary: bool = False,
 ) -> str:
     """Change the configuration, again where it moved meanwhile; return what `change` returned.
 
+    The temporary changes of running commands are hidden from `change`, unless it `sees_temporary`.
     Raises ToolError where the change brings a new error into the configuration, or does not become
     durable.
     """
@@ -35,6 +40,7 @@ def edit(
         count_up,
         with_comments,
     )
+    from paceline.cib.edit.temporary import edit_around
     from paceline.cib.parse.legacy_syntax import raise_schema
     from paceline.cib.tree import parse_cib, serialize
 
@@ -44,7 +50,7 @@ def edit(
         snapshot = store.read()
         root = parse_cib(snapshot.document)
         before = serialize(root)
-        text = change(root)
+        text = change(root) if sees_temporary else edit_around(root, change)
         is_same = serialize(root) == before and not changes_comments(
             root, snapshot.document, brought
         )

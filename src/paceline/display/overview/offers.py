@@ -117,7 +117,7 @@ def _find_disabled(parts: Sequence[Part]) -> list[str]:
             part.top.id if dict(cause.facts).get("by") == part.top.id else part.name
             for part in parts
             for cause in part.reasons.causes
-            if cause.code == "target-role"
+            if cause.code == "target-role" and "temporary" not in dict(cause.facts)
         }
     )
 

@@ -259,6 +259,8 @@ def _blocked(facts: dict[str, str]) -> str:
 
 
 def _disabled(facts: dict[str, str]) -> str:
+    if "temporary" in facts:
+        return f"{facts['temporary']}. That stop ends with the command."
     by = facts.get("by", "rsc_defaults")
     enable = f"pcs resource enable {quote(base_name(by))}"
     command = "pcs resource defaults update target-role=" if by == "rsc_defaults" else enable

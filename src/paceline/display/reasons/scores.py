@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.model.explanation import ScoreReason, ScoreTable
+from paceline.model.temporary_change import parse_temporary_id
 from paceline.model.values.scores import format_score
 
 SCORE_WIDTH = 9
@@ -65,6 +66,8 @@ def contribution_text(reason: ScoreReason) -> str:
     if reason.code in ("colocation", "colocated-dependents") and colon and kind in _BELONGINGS:
         holder, _, other = rest.partition(" ")
         return f"{_BELONGINGS[kind].format(holder)}: {_BONDS[reason.code]} {other.split(' ')[-1]}"
+    if change := parse_temporary_id(reason.source.partition(" ")[0]):
+        return f"a temporary constraint ({change.describe()})"
     return CONTRIBUTIONS[reason.code].format(source=reason.source)
 
 

@@ -60,6 +60,7 @@ PROBLEM_KINDS = {
     "check-never-passed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "checker-failed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "address-unreachable": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "temporary-change": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "part-disabled": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "check-moved": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "check-invalid": ProblemKind(Alert.SETTING, InStatus.HINTED),

@@ -7,6 +7,7 @@ question; `causes_of` puts them in the order in which a person would ask.
 from collections.abc import Iterable, Iterator
 
 from paceline.model.explanation import NO_NODE, Cause
+from paceline.model.temporary_change import temporary_changes
 from paceline.model.values.scores import format_score
 from paceline.scheduler.explain.failure_facts import (
     count_facts,
@@ -113,7 +114,10 @@ def _unwanted(work: Work, rsc: Resource) -> Iterator[Cause]:
     if rsc.base_role is not Role.STOPPED or rsc.is_removed:
         return
     if rsc.target_role_word.lower() == "stopped":
-        yield cause("target-role", by=_holder(rsc, "target-role"))
+        by = _holder(rsc, "target-role")
+        changes = temporary_changes(work.snapshot.configuration)
+        stop = next((each for name, each in changes if name == by and each.is_stop), None)
+        yield cause("target-role", by=by, **({"temporary": stop.describe()} if stop else {}))
     elif rsc.multiple_active == "stop_only" and len(rsc.running_on) > 1:
         yield cause("stopped-several", nodes=_names(rsc.running_on))
     else:

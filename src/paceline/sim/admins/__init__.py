@@ -12,5 +12,6 @@ Begin with `repertoire`.
     daemon_socket  the daemon's real request handling, in front of a simulated daemon
     host, network  systemd, files and agents of a machine; calls between machines
     process      blocking code that waits in virtual time
+    abandoned    the daemons' search for temporary changes whose commands are gone
     receipts     what each command asked for and was told, for the judge
 """

@@ -7,7 +7,7 @@ from typing import ParamSpec, Protocol, TypeVar, cast
 from msgspec import structs
 
 from paceline.adapters.clients.daemon import ANSWER_SLACK_MS
-from paceline.daemon.answers import Answerer, Peer, encode_line, refusal
+from paceline.daemon.answers import Answerer, Peer, ProcessStamp, encode_line, refusal
 from paceline.daemon.checking import check_configuration
 from paceline.daemon.notes import NoteLog
 from paceline.model.errors import InvalidRequestError, InvariantError, UnreachableError
@@ -21,7 +21,6 @@ from paceline.sim.admins.absent import Absent
 from paceline.sim.admins.process import Process
 from paceline.sim.daemon import Daemon
 
-ROOT = Peer(uid=0, pid=1, is_trusted=True)
 _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
 
@@ -47,13 +46,20 @@ class Witness(Protocol):
 class DaemonSocket(DaemonPort):
     """The port `Daemon` for one process."""
 
-    def __init__(self, process: Process, witness: Witness, delay_ms: Callable[[], int]) -> None:
+    def __init__(
+        self,
+        process: Process,
+        witness: Witness,
+        delay_ms: Callable[[], int],
+        stamp_of: ProcessStamp,
+    ) -> None:
         """`delay_ms` says how long a command computes before it asks for a change."""
         self._process, self._witness, self._delay_ms = process, witness, delay_ms
+        self._stamp_of = stamp_of
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = TIMEOUT_MS) -> JsonRecord:
         """Send a request and return the answer. Raises UnreachableError, AnswerLostError."""
-        self._process.check_alive()
+        self._process.begin_step()
         answer: JsonRecord = json.loads(self._exchange(json.dumps(request).encode(), timeout_ms))
         return answer
 
@@ -68,18 +74,11 @@ class DaemonSocket(DaemonPort):
         daemon = self._process.machine.daemon
         if daemon is None:
             raise UnreachableError("no daemon answers")
-        connection = _Connection(self._process, daemon, self._witness, timeout_ms + ANSWER_SLACK_MS)
+        connection = Connection(self._process, daemon, self._witness, timeout_ms + ANSWER_SLACK_MS)
         connection.wait(lambda: True, timeout_ms)
         self._witness.saw_state(daemon)
-        answerer = Answerer(
-            connection,
-            identity=daemon.identity,
-            notes=cast(NoteLog, _Notes("the daemon's log")),
-            clock=connection,
-            check_configuration=check_configuration,
-            run_aside=_run_at_once,
-        )
-        return _finish(answerer.answer(ask, ROOT))
+        root = Peer(uid=0, pid=self._process.pid, is_trusted=True)
+        return finish(connection.answerer(self._stamp_of).answer(ask, root))
 
 
 class _Notes(Absent):
@@ -88,7 +87,7 @@ class _Notes(Absent):
     lost = 0
 
 
-class _Connection:
+class Connection:
     """The daemon's driver and clock for one request. Its coroutines block and never suspend."""
 
     is_leaving = False
@@ -96,18 +95,34 @@ class _Connection:
     def __init__(
         self, process: Process, daemon: Daemon, witness: Witness, patience_ms: int
     ) -> None:
+        """The client gives up after `patience_ms`."""
         self.replica = daemon.replica
         self._process, self._daemon, self._witness = process, daemon, witness
         self._gives_up_ms = self.now_ms() + patience_ms
 
+    def answerer(self, stamp_of: ProcessStamp) -> Answerer:
+        """Return the daemon's real request handling."""
+        return Answerer(
+            self,
+            identity=self._daemon.identity,
+            notes=cast(NoteLog, _Notes("the daemon's log")),
+            clock=self,
+            check_configuration=check_configuration,
+            stamp_of=stamp_of,
+            run_aside=run_at_once,
+        )
+
     @property
     def changes(self) -> int:
+        """How many events the daemon has handled."""
         return self._daemon.handled
 
     def now_ms(self) -> int:
+        """Return the boot-time clock."""
         return self._process.machine.boot_ms()
 
     def wall_ms(self) -> int:
+        """Return the wall clock."""
         return self._process.machine.wall_ms()
 
     def wait(self, is_reached: Callable[[], bool], timeout_ms: int) -> bool:
@@ -128,6 +143,7 @@ class _Connection:
     async def submit(
         self, request_id: RequestId, request: Request, *, timeout_ms: int
     ) -> RequestAnswer:
+        """Submit a request, and wait for its answer."""
         if not self._daemon.is_alive:
             raise AnswerLostError("the daemon closed the connection without an answer")
         answers: list[RequestAnswer] = []
@@ -137,6 +153,7 @@ class _Connection:
         return RequestAnswer(outcome=Outcome.UNKNOWN, code="no-answer")
 
     async def wait_until(self, is_reached: Callable[[], bool], *, timeout_ms: int) -> bool:
+        """Wait until the daemon has no events left and the condition holds."""
         daemon = self._daemon
         return self.wait(
             lambda: daemon.is_alive and not daemon.depth() and is_reached(), timeout_ms
@@ -146,19 +163,21 @@ class _Connection:
         """A simulated daemon handles each event at once."""
 
     def internals(self) -> dict[str, str]:
+        """Return nothing: a simulated driver has no figures."""
         return {}
 
 
-async def _run_at_once(
+async def run_at_once(
     work: Callable[_Arguments, _Result], /, *args: _Arguments.args, **kwargs: _Arguments.kwargs
 ) -> _Result:
+    """Do in place what a real daemon does in a thread."""
     return work(*args, **kwargs)
 
 
-def _finish(coroutine: Coroutine[None, None, bytes]) -> bytes:
+def finish(coroutine: Coroutine[None, None, _Result]) -> _Result:
     """Return the result of a coroutine that never suspends."""
     try:
         coroutine.send(None)
     except StopIteration as end:
-        return bytes(end.value)
+        return cast(_Result, end.value)
     raise InvariantError("an answer waits for an asyncio loop, and the simulator has none")

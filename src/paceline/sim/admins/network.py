@@ -49,8 +49,17 @@ class Network:
 
     def spawn(self, machine: Machine, work: Callable[[Process], None]) -> Process:
         """Start a process on a machine."""
-        self._processes.append(Process(machine, work))
+        self._processes.append(Process(machine, work, pid=len(self._processes) + 1))
         return self._processes[-1]
+
+    def stamps_on(self, machine: Machine) -> Callable[[int], str]:
+        """Return how a machine's daemon tells its running processes. No pid is used twice."""
+
+        def stamp_of(pid: int) -> str:
+            found = self._processes[pid - 1 : pid]
+            return "".join(f"{pid:08x}" for x in found if x.machine is machine and x.is_alive)
+
+        return stamp_of
 
     def close(self) -> None:
         """End all processes."""

@@ -7,16 +7,18 @@ failing run can be shrunk to the sequences that matter.
 import traceback
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from paceline.model.identifiers import NodeName
 from paceline.model.status import NodeKind
+from paceline.sim.admins.abandoned import Searches
 from paceline.sim.admins.daemon_socket import DaemonSocket
 from paceline.sim.admins.drawing import Line, Sight, Site, draw, restore
 from paceline.sim.admins.host import conf_of
 from paceline.sim.admins.network import Network
 from paceline.sim.admins.procedures import UPGRADE_APPLICATION
-from paceline.sim.admins.process import Process
-from paceline.sim.admins.receipts import NOT_SAFE_WARNING, Receipts
+from paceline.sim.admins.process import Breakpoint, Process
+from paceline.sim.admins.receipts import NOT_SAFE_WARNING, Receipts, setting_ids
 from paceline.sim.admins.repertoire import REPERTOIRE, Entry, Mark
 from paceline.sim.admins.shell import Exit, Shell
 from paceline.sim.chance import Chance
@@ -43,6 +45,8 @@ PATIENCE_MS = 20_000
 LOOK_MS = 250
 COMPUTING_MS = (1, 40)
 """From reading the configuration to submitting the change."""
+KILLED_PERCENT, STEPS_MAX = 60, 12
+"""How many of the commands with a temporary change are to be killed, and how late at most."""
 TOLD_CHARACTERS_MAX = 300
 
 
@@ -93,6 +97,9 @@ class Operators:
         self._pausing: list[Moment] = []
         self.is_over = False
         self._repair: list[Job] = []
+        self.crash: Callable[[Machine, int], None] | None = None
+        """Cuts a machine's power for so many milliseconds. Without it, no command is killed."""
+        Searches(network, clients, clock)
 
     def begin(self) -> None:
         """Save the first configuration on every host, as a careful administrator does."""
@@ -148,7 +155,8 @@ class Operators:
         """Start one command on a machine."""
 
         def work(process: Process) -> None:
-            socket = DaemonSocket(process, receipts, lambda: self._chance.between(*COMPUTING_MS))
+            computing_ms = partial(self._chance.between, *COMPUTING_MS)
+            socket = DaemonSocket(process, receipts, computing_ms, self.network.stamps_on(machine))
             try:
                 job.end = Shell(self.network, process, socket).run(line.argv)
             except Exception as error:  # whatever a handler raises is a finding
@@ -204,10 +212,36 @@ class Operators:
             pause(has_succeeded=True)
             return
         job, until_ms = self.type(line, machine), self._clock.now_ms + PATIENCE_MS
+        if self.crash and Mark.TEMPORARY in line.marks:
+            self._maybe_kill(job, Chance(self._seed, f"kill-{len(self.jobs)}"))
         self._when(
             lambda: not job.process.is_alive or self._clock.now_ms >= until_ms,
             lambda: pause(has_succeeded=_is_safely_done(job)),
         )
+
+    def _maybe_kill(self, job: Job, chance: Chance) -> None:
+        """Kill a command before one of its steps, alone or with its node."""
+        if not chance.percent(KILLED_PERCENT):
+            return
+        process, machine = job.process, job.process.machine
+        held = process.breakpoint = Breakpoint(chance.between(1, STEPS_MAX))
+
+        def kill() -> None:
+            if process.is_alive and chance.percent(50):
+                machine.tell(f"killed: {job.line}")
+                process.kill()
+            elif process.is_alive and self.crash:
+                self.crash(machine, chance.between(1_000, SEQUENCE_MS))
+
+        self._when(lambda: held.is_reached or not process.is_alive, kill)
+
+    def check_nothing_left(self) -> None:
+        """Accuse the cluster if a temporary change has outlived its command (C1)."""
+        for machine in self._able()[:1]:
+            left = setting_ids(self.sight(machine).cib) - setting_ids(self._first)
+            for job in (each for each in self.jobs if Mark.TEMPORARY in each.line.marks):
+                for name in sorted(left & job.receipts.added):
+                    self._judge.accuse("C1", machine.name, f"{name} has outlived '{job.line}'")
 
     def _is_sensible(self, line: Line) -> bool:
         """Change the nodes one at a time, and only so that a node's id stays that of its name."""

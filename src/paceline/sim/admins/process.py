@@ -1,6 +1,7 @@
 """A program on a simulated machine. It is ordinary blocking code that waits in virtual time."""
 
 from collections.abc import Callable
+from dataclasses import dataclass
 
 from paceline.adapters.process.turn_thread import Cancelled, TurnThread
 from paceline.sim.clock import MS
@@ -8,14 +9,26 @@ from paceline.sim.machine import Machine
 
 LOOK_US_MIN, LOOK_US_MAX = 500, 250_000
 """A condition is checked soon at first, then less and less often."""
+HELD_MS_MAX = 3_600_000
+
+
+@dataclass(slots=True)
+class Breakpoint:
+    """Holds a process before one of its steps, so that it can be killed or overtaken there."""
+
+    steps_before: int
+    is_reached: bool = False
+    is_released: bool = False
 
 
 class Process:
     """Runs `work` on a machine: it stands still while that is frozen, and ends with its power."""
 
-    def __init__(self, machine: Machine, work: Callable[["Process"], None]) -> None:
+    def __init__(self, machine: Machine, work: Callable[["Process"], None], pid: int) -> None:
         """Begin the work in a moment."""
-        self.machine = machine
+        self.machine, self.pid = machine, pid
+        self.breakpoint: Breakpoint | None = None
+        self._steps = 0
         self._boot = machine.boots
         self._is_killed = False
         self._thread = TurnThread(lambda: work(self))
@@ -30,6 +43,14 @@ class Process:
         """Let no clean-up code of a killed process reach the world. Raises Cancelled."""
         if self._is_killed:
             raise Cancelled
+
+    def begin_step(self) -> None:
+        """From within the work: count a request to the daemon, and wait at the breakpoint."""
+        self.check_alive()
+        held, self._steps = self.breakpoint, self._steps + 1
+        if held is not None and self._steps > held.steps_before and not held.is_reached:
+            held.is_reached = True
+            self.wait_until(lambda: held.is_released, HELD_MS_MAX)
 
     def pause(self, wait_ms: int) -> None:
         """From within the work: let time pass."""

@@ -28,6 +28,8 @@ class Receipts:
         """`number` tells this command from all others of the run."""
         self._clients, self._machine, self._number, self._words = clients, machine, number, words
         self._seen: dict[str, bytes] = {}
+        self.added: set[str] = set()
+        """The ids of the settings and constraints that the command has tried to add."""
         self._names: dict[str, str] = {}
         self._changes: dict[RequestId, Change] = {}
 
@@ -46,6 +48,9 @@ class Receipts:
         """Give a request to the machine's daemon, and keep its answer."""
         marker = f"m{request_id}" if isinstance(request, Configure) else ""
         if isinstance(request, Configure):
+            self.added |= setting_ids(request.configuration) - setting_ids(
+                self._seen[request.based_on]
+            )
             history = (*markers(self._seen[request.based_on]), marker)
             stamped = with_markers(request.configuration, history)
             request = structs.replace(request, configuration=stamped)
@@ -70,6 +75,11 @@ class Receipts:
         for change in self._changes.values():
             if change.marker and change.outcome not in (Outcome.ACKNOWLEDGED, Outcome.REFUSED):
                 change.outcome, change.answered_us = Outcome.ACKNOWLEDGED, now_us
+
+
+def setting_ids(cib: bytes) -> set[str]:
+    """Return the ids of a configuration's attributes and location constraints."""
+    return {each.get("id", "") for each in etree.fromstring(cib).iter("nvpair", "rsc_location")}
 
 
 def with_markers(cib: bytes, history: tuple[str, ...]) -> bytes:

@@ -29,6 +29,8 @@ class Mark(StrEnum):
     """It only changes the configuration, so it can be part of a batch (`pcs -f FILE`)."""
     DISTURBS = "disturbs"
     """It makes the cluster act or forget; such lines are the likeliest follow-ups."""
+    TEMPORARY = "temporary"
+    """It takes back all that it adds. Swarm runs kill it, or its node, at any step."""
     ON_NODE = "on-node"
     """It must be typed on `$node`."""
     CHANGES_NODES = "changes-nodes"
@@ -81,6 +83,7 @@ def _defaults(command: str, values: str) -> tuple[Entry, ...]:
 
 
 _DISTURBS = (Mark.DISTURBS,)
+_TEMPORARY = (Mark.DISTURBS, Mark.TEMPORARY)
 _WAIVES = (Mark.WAIVES_FENCING,)
 OPERATIONS = "op monitor interval=10s timeout=5s start timeout=6s stop timeout=6s"
 _CREATE_AGAIN = f"pcs resource create $primitive {{$agent|$other_agent}} $parameters {OPERATIONS}"
@@ -167,21 +170,21 @@ _STATES = (
         "crm_resource -r $resource --meta -d {target-role|is-managed}"),
     _meta(3, "$promotable", "target-role", "Unpromoted", _DISTURBS),
     _do(3, "{pcs resource restart --wait=40|crm_resource --restart -T 40s -r} $resource",
-        marks=_DISTURBS),
+        marks=_TEMPORARY),
     _do(3, "pcs resource cleanup --strict {|$resource|$resource node=$node}"),
     _do(6, "pcs resource refresh --strict {--force|$resource|$resource node=$node}",
         marks=_DISTURBS),
     _do(2, "crm_resource {--cleanup|--refresh} -r $resource {|-N $node}", marks=_DISTURBS),
     _do(2, "crm_resource --fail -r $primitive -N $node", "crm_failcount -D -r $primitive -N $node",
         marks=_DISTURBS),
-    _do(3, "pcs resource move $plain {|$target} --wait=40", marks=_DISTURBS),
+    _do(3, "pcs resource move $plain {|$target} --wait=40", marks=_TEMPORARY),
     _edit(4, "pcs resource move-with-constraint $plain $target {|lifetime=PT20S}", *_CLEAR,
           marks=_DISTURBS),
     _edit(5, "pcs resource ban $top $node {|lifetime=PT20S}", *_CLEAR, marks=_DISTURBS),
     _edit(4, "pcs resource {ban|move-with-constraint} $promotable {$node|$target} --promoted",
           *_CLEAR, marks=_DISTURBS),
     _do(2, "crm_resource {--move -N $target|--ban -N $node} -r $plain", *_CLEAR, marks=_DISTURBS),
-    _do(1, "pcs resource relocate run", "pcs resource relocate clear"),
+    _do(1, "pcs resource relocate run", "pcs resource relocate clear", marks=(Mark.TEMPORARY,)),
     _do(1, "crm_master -r $primitive -N $target -l reboot -v {5|100000}",
         "crm_master -r $primitive -N $target -l reboot -D"),
 )  # fmt: skip

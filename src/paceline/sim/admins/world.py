@@ -55,6 +55,11 @@ class CommandWorld(World):
             nodes_min=SMALLEST_TO_REMOVE_FROM - 1 + options.has_watchdogs,
         )
         self.clients.hurry = self.operators.hurry
+        if options.is_swarm:
+            self.operators.crash = self._crash
+
+    def _crash(self, machine: Machine, lasts_ms: int) -> None:
+        self._doer(Fault(self.clock.now_ms, "crash", (machine.node_id,), lasts_ms))()
 
     def _make_spare(self) -> Machine:
         self._spare_id = NodeId(len(self.machines) + 1)
@@ -100,6 +105,7 @@ class CommandWorld(World):
                 Rebuild(self.operators, self.judge, self.clock, old).begin()
 
     def _drill(self) -> None:
+        self.operators.check_nothing_left()
         drills = Drills(self.operators, self.judge, self.services, self.clock)
         if any(fault.kind == "wrong-clock" for fault in self.faults):
             drills.fail_over()

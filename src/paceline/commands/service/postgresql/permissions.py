@@ -2,29 +2,39 @@
 
 from collections.abc import Callable, Sequence
 
-from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
-from paceline.commands.service.postgresql.replication import find_stored
+from paceline.cib.edit.remote_nodes import find_entry
+from paceline.cib.edit.temporary import add_attribute, find_temporary
+from paceline.cib.tree import Element
+from paceline.commands.node import unknown_node
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.recipe import Job
-from paceline.model.secrecy.masked_command import masked_command
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.temporary_change import Purpose
 
 
 def with_permissions(
     job: Job, node: str, attributes: Sequence[str], work: Callable[[], None]
 ) -> None:
-    """Set permissions for the agent during `work`. They must not apply to a later fault."""
-    names, command = [f"{job.name}-{each}" for each in attributes], ("node", "attribute", node)
+    """Set permissions for the agent during `work`. They must not apply to a later fault.
 
-    def undo() -> None:
-        stored = find_stored(job)  # The agent removes a permission when it has used it.
-        if left := [f"{name}=" for name in names if (node, name) in stored]:
-            job.steps.run(*command, *left, "--force")
+    The agent removes a permission when it has used it.
+    """
+    names = [f"{job.name}-{each}" for each in attributes]
 
-    # Several of these in one command look like an exported configuration, and would be ignored.
-    force = ("--force",) if len(names) > 1 else ()
-    change = TemporaryChange(
-        apply=lambda: job.steps.run(*command, *(f"{name}=yes" for name in names), *force),
-        undo=undo,
-        what=f"the attribute {' with '.join(names)} of {node}",
-        undo_command=masked_command((*command, *(f"{name}=" for name in names))),
-    )
-    wait_with(change, work, job.ports.interrupts, warning_at_once(job.request))
+    def add(root: Element, naming: Naming) -> None:
+        if (entry := find_entry(root, node)) is None:
+            raise InvalidRequestError(unknown_node(node))
+        for element, other in find_temporary(root):
+            if other.subject in names and entry in element.iterancestors():
+                message = f"{other.owner.describe()} is already doing this to {node}"
+                raise refusal("in-progress", message, advice="  Wait until it has ended.")
+        for name in names:
+            add_attribute(root, entry, naming(name), "yes")
+
+    job.request.progress(f"Setting {' and '.join(names)} on {node} until this command ends.")
+    if job.steps.is_dry_run:
+        work()
+        return
+    what = f"the attribute {' with '.join(names)} of {node}"
+    with temporarily(job.request, job.ports, Temporary(Purpose.PERMIT, what, add)):
+        work()

@@ -2,11 +2,14 @@
 
 import json
 from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 
+from paceline.cib.edit.temporary import add_ban_from_others
+from paceline.cib.tree import Element
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.request.temporary_change import TemporaryChange, wait_with, warning_at_once
+from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.postgresql.replication import (
     PROMOTE_WAIT_MS,
@@ -25,8 +28,8 @@ from paceline.model.postgresql.attributes import AGENT
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
 from paceline.model.rights import Right
-from paceline.model.secrecy.masked_command import masked_command
 from paceline.model.secrecy.secret_names import secret_values
+from paceline.model.temporary_change import Purpose
 from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.services.databases import Database
 
@@ -202,12 +205,8 @@ def restart(job: Job) -> str:
 
     for node in standbys:
         restart_node(node)
-    wait_with(
-        _hold(job, clone, primary),
-        lambda: restart_node(primary),
-        job.ports.interrupts,
-        warning_at_once(job.request),
-    )
+    with _holding(job, clone, primary):
+        restart_node(primary)
     if job.steps.is_dry_run:
         return f"Clients would have to reconnect once.\n{DRY_RUN_NOTICE}"
     wait_for_standbys(job, streaming)
@@ -216,22 +215,15 @@ def restart(job: Job) -> str:
     return f"Service '{job.name}' is running on {read_replication(job).primary}."
 
 
-def _hold(job: Job, clone: str, primary: str) -> TemporaryChange:
+def _holding(job: Job, clone: str, primary: str) -> AbstractContextManager[None]:
     """Keep the other nodes from being promoted while the primary restarts."""
-    name = f"location-{clone}-restarting"
-    rule = (
-        "rule",
-        f"constraint-id={name}",
-        "role=Promoted",
-        "score=-INFINITY",
-        f"#uname ne {primary}",
-    )
-    return TemporaryChange(
-        apply=lambda: job.steps.run("constraint", "location", clone, *rule),
-        undo=lambda: job.steps.run("constraint", "delete", name),
-        what=f"the constraint {name}",
-        undo_command=masked_command(("constraint", "delete", name)),
-    )
+
+    def add(root: Element, naming: Naming) -> None:
+        add_ban_from_others(root, naming(clone), primary, "Promoted")
+
+    job.request.progress(f"Keeping the primary on {primary} during its restart.")
+    hold = Temporary(Purpose.HOLD, f"the constraint that keeps the primary on {primary}", add)
+    return nullcontext() if job.steps.is_dry_run else temporarily(job.request, job.ports, hold)
 
 
 COMMANDS = (

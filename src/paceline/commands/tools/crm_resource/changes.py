@@ -1,6 +1,7 @@
 """`crm_resource`: moves and bans, cleanups, restarts, and deleting a resource."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from paceline.cib.dates import add_calendar_ms, date_of_seconds
 from paceline.cib.edit.moves import (
@@ -311,12 +312,12 @@ def wait(given: Given, ports: ToolPorts) -> Answer:
 
 
 def restart(given: Given, ports: ToolPorts) -> Answer:
-    """Stop a resource, wait, and let it start again; what was its role is put back in any case.
+    """Stop a resource, wait, and let it start again; the stop ends in any case.
 
     With a node, only the instance of a clone or bundle there is restarted.
     """
     from paceline.commands.request.restarting import find_obstacle, temporary_stop  # Slow to load.
-    from paceline.commands.request.temporary_change import wait_with
+    from paceline.commands.request.temporary_change import Editor, find_owner, keeping
 
     wanted, limit_ms = resource_name(given, ports), duration_ms(given, "timeout", WAIT_MS_DEFAULT)
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
@@ -331,12 +332,14 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
         raise failed(EXIT_UNSATISFIED, obstacle)
     root = parse_cib(ports.cib.read().document)
     name = find_element(wanted, root).get("id", "")
-    has_stopped = wait_with(
-        temporary_stop(root, name, node, lambda change: edit(ports, change)),
-        lambda: _settle(ports, limit_ms, [wanted], lambda: not _is_running(wanted, node, ports)),
-        ports.interrupts,
-        lambda text: ports.write_err(f"crm_resource: {text}"),
+    submit = partial(edit, ports, sees_temporary=True)
+    editor = Editor(
+        submit, submit, ports.interrupts, lambda text: ports.write_err(f"crm_resource: {text}")
     )
+    with keeping(temporary_stop(name, node), find_owner(ports.daemon, ports.cib), editor):
+        has_stopped = _settle(
+            ports, limit_ms, [wanted], lambda: not _is_running(wanted, node, ports)
+        )
     advice = f"Run 'pcs why {name}' to see the cause."
     if not has_stopped:
         problem = f"Could not complete shutdown of {wanted}, so the restart was canceled."

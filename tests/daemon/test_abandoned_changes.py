@@ -1,0 +1,83 @@
+"""When the owner of a temporary change counts as gone, and who may make such a change."""
+
+import os
+import subprocess
+
+import pytest
+
+from paceline.adapters.process.stamps import stamp_of_process
+from paceline.cib.edit.resources import find_resource
+from paceline.cib.edit.temporary import add_stop
+from paceline.cib.tree import parse_cib, serialize
+from paceline.daemon.abandoned_changes import is_gone
+from paceline.daemon.permissions import find_refusal
+from paceline.model.status import ClusterStatus, NodeStatus
+from paceline.model.temporary_change import Owner, Purpose, TemporaryChange, parse_temporary_id
+from paceline.ports.daemon_protocol import AskConfigure
+
+OWNER = Owner("n2.example.org", 4711, "9f3a1c22")
+
+
+@pytest.mark.parametrize(
+    ("node", "expected"),
+    [
+        ({"is_online": True}, False),
+        ({"is_lost": True, "is_unclean": True}, False),
+        ({"is_lost": True}, True),
+        ({"is_fenced": True}, True),
+        ({"is_online": True, "in_maintenance": True}, True),
+        ({"is_online": True, "in_maintenance": True, "is_restarting": True}, False),
+        ({"name": "renamed", "is_online": True}, True),
+    ],
+)
+def test_command_elsewhere_is_gone_when_its_node_is_down_or_has_no_daemon(node, expected):
+    nodes = (NodeStatus(**{"name": OWNER.node, **node}),)
+    status = ClusterStatus(now_ms=0, is_quorate=True, local_node="n1", nodes=nodes)
+    assert is_gone(OWNER, status, lambda _: "") is expected
+
+
+def test_stamp_ends_with_the_process_and_with_the_boot():
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as child:
+        stamp = stamp_of_process("boot", child.pid)
+        assert stamp not in ("", stamp_of_process("next", child.pid), stamp_of_process("boot", 1))
+        assert stamp == stamp_of_process("boot", child.pid)
+        child.kill()
+        os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
+        assert stamp_of_process("boot", child.pid) == ""
+    assert stamp_of_process("boot", child.pid) == ""
+
+
+def test_id_gives_back_its_change():
+    change = TemporaryChange(Purpose.MOVE, "a.pid1-00000000.b", OWNER)
+    assert parse_temporary_id(change.id) == change
+    assert parse_temporary_id("paceline-temporary-mine") is None
+
+
+RUNNING = b"""<cib><configuration><crm_config><cluster_property_set id="o">
+<nvpair id="o1" name="enable-acl" value="true"/></cluster_property_set></crm_config>
+<nodes/><resources>
+<primitive id="web" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m">
+<nvpair id="role" name="target-role" value="Started"/></meta_attributes></primitive>
+<primitive id="db" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="n"/>
+</primitive></resources><constraints/><acls><acl_role id="operator">
+<acl_permission id="r" kind="read" xpath="/cib"/>
+<acl_permission id="w" kind="write" xpath="//nvpair[@id='role']"/></acl_role>
+<acl_target id="ann"><role id="operator"/></acl_target></acls></configuration></cib>"""
+
+
+def stopped(resource: str) -> bytes:
+    root = parse_cib(RUNNING)
+    add_stop(root, find_resource(root, resource), TemporaryChange(Purpose.RESTART, "", OWNER))
+    return serialize(root)
+
+
+def refusal(running: bytes, wanted: bytes) -> str:
+    return find_refusal("ann", running, AskConfigure(configuration=wanted.decode(), based_on="1"))
+
+
+def test_user_may_stop_temporarily_only_what_they_may_disable():
+    assert refusal(RUNNING, stopped("web")) == refusal(stopped("web"), RUNNING) == ""
+    assert "no permission" in refusal(RUNNING, stopped("db"))
+    assert "no permission" in refusal(stopped("db"), RUNNING)
+    other = stopped("web").replace(b'"target-role" value="Stopped"', b'"priority" value="1"')
+    assert "no permission" in refusal(RUNNING, other)
