@@ -19,7 +19,6 @@ FOUND_BY = {
     "early-sync": ("S4", 76),
     "failed-fence": ("S8", 23),
     "forgetful-remote": ("S1", 2),
-    "forgotten-failures": ("N3", 1),
     "hasty-return": ("S4", 2),
     "hushed-damage": ("S7", 1),
     "late-results": ("S10", 1),
@@ -40,8 +39,8 @@ FOUND_BY = {
     "well-fed": ("S3", 3),
 }
 """The promise that a plant breaks, and the first seed that shows it."""
-SCRIPTED = {"forgotten-promise"}
-"""Random faults hardly ever show this one, so `admins/test_cold_starts.py` has its steps."""
+SCRIPTED = {"forgotten-failures", "forgotten-promise"}
+"""Random faults hardly ever show these, so tests in `admins` have their steps."""
 SEEDS_MAX = 500
 """Each other plant is found within so many seeds, counted from 1."""
 
