@@ -87,6 +87,15 @@ def test_dead_end_of_a_redirect_fails_only_if_it_was_once_served(still, earlier,
     assert verdict(still.wait(4)).is_outage is fails
 
 
+@pytest.mark.parametrize(("awaited_age_ms", "moves"), [(10, False), (None, True)])
+def test_errors_in_a_crowd_are_load_only_while_waiting_clients_get_answers(
+    still, awaited_age_ms, moves
+):
+    still.answer = lambda *_: Answer(outcome=Outcome.ERROR, text="HTTP status 502", status=502)
+    still.traffic = Traffic(reply_age_ms=10, awaited_age_ms=awaited_age_ms, working=50)
+    assert bool(still.seconds_until_marked(36)) is moves
+
+
 def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):
     still.answer = lambda *_: Answer(outcome=Outcome.NO_ANSWER, destination="https://a:8443")
     asked = [x.ports for _, x in still.wait(6).effects if isinstance(x, AskKernel)]
