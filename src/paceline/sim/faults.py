@@ -59,7 +59,7 @@ SWARM_KINDS: dict[str, int] = {
     "run-full": 6,
 }
 """These are drawn only where they are named: by a swarm run, or with `--faults`."""
-COMMAND_KINDS: dict[str, int] = {"rebuild": 8}
+COMMAND_KINDS: dict[str, int] = {"rebuild": 8, "stale-start": 8}
 """So are these, which also need administrators who use real commands."""
 REMOTE_KINDS: dict[str, int] = {
     "remote-crash": 15,
@@ -230,6 +230,8 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, (), 0)
         case "cold-start":
             return Fault(at_ms, kind, (), 45_000 + fault_ms // 4)
+        case "stale-start":
+            return Fault(at_ms, kind, one, 70_000, str(chance.between(1, 4)))
         case "cut-and-stop":
             return Fault(at_ms, kind, one, 30_000 + fault_ms)
         case _:

@@ -1,4 +1,4 @@
-"""Rules N1 to N3: nothing healthy is stopped or demoted, and no node is fenced, without a reason.
+"""Rules N1 to N4: nothing healthy is stopped or demoted, and no node is fenced, without a reason.
 
 Nor is a failure forgotten without one (N3): the cluster's decisions about it would go with it.
 
@@ -45,6 +45,8 @@ SEEN_BY_EFFECT = frozenset({
     "wrong-clock", "ticket", "commands", "add-node", "remove-node", "service-dies",
 })  # fmt: skip
 """These count by what comes of them: a failed operation, a machine that is down, a request."""
+CLEAN = frozenset({"shutdown", "cold-start", "slow-stop", "commands"})
+"""After nothing but these, no node may be reset in the middle of a stop."""
 OF_ONE_NODE = frozenset({
     "kill-corosync", "stop-corosync", "freeze", "freeze-daemon", "try-again", "try-again-long",
     "disk-altered", "disk-old", "disk-gone",
@@ -154,6 +156,8 @@ class HarmJudge:
         """Since when some daemon has been away all the time."""
         self._starved_us = -1
         """When a watchdog last had a reason to run out, apart from the reasons to fence."""
+        self._trouble_us = 0
+        """Until when anything went wrong, however harmless. A clean stop is no trouble."""
 
     def begin(self) -> None:
         """Begin to watch the world."""
@@ -173,6 +177,8 @@ class HarmJudge:
 
     def saw_fault(self, fault: Fault) -> None:
         """Note a fault that begins now."""
+        if fault.kind not in CLEAN:
+            self._note_trouble(fault.lasts_ms + NOTICED_MS)
         if fault.kind in HARMLESS or fault.kind in SEEN_BY_EFFECT:
             return
         lasts_ms = fault.lasts_ms + NOTICED_MS
@@ -186,6 +192,7 @@ class HarmJudge:
     def _saw_failure(self, action: PlannedAction, node: NodeName) -> None:
         """Note that an agent failed, lied or was killed, through no fault of the cluster."""
         self._note()
+        self._note_trouble()
         if action.task == "stop":
             self._failed_stops[node] = next((m.boots for m in self._machines if m.name == node), 0)
 
@@ -228,6 +235,10 @@ class HarmJudge:
         self._stop_reason_us = max(self._stop_reason_us, until_us)
         for name in to_fence:
             self._fence_reason_us[name] = max(self._fence_reason_us.get(name, 0), until_us)
+            self._note_trouble(lasts_ms)
+
+    def _note_trouble(self, lasts_ms: int = 0) -> None:
+        self._trouble_us = max(self._trouble_us, self._clock.now_us + lasts_ms * MS)
 
     def _look(self) -> None:
         """Note the reasons that the machines' present state gives."""
@@ -312,6 +323,8 @@ class HarmJudge:
         elif self._incomplete_since_ms is None:
             self._incomplete_since_ms = now_ms
         away_ms = 0 if self._incomplete_since_ms is None else now_ms - self._incomplete_since_ms
+        if self._incomplete_since_ms is not None:
+            self._note_trouble()
         if away_ms >= GRACE_MS:
             self._note()
         for machine in self._machines:
@@ -404,6 +417,14 @@ class HarmJudge:
         self._look()
         if self._find_rest(self._starved_us) and not any(map(self._has_reason, self._nodes)):
             self._check_fencing(machine.name, why)
+        elif self._is_stopping_cleanly(machine):
+            self._accuse("N4", machine.name, f"{why} while it stopped a service")
+
+    def _is_stopping_cleanly(self, machine: Machine) -> bool:
+        """Say whether an agent stops or demotes there, with no trouble since the node's rest."""
+        tasks = {task for (_, node), task in self._services.working.items() if node == machine.name}
+        is_calm = any(machine.name in rest.nodes for rest in self._rests_after(self._trouble_us))
+        return is_calm and not self._ledger.asks_for_fencing and bool(tasks & {"stop", "demote"})
 
     def _check_fencing(self, target: NodeName, how: str) -> None:
         if not self._rests:

@@ -20,9 +20,11 @@ L4  queues and tables stay bounded
 L5  every request is answered by a daemon that lives on
 L6  a service that keeps failing leaves its node, also after a clock was wrong (`admins.drills`)
 L7  of two nodes with a quorum device, one serves alone after a power cut (`admins.drills`)
+L8  editing a resource does not block one that ran beside it (`admins.drills`)
 N1  no healthy service is stopped or demoted without a reason (`harm_judge`)
 N2  no node is fenced or reset without a reason (`harm_judge`)
 C1  no temporary change outlives its command (`admins.operators`)
+N4  clean stops alone never get a node reset while it stops a service (`harm_judge`)
 raised  the product's program broke
 """
 
@@ -121,6 +123,8 @@ class Judge:
         planner.on_plan, planner.on_computed = self.ledger.saw_plan, self._check_plan
         self._contents: dict[str, bytes] = {}
         self._versions: dict[NodeName, str] = {}
+        self._parents: dict[str, str] = {}
+        """By version: the one that it replaced on the node where it was seen first."""
         self.devices: FenceDevices | None = None
         self.together_us: Callable[[NodeName, NodeName], int] = lambda one, other: 0
         self.boots_of: Callable[[NodeName], int] = lambda name: 0
@@ -241,7 +245,7 @@ class Judge:
             elif isinstance(effect, Note) and effect.code == "interlock-refused":
                 self.accuse("S13", machine.name, effect.message)
             elif isinstance(effect, Note) and effect.code == "copy-superseded":
-                self._given_up_us[machine.name] = self._vouched_us.get(machine.name, -1)
+                self._saw_superseded(machine.name, daemon.replica.version)
             elif isinstance(effect, KeepCib) and self._wiped and _reports_a_loss(effects):
                 self._set_aside.update(markers(effect.configuration))
             elif isinstance(effect, ComputePlan):
@@ -258,10 +262,19 @@ class Judge:
             self.accuse("L4", machine.name, f"{depth} events are queued, {daemon.timers()} timers")
         version = daemon.replica.version
         if self._versions.get(machine.name) != version:
+            self._parents.setdefault(version, self._versions.get(machine.name, ""))
             self._versions[machine.name] = version
             self._saw_version(machine, version, daemon.replica.configuration)
         if isinstance(event, FenceFinished | PlanComputed):
             self._check_fenced(machine)
+
+    def _saw_superseded(self, node: NodeName, winner: str) -> None:
+        """A confirmation gives up a node's changes only for changes that were made without it."""
+        version = self._versions.get(node, "")
+        while version and version != winner:
+            version = self._parents.get(version, "")
+        if not version:
+            self._given_up_us[node] = self._vouched_us.get(node, -1)
 
     def saw_answer(self, machine: Machine, change: Change, answer: RequestAnswer) -> None:
         """S4: what is acknowledged is in the configuration of who says so."""

@@ -13,7 +13,7 @@ from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import Agent, PlannedAction
 from paceline.sim.clock import Clock
 
-IDENTIFYING = frozenset({"key", "ip", "state", "device", "directory"})
+IDENTIFYING = frozenset({"key", "ip", "state", "device", "directory", "vgname"})
 """The parameters that identify a service. Changing any other one leaves it the same service."""
 AGENT_LIED = "an agent said that it does not run"
 DEVICE_LIED = "its node was reported to be off"

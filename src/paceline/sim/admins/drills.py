@@ -1,9 +1,10 @@
-"""Rules L6 and L7: drills in a cluster that has come to rest, for harm that shows only later."""
+"""Rules L6 to L8: drills in a cluster that has come to rest, for harm that shows only later."""
 
 import shlex
 
 from paceline.sim.admins.drawing import Line
 from paceline.sim.admins.operators import Operators
+from paceline.sim.chance import Chance
 from paceline.sim.clock import MS, Clock
 from paceline.sim.invariants import Judge
 from paceline.sim.machine import Machine
@@ -20,6 +21,13 @@ RECOVERY_MS = 8_000
 ALONE_BY_MS = 180_000
 """Enough for a boot, the quorum device's vote, `dc-deadtime` and fencing."""
 LOOK_MS = 5_000
+CREATE_VOLUME = (
+    "pcs resource create {} ocf:heartbeat:LVM-activate vgname={} vg_access_mode=system_id "
+    "op monitor interval=2s on-fail=restart meta migration-threshold=0"
+)
+"""The product does not know that `vgname` identifies this service."""
+HANDS_OFF = ("pcs resource unmanage left", "pcs resource meta left maintenance=true")
+EDITS = ("pcs resource update left tag=new", "pcs resource update left vgname=other")
 
 
 class Drills:
@@ -34,9 +42,7 @@ class Drills:
 
     def fail_over(self) -> None:
         """L6: a service that keeps failing leaves its node, although a clock was once wrong."""
-        line = Line(argv=tuple(shlex.split(CREATE_CANARY)))
-        self._operators.type(line, self._operators.network.members[0])
-        self._wait(RECOVERY_MS)
+        self._type(CREATE_CANARY)
         for node in self._services.nodes_of(CANARY):
             for _ in range(THRESHOLD):
                 self._services.stop(CANARY, node, what="died")
@@ -57,6 +63,24 @@ class Drills:
             if not (missing := self._judge.find_missing_on(survivor)):
                 return
         self._judge.accuse("L7", survivor.name, f"alone after a power cut: {'; '.join(missing)}")
+
+    def edit_neighbour(self, chance: Chance) -> None:
+        """L8: a service is recovered, although one that ran beside it was edited and runs on."""
+        for name in ("left", "right"):
+            self._type(CREATE_VOLUME.format(name, name))
+        if not (self._services.nodes_of("left") and self._services.nodes_of("right")):
+            return  # This configuration does not let new resources run.
+        self._type(chance.pick(list(HANDS_OFF)))
+        self._type(chance.pick(list(EDITS)))
+        for node in self._services.nodes_of("right"):
+            self._services.stop("right", node, what="died")
+            self._wait(2 * RECOVERY_MS)
+            if not self._services.nodes_of("right"):
+                self._judge.accuse("L8", node, "right is not recovered since left was edited")
+
+    def _type(self, line: str) -> None:
+        self._operators.type(Line(argv=tuple(shlex.split(line))), self._operators.network.members[0])
+        self._wait(RECOVERY_MS)
 
     def _wait(self, wait_ms: int) -> None:
         self._clock.run_until_us(self._clock.now_us + wait_ms * MS)

@@ -40,7 +40,10 @@ KEYS = (
     FileName.CLUSTER_CA,
     FileName.CLUSTER_CA_KEY,
 )
-PARAMETERS = ("key", "ip", "state", "device", "directory", "action", "plug", "home", "server")
+PARAMETERS = (
+    "key", "ip", "state", "device", "directory", "action", "plug", "home", "server", "vgname",
+    "vg_access_mode", "tag",
+)  # fmt: skip
 
 
 class Host:

@@ -8,6 +8,7 @@ from paceline.sim.admins.drills import Drills
 from paceline.sim.admins.network import Network
 from paceline.sim.admins.operators import KIND, Operators, with_sequences
 from paceline.sim.admins.rebuild import Rebuild
+from paceline.sim.admins.stale_start import PATIENCE_MS, StaleStart
 from paceline.sim.chance import Chance
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
@@ -23,6 +24,7 @@ from paceline.sim.world import (
 )
 
 REPAIR_LOOK_MS = 1_000
+NEIGHBOUR_PERCENT = 15
 
 
 class CommandWorld(World):
@@ -43,6 +45,7 @@ class CommandWorld(World):
             chance = Chance(seed, "sequences")
             self.faults = with_sequences(self.faults, chance, FAULTS_FROM_MS, options)
         self._is_rebuilt = False
+        self._stale_until_ms = 0
         network = Network(self.machines, [self._make_spare()], self.engine, self._configure_nodes)
         network.on_destroyed = self.judge.saw_destroyed
         self.operators = Operators(
@@ -92,6 +95,8 @@ class CommandWorld(World):
             self.operators.begin_sequence(fault.detail, self.options.entries)
         elif fault.kind == "rebuild":
             self._rebuild(fault)
+        elif fault.kind == "stale-start":
+            self._start_stale(fault)
         elif fault.kind in ("add-node", "remove-node"):
             self.operators.change_nodes(fault)
         else:
@@ -104,13 +109,23 @@ class CommandWorld(World):
                 self._is_rebuilt = True
                 Rebuild(self.operators, self.judge, self.clock, old).begin()
 
+    def _start_stale(self, fault: Fault) -> None:
+        """Let nodes go on with an old configuration, unless the last such fault still lasts."""
+        for first in self.machines:
+            if first.node_id in fault.nodes and self.clock.now_ms >= self._stale_until_ms:
+                self._stale_until_ms = self.clock.now_ms + PATIENCE_MS
+                StaleStart(self.operators, self.clock, first, int(fault.detail)).go_on()
+
     def _drill(self) -> None:
         self.operators.check_nothing_left()
         drills = Drills(self.operators, self.judge, self.services, self.clock)
+        chance = Chance(self.seed, "neighbour")
         if any(fault.kind == "wrong-clock" for fault in self.faults):
             drills.fail_over()
         elif self.options.is_swarm and self._may_start_alone():
             drills.start_alone(*self._chance.shuffled(self.machines))
+        elif self.options.is_swarm and chance.percent(NEIGHBOUR_PERCENT):
+            drills.edit_neighbour(chance)
         else:
             super()._drill()
 
