@@ -283,6 +283,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     stack: str = "corosync"
     has_watchdog_fencing: bool = False
     """Nodes are fenced by their own watchdogs: what the scheduler counts as a way to fence."""
+    is_losing_quorum: bool = False
+    """There is quorum only until the members that are shutting down have left."""
     dc_version: str = ""
     feature_set: str = ""
     awaited: tuple[NodeName, ...] = ()

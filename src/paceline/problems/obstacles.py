@@ -54,10 +54,19 @@ def obstacles(whole: Snapshot) -> tuple[str | Report, ...]:
             ),
             *_under_way(whole.status),
             *(one for each in explanations(work) for one in _of_resource(each, leaving)),
-            *(node_text(each) for each in nodes if each.task == "do_shutdown"),
+            *_of_leaving(whole.status, [each for each in nodes if each.task == "do_shutdown"]),
         )
     )
     return tuple(sorted(found, key=lambda each: isinstance(each, str)))
+
+
+def _of_leaving(status: ClusterStatus, leaving: list[NodeExplanation]) -> Iterator[str]:
+    active = {node.name for node in status.nodes if node.activations}
+    for each in leaving:
+        if status.is_losing_quorum and each.node not in active:
+            yield f"{each.node} stays until the other nodes have finished: they need its vote."
+        else:
+            yield node_text(each)
 
 
 def _endless(message: str, advice: str) -> Report:

@@ -61,6 +61,7 @@ from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.leaving import Leaving
 from paceline.replica.member.liveness import Liveness
 from paceline.replica.member.membership import Membership
+from paceline.replica.member.needed_votes import is_losing_quorum
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.notes import Notes
 from paceline.replica.member.outlet import Outlet, Turn
@@ -199,6 +200,7 @@ class Replica:
             self._settings.read(),
             local_node=self._identity.node,
             is_quorate=self._has_quorum() and (view.is_quorate if view else not awaited),
+            is_losing_quorum=is_losing_quorum(self._log),
             awaited=awaited,
             behind=self._log.behind(),
             restarting=self._restarts.nodes,

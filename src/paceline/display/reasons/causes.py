@@ -142,6 +142,7 @@ _LEAVES = {
     "offline": "is offline",
     "unclean": "is unclean (not fenced yet)",
     "standby": "is in standby",
+    "losing-quorum": "is about to lose quorum, because other nodes are shutting down",
     "standby-after-failure": "was put in standby after a failure (on-fail=standby)",
     "maintenance": "is in maintenance mode",
     "restarting": "is being upgraded",

@@ -1,9 +1,10 @@
 """The clean way out (DESIGN 7): the plan moves everything away, then `Left`, then the end.
 
 staying --Shutdown--> asking (the node's `shutdown` attribute) --plan lets it go--> allowed
-allowed --own operations ended--> journaled --> Left sent --delivered--> gone
+allowed --nobody needs its vote (`needed_votes`), or it has waited too long--> free
+free --own operations ended--> journaled --> Left sent --delivered--> gone
 Left delivered, resources left under a watchdog or sbd --all answered--> gone (`left_running`)
-asking, allowed --shutdown-escalation over, or no view for too long--> gone, and said so
+asking, free --shutdown-escalation over, or no view for too long--> gone, and said so
 any --fenced, and alive--> gone, and said so
 """
 
@@ -31,6 +32,7 @@ from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.left_running import find_unanswered, find_unaware, uses_sbd
+from paceline.replica.member.needed_votes import find_need_for_vote
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
@@ -41,6 +43,9 @@ NO_VIEW_MS = 30_000
 """How long a node that wants to leave waits for a view in which it could."""
 DISK_MS = 2000
 """How long it waits for its journal. Without that it leaves as nobody's witness."""
+VOTE_MS_MAX = 25 * 60_000
+"""The longest wait for other nodes, whatever `shutdown-escalation` says. After 30 minutes systemd
+kills the daemon, which leaves the watchdog armed."""
 
 
 class Leaving:
@@ -73,13 +78,17 @@ class Leaving:
         """Who has answered this node's leave in the current view; None before it is delivered."""
         self._is_known_to_have_left = disk.has_left_running(identity.boot_id)
         self._is_leaving = False
-        self._is_allowed = False
+        self._let_go: set[NodeName] = set()
+        """The members whose shutdown the newest plan has reached."""
+        self._waited_for = ""
+        self._has_waited_enough = False
         self._asked_in = ""
         self._prepared_in = ""
         self._left_in = ""
         self._witness_of: tuple[NodeName, ...] = ()
         self._disk_wait = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.GOODBYE))
         self._escalation = Timer(name="shutdown", owner=self._escalate)
+        self._vote_wait = Timer(name="shutdown-vote", owner=self._stop_waiting)
         self._no_view = Timer(name="shutdown-without-view", owner=self._look_for_view)
         self.is_over = False
 
@@ -87,6 +96,7 @@ class Leaving:
         """Somebody wants this node to leave."""
         self._is_leaving = True
         self._outlet.set_timer(self._escalation, self._settings.read().shutdown_escalation_ms)
+        self._limit_vote_wait()
         self._outlet.set_timer(self._no_view, NO_VIEW_MS)
         version = self._log.state.core.value.version
         answer = RequestAnswer(outcome=Outcome.ACKNOWLEDGED, version=version)
@@ -95,14 +105,15 @@ class Leaving:
 
     def shutdown_reached(self, happening: ShutdownReached) -> None:
         """The plan lets a node go."""
+        self._let_go.add(happening.node)
         if happening.node == self._identity.node:
-            self._is_leaving = self._is_allowed = True
+            self._is_leaving = True
             self._unmanaged_on = happening.unmanaged_on
             self._outlet.want(Turn.GOODBYE)
 
     def plan_began(self, _: PlanBegan) -> None:
         """Another plan: what the one before allowed may not hold any more."""
-        self._is_allowed = False
+        self._let_go.clear()
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Ask and tell the members of the new view."""
@@ -119,12 +130,12 @@ class Leaving:
             self._leave_when_answered(view, self._answered)
             return
         self._ask(view)
-        if not self._is_allowed or self._left_in == view.id or self._waits.is_daemon_awaited:
+        me = self._identity
+        if me.node not in self._let_go or self._left_in == view.id or self._waits.is_daemon_awaited:
             return
-        if not self._execution.is_quiet:
+        if self._stays_for_others() or not self._execution.is_quiet:
             self._outlet.want(Turn.GOODBYE)
             return
-        me = self._identity
         if self._prepared_in != view.id:
             self._prepared_in, self._witness_of = view.id, self._find_witnessed(view)
             self._disk.prepare_to_leave(self._witness_of)
@@ -144,6 +155,30 @@ class Leaving:
                 witness_of=() if is_writing else (me.node, *self._witness_of),
             )
         )
+
+    def _stays_for_others(self) -> bool:
+        """Say whether other members still need this one's vote, and log what for."""
+        need = "" if self._has_waited_enough else find_need_for_vote(self._log, self._let_go)
+        if need and need != self._waited_for:
+            self._limit_vote_wait()
+            text = f"this node stays in the cluster to keep its quorum: {need}"
+            self._outlet.note("notice", "shutdown-waits", text)
+        self._waited_for = need
+        return bool(need)
+
+    def _limit_vote_wait(self) -> None:
+        wait_ms = min(self._settings.read().shutdown_escalation_ms, VOTE_MS_MAX)
+        self._outlet.set_timer_once(self._vote_wait, wait_ms)
+
+    def _stop_waiting(self) -> None:
+        """Give up on the other nodes. This one has stopped everything, so it leaves cleanly."""
+        self._has_waited_enough = True
+        if self._waited_for:
+            text = f"this node stops waiting and leaves, although {self._waited_for}"
+            self._waited_for = ""
+            self._outlet.note("error", "shutdown-wait-over", text)
+            self._outlet.set_timer(self._escalation, NO_VIEW_MS)
+            self._outlet.want(Turn.GOODBYE)
 
     def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
         """Return the members and remote nodes that may keep resources after this one has gone.
@@ -244,6 +279,9 @@ class Leaving:
 
     def _escalate(self) -> None:
         """It takes too long: say so, and leave."""
+        if self._waited_for:
+            self._stop_waiting()
+            return
         self._outlet.note("error", "shutdown-escalated", "the resources did not stop in time")
         self.leave("shutdown-escalation has expired")
 

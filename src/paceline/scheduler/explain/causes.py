@@ -19,6 +19,7 @@ from paceline.scheduler.explain.failure_facts import (
 from paceline.scheduler.explain.order_names import names_of_order, own_names
 from paceline.scheduler.placement.tickets import ticket_states
 from paceline.scheduler.state.failures import FailCounts
+from paceline.scheduler.state.nodes import faces_reset
 from paceline.scheduler.transition.activations import is_awaited
 from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
@@ -208,6 +209,9 @@ def refusal(work: Work, rsc: Resource, node: Node) -> str:
         return "shutting-down"
     if node.in_maintenance:
         return _why_left_alone(node)
+        return "silent" if _is_silent(node) else "maintenance"
+    if faces_reset(work, node):
+        return "losing-quorum"
     if node.is_standby:
         return "standby-after-failure" if node.is_standby_by_failure else "standby"
     if node.is_pending:

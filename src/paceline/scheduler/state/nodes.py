@@ -6,6 +6,7 @@ Remote and guest nodes get their state in `remote` once their connection's histo
 """
 
 import re
+from collections.abc import Mapping
 
 from paceline.cib.parse.attributes import leading_number, number_or, score_or
 from paceline.cib.rule_evaluation import RuleContext, pick_values
@@ -169,6 +170,7 @@ def read_node_states(work: Work) -> None:
         read_wishes(node)
         if node.is_remote:
             continue
+        node.is_standby = node.is_standby or faces_reset(work, node)
         if node.status is None or not node.status.is_seen:
             node.is_unseen = True
             # Never seen: it may run anything, so it counts as unclean until it was fenced.
@@ -206,7 +208,22 @@ def read_wishes(node: Node) -> None:
 
 def wants_shutdown(node: Node) -> bool:
     """Say whether an attribute asks for the node to leave."""
-    return node.attributes.get("shutdown", "0") not in ("", "0", "false")
+    return asks_for_shutdown(node.attributes)
+
+
+def asks_for_shutdown(attributes: Mapping[str, str]) -> bool:
+    """Say whether a node with these attributes is to leave."""
+    return attributes.get("shutdown", "0") not in ("", "0", "false")
+
+
+def faces_reset(work: Work, node: Node) -> bool:
+    """Say whether a member is about to lose its quorum, and then be reset unless it is empty.
+
+    It is treated as in standby. Its resources would end anyway, and now they have time to stop.
+    """
+    status = work.snapshot.status
+    is_staying = not (node.is_remote or node.is_shutting_down)
+    return status.is_losing_quorum and status.has_watchdog_fencing and is_staying
 
 
 def _judge_without_fencing(node: Node, state: NodeStatus) -> None:
