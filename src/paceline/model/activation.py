@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
-from paceline.model.service_identity import Fingerprint, Service
+from paceline.model.service_identity import Fingerprint, Service, may_be_same, signature_of
 
 REMOTE_PORT = 3121
 MIGRATIONS = ("migrate_to", "migrate_from")
@@ -69,11 +69,19 @@ class Activation(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     machine: Machine | None = None
     is_stranded: bool = False
     """Another machine has taken the node's name, so nothing that happens on the node is a proof."""
+    beside: tuple[int, ...] = ()
+    """The signatures of similar resources that have run beside this copy, and so are others."""
 
     @property
     def service(self) -> Service:
         """The service that may be active."""
         return Service(self.agent, self.fingerprint)
+
+    def may_be(self, resource: str, service: Service, *, is_promotion: bool) -> bool:
+        """Say whether starting or promoting another resource could be doing so to this service."""
+        if not may_be_same(self.service, service):
+            return False
+        return signature_of(resource, service, is_promoted=is_promotion) not in self.beside
 
 
 class Refusal(Struct, frozen=True, gc=False, kw_only=True):

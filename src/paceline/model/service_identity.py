@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 from zlib import crc32
 
+from paceline.model.identifiers import base_name
 from paceline.model.plan import Agent
 from paceline.model.secrecy.secret_names import holds_secret, secret_spans
 
@@ -82,6 +83,14 @@ def may_be_same(one: Service, other: Service) -> bool:
     values = dict(one.fingerprint)
     shared = [values[name] == value for name, value in other.fingerprint if name in values]
     return not shared or any(shared)
+
+
+def signature_of(resource: str, service: Service, *, is_promoted: bool) -> int:
+    """Return a checksum of a resource's id, definition and role. It is stored: do not change it."""
+    agent = service.agent
+    words = [base_name(resource), agent.agent_class, agent.provider, agent.agent_type]
+    words += [f"{name}={value}" for name, value in service.fingerprint or ()]
+    return crc32(" ".join(("promoted" if is_promoted else "started", *words)).encode())
 
 
 def is_redefined(recorded: Service, configured: Service) -> bool:

@@ -18,12 +18,15 @@ from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.activations import activated_by, is_recorded, record_of
 from paceline.replica.log.entries import Hello
 from paceline.replica.log.history_rows import is_promoted, is_stopped, rows_by_resource
+from paceline.replica.log.interlock import Limits
 from paceline.replica.log.tables import Presence, ShutdownLock, State
 
 WITH_ACTIVATIONS = 4
 """From this feature level on there are activation records and shutdown locks."""
 WITH_STRICT_PROOFS = 5
 """From this feature level on, a record names its machine, its service and a killed operation."""
+WITH_NEIGHBOURS = 6
+"""From this feature level on, a record names the similar resources that have run beside it."""
 
 
 def has_activations(state: State) -> bool:
@@ -83,7 +86,10 @@ def put_activation(state: State, record: Activation) -> None:
         owner = state.remotes.get(record.node) or state.nodes.get(record.node)
         machine = owner.machine if owner is not None and owner.machine is not UNSET else None
         record = replace(record, boot_id=owner.boot_id if owner else "", machine=machine)
-        kept.append(_at_level(state, record))
+        record, old = _at_level(state, record), find_activation(state, record.node, record.resource)
+        # A node's own records lack `beside`, which holds for as long as the definition does.
+        is_same = old is not None and old.service == record.service
+        kept.append(replace(record, beside=old.beside if old and is_same else ()))
         state.locks.drop(record.resource)
     _store(state, name, kept)
 
@@ -113,6 +119,16 @@ def doubt_successors(state: State, proof: Activation, leftovers: Sequence[Activa
                 state.want_plan(f"{each.resource} may have stopped with {ended.resource}")
 
 
+def note_neighbours(state: State, limits: Limits) -> None:
+    """Keep what the coordinator has found running side by side (`member.side_by_side`)."""
+    for found in limits.side_by_side if state.core.value.level >= WITH_NEIGHBOURS else ():
+        known = find_activation(state, found.node, found.resource)
+        if known is not None and known.service == found.service:
+            _exchange(state, known, replace(known, beside=found.beside))
+            if any(_is_at(each, known.node, known.resource) for each in limits.leftovers):
+                state.want_plan(f"other resources need not wait for {known.resource}")
+
+
 def load_activation(state: State, record: Activation) -> None:
     """Add a record from the journal, with the boot and the machine that it names."""
     name = base_name(record.resource)
@@ -140,6 +156,8 @@ def _store(state: State, name: str, records: list[Activation]) -> None:
 
 def _at_level(state: State, record: Activation) -> Activation:
     """Return the record with all fields of the cluster's feature level, and no others."""
+    if record.beside and state.core.value.level < WITH_NEIGHBOURS:
+        record = replace(record, beside=())
     if not has_strict_proofs(state):
         return replace(record, interrupted="", fingerprint=None, machine=None, is_stranded=False)
     if record.parameters is None or record.fingerprint is not None:

@@ -180,6 +180,7 @@ class PlanApplier:
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
         self._planned.value = replace(entry, plan=PackedPlan())
         self.based.value = entry.based_position
+        activations.note_neighbours(state, entry.limits)
         if not entry.is_fencing_on:
             activations.write_off_lost_machines(state)
         late = [

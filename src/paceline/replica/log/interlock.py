@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from paceline.model.activation import Activation, ActiveRole, Refusal
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.service_identity import Service, fingerprint_of, may_be_same
+from paceline.model.service_identity import Service, fingerprint_of
 
 
 class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
@@ -30,13 +30,14 @@ class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     """The allowances of a configuration. `by_prefix` is for the generated parts of bundles.
 
     `leftovers` are the records that it does not account for: their resource was deleted, renamed or
-    redefined, or their machine was replaced.
+    redefined, or their machine was replaced. `side_by_side` are records with more in `beside`.
     """
 
     default: Allowance = Allowance()
     by_name: dict[str, Allowance] = {}
     by_prefix: dict[str, Allowance] = {}
     leftovers: tuple[Activation, ...] = ()
+    side_by_side: tuple[Activation, ...] = ()
 
     def allowance_of(self, resource: str) -> Allowance:
         """Return what is allowed for a resource or an instance of it."""
@@ -105,7 +106,8 @@ def find_predecessor(
     service = Service(wanted.agent, None if known is None else fingerprint_of(known))
     for each in leftovers:
         is_own = base_name(each.resource) == base_name(wanted.resource)
-        if not (each.is_stranded if is_own else may_be_same(each.service, service)):
+        is_alike = each.may_be(wanted.resource, service, is_promotion=task == "promote")
+        if not (each.is_stranded if is_own else is_alike):
             continue
         if not allowance.needs_fencing and (each.is_stranded or each.node in unfenced):
             continue

@@ -9,6 +9,7 @@ from paceline.model.status import ChangeOrigin, ClusterStatus
 from paceline.replica.effects import ComputePlan, KeepPlanInput
 from paceline.replica.events import PlanComputed
 from paceline.replica.identity import Identity
+from paceline.replica.log.apply_activations import WITH_NEIGHBOURS
 from paceline.replica.log.entries import Changed, Halted, Planned
 from paceline.replica.log.happenings import (
     AttributesSettle,
@@ -95,6 +96,7 @@ class Coordinator:
 
     def plan(self) -> None:
         """Ask the scheduler for a plan of the state as it is now, where one is wanted."""
+        self._limits.see(self._log.state.configuration.value)
         if self._may_ask():
             self._ask_scheduler()
         if self._recheck_at_ms:
@@ -180,7 +182,11 @@ class Coordinator:
 
     def _read_limits(self) -> Limits:
         state = self._log.state
-        return self._limits.read(state.configuration.value, state.activations.values())
+        return self._limits.read(
+            state.configuration.value,
+            state.activations.values(),
+            with_neighbours=state.core.value.level >= WITH_NEIGHBOURS,
+        )
 
     def _failed(self, why: str) -> None:
         wait_ms = self._coordination.failed(why, self._outlet.now_ms)

@@ -4,7 +4,9 @@ This reader is independent of the scheduler's and evaluates no rules. Where a va
 rule it takes the most permissive one, because the interlock must never block a correct plan.
 """
 
+from collections import deque
 from collections.abc import Iterable, Sequence
+from functools import cached_property
 
 from msgspec.structs import replace
 
@@ -18,6 +20,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.plan import Agent
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.replica.log.interlock import Allowance, Limits
+from paceline.replica.member.side_by_side import find_news
 
 Layers = Sequence[tuple[AttributeSet, ...]]
 """Meta attributes in order of precedence: a resource's own, its parents', the defaults."""
@@ -29,6 +32,9 @@ _PLAIN_RESOURCES = (
     "[not(descendant-or-self::*[@template or @requires or @name='requires'])]"
 )
 _WITHOUT_FENCING = ("quorum", "nothing")
+REMEMBERED_MAX = 4
+"""How many configurations are kept. An edit may come before any plan has seen two resources run
+side by side, or while a member runs an older release."""
 
 
 class LimitsReader:
@@ -36,23 +42,60 @@ class LimitsReader:
 
     def __init__(self) -> None:
         """Begin without a configuration."""
-        self._document = b""
-        self._limits = Limits()
-        self._definitions: _Definitions | None = None
+        self._recent: deque[_Configuration] = deque(maxlen=REMEMBERED_MAX)
 
-    def read(self, document: bytes, records: Iterable[Sequence[Activation]]) -> Limits:
+    def see(self, document: bytes) -> None:
+        """Remember the present configuration, without reading it yet."""
+        if not self._recent or document is not self._recent[0].document:
+            self._recent.appendleft(_Configuration(document))
+
+    def read(
+        self,
+        document: bytes,
+        records: Iterable[Sequence[Activation]],
+        *,
+        with_neighbours: bool = False,
+    ) -> Limits:
         """Return the limits of a configuration, with its leftovers among the records."""
-        if document is not self._document:
-            self._document, self._limits = document, read_limits(document)
-            self._definitions = _read_definitions(document)
-        known = self._definitions
+        self.see(document)
+        known = self._recent[0].definitions
+        active = [record for of_resource in records for record in of_resource]
         leftovers = tuple(
             replace(record, parameters=None)
-            for of_resource in records
-            for record in of_resource
+            for record in active
             if record.is_stranded or (known is not None and not known.accounts_for(record))
         )
-        return replace(self._limits, leftovers=leftovers)
+        news = find_news(active, leftovers, self._are_configured) if with_neighbours else ()
+        return replace(self._recent[0].limits, leftovers=leftovers, side_by_side=news)
+
+    def _are_configured(self, one: Activation, other: Activation) -> bool:
+        return any(each.defines(one) and each.defines(other) for each in self._recent)
+
+
+class _Configuration:
+    """One version of the configuration, which is read when it is first needed."""
+
+    def __init__(self, document: bytes) -> None:
+        self.document = document
+
+    @cached_property
+    def limits(self) -> Limits:
+        return read_limits(self.document)
+
+    @cached_property
+    def definitions(self) -> "_Definitions | None":
+        return _read_definitions(self.document)
+
+    def defines(self, record: Activation) -> bool:
+        """Say whether the record is of a resource as this version defines it.
+
+        Where that depends on a template or a rule, the scheduler has judged it by starting it. That
+        is no proof for a clone, which it also starts beside the copy that it replaces.
+        """
+        known = self.definitions
+        if known is None or not known.accounts_for(record):
+            return False
+        return known.is_plain(record) or self.limits.allowance_of(record.resource).copies == 1
 
 
 class _Definitions:
@@ -61,6 +104,9 @@ class _Definitions:
     def __init__(self, root: Element) -> None:
         self._bundles = tuple(f"{each.get('id')}-" for each in root.iter("bundle"))
         self._primitives = {each.get("id"): _definition_of(each) for each in root.iter("primitive")}
+
+    def is_plain(self, record: Activation) -> bool:
+        return self._primitives.get(base_name(record.resource)) is not None
 
     def accounts_for(self, record: Activation) -> bool:
         name = base_name(record.resource)

@@ -190,7 +190,7 @@ def _is_unverified(stop: HistoryEntry, last: HistoryEntry | None, *, has_changed
 
 
 def _as_own(shared: Activation) -> Activation:
-    return replace(shared, boot_id="", fingerprint=None, machine=None)
+    return replace(shared, boot_id="", fingerprint=None, machine=None, beside=())
 
 
 def _service_of(record: Activation) -> Service:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import base_name
-from paceline.model.service_identity import Service, fingerprint_of, is_redefined, may_be_same
+from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.scheduler.actions import pseudo, tie
 from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.state.resources import wanted_role
@@ -206,12 +206,13 @@ def _is_in_the_way(
     record, clone = leftover.record, rsc.clone
     if not _needs_fencing(work, rsc) and (record.is_stranded or not _is_reachable(leftover.node)):
         return False
+    is_promotion = action is not None and action.task == "promote"
     if base_name(record.resource) == base_name(rsc.agent_id):
         if not record.is_stranded:
             return False  # The other phases count a resource's own copies.
-    elif not may_be_same(record.service, service):
+    elif not record.may_be(rsc.agent_id, service, is_promotion=is_promotion):
         return False
-    if action is not None and action.task == "promote":
+    if is_promotion:
         return record.role is ActiveRole.PROMOTED
     members = sum(not node.is_remote for node in work.nodes)
     is_everywhere = clone is not None and not clone.is_unique and clone.clone_max >= max(2, members)
