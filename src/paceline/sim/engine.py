@@ -270,6 +270,13 @@ class SimulatedEngine:
         corosync.voter.is_vetoed = is_vetoed
         self._judge_quorum(corosync)
 
+    def unblock(self, node_id: NodeId) -> None:
+        """End a node's wait for all others, as `pcs quorum unblock` does."""
+        corosync = self.nodes[node_id]
+        if self.is_up(node_id) and corosync.voter.must_wait:
+            corosync.voter.must_wait = False
+            self._judge_quorum(corosync)
+
     # What a daemon does.
 
     def connect(self, node_id: NodeId, pid: int, listener: EngineListener) -> MemberAddress | None:

@@ -3,8 +3,11 @@
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.cib.parse.document import read_configuration
 from paceline.model.identifiers import RequestId
+from paceline.model.snapshot import Snapshot
 from paceline.ports.node_calls import Service
+from paceline.problems.obstacles import obstacles
 from paceline.replica.requests import Shutdown
 from paceline.sim.admins import host
 from paceline.sim.agents import Trouble
@@ -86,7 +89,9 @@ def running_daemons(cluster: CalmCluster) -> list[str]:
 @pytest.mark.parametrize(
     ("shape", "command"),
     [
-        *((shape, "stop --all") for shape in CLUSTERS),
+        ("three", "stop --all"),
+        pytest.param("five", "stop --all", marks=pytest.mark.long),
+        pytest.param("quorum-device", "stop --all", marks=pytest.mark.long),
         ("three", "destroy --all --force"),
         ("three", "stop node1 node2 --force"),
         ("three", "stop node2 node3 --force"),
@@ -94,7 +99,7 @@ def running_daemons(cluster: CalmCluster) -> list[str]:
 )
 def test_slow_stop_ends_before_quorum_does(shape: str, command: str) -> None:
     with calm_cluster(is_empty=True, **CLUSTERS[shape]) as cluster:
-        with_slow_stop(cluster, options="op stop timeout=100s")
+        with_slow_stop(cluster)
         cluster.do(f"pcs cluster {command}")
         cluster.wait(60)
         assert cluster.events("db") == ["start db node1", "stop db node1"]
@@ -203,7 +208,9 @@ def test_wait_ends_although_a_node_dies_meanwhile(victim: str) -> None:
         assert cluster.nodes_of("db") == running_daemons(cluster) == []
 
 
-@pytest.mark.parametrize(("escalation", "waits_s"), [("2min", 120), ("2h", 25 * 60)])
+@pytest.mark.parametrize(
+    ("escalation", "waits_s"), [("40s", 40), pytest.param("2h", 25 * 60, marks=pytest.mark.long)]
+)
 def test_wait_for_a_blocked_stop_ends_with_a_clean_leave(escalation: str, waits_s: int) -> None:
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         with_slow_stop(cluster, "refuse", f"{SLOW} on-fail=block")
@@ -220,6 +227,12 @@ def test_wait_for_a_blocked_stop_ends_with_a_clean_leave(escalation: str, waits_
 def test_waiting_is_explained() -> None:
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         with_slow_stop(cluster)
-        end = cluster.run("pcs cluster stop --all")
-        assert "db: its stop on node1 is in progress" in end.err
-        assert "node2 stays until the other nodes have finished" in end.err
+        for machine in cluster.world.machines:
+            terminate(cluster, machine.name)
+        cluster.wait(5)
+        replica = cluster.machine("node2").daemon.replica
+        lines = obstacles(
+            Snapshot(configuration=read_configuration(replica.configuration), status=replica.status())
+        )
+        assert "db: its stop on node1 is in progress." in lines
+        assert "node2 stays until the other nodes have finished: they need its vote." in lines

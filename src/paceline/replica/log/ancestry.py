@@ -52,6 +52,11 @@ def descend(
     return (first, *kept, version)[-VERSIONS_MAX:]
 
 
+def combine(ancestry: tuple[str, ...], other: tuple[str, ...]) -> tuple[str, ...]:
+    """Return an ancestry with the versions of another one that it is known to lack."""
+    return (*ancestry, *(each for each in other if is_ancestor(each, ancestry) is False))
+
+
 def is_ancestor(version: str, ancestry: tuple[str, ...]) -> bool | None:
     """Say whether a configuration has all changes of `version`; None if that is not known."""
     asked = read_version(version)

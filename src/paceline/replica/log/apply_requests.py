@@ -19,6 +19,7 @@ from paceline.replica.log.apply_activations import (
 from paceline.replica.log.apply_attributes import set_attributes
 from paceline.replica.log.apply_nodes import forget_life
 from paceline.replica.log.apply_remotes import is_let_go, put_down
+from paceline.replica.log.descendants import follow_change
 from paceline.replica.log.durability import ERA
 from paceline.replica.log.entries import (
     ActivationReleased,
@@ -137,6 +138,8 @@ def _change(state: State, view: View, entry: Changed) -> str:
     if core.level >= WITH_ANCESTRY:
         ancestry = state.ancestry.value
         state.ancestry.value = descend(ancestry, core.version, version, is_by_client=is_by_client)
+    if is_by_client:
+        follow_change(state, is_live_only=entry.is_live_only)
     state.want_plan("the configuration changed")
     return ""
 

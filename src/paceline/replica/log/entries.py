@@ -57,6 +57,14 @@ class Lineage(Struct, frozen=True, gc=False, order=True, kw_only=True):
     epoch_id: str = ""
 
 
+class Unedited(Struct, frozen=True, gc=False, kw_only=True):
+    """The version with which nodes went on without an unseen one, while nobody has edited it."""
+
+    version: str
+    has_live_changes: bool = False
+    """Live records were changed since, which is no edit."""
+
+
 class Flight(Struct, frozen=True, gc=False, kw_only=True):
     """An action in flight: its last dependency was delivered, its one result was not.
 
@@ -141,6 +149,10 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """The sender's own transient attributes, for a base that does not know this boot."""
     on_remotes: tuple[Activation, ...] = ()
     """The records of remote nodes, if the sender has served with a copy that may be outdated."""
+    content: str = ""
+    """The version of the sender's configuration. This and the next two are for `descendants`."""
+    ancestry: tuple[str, ...] = ()
+    unedited: Unedited | None = None
 
 
 class Suspect(Struct, frozen=True, gc=False, kw_only=True, tag="Suspect"):
@@ -158,7 +170,10 @@ class Vouched(Struct, frozen=True, gc=False, kw_only=True, tag="Vouched"):
 
 
 class Transfer(Struct, frozen=True, gc=False, kw_only=True, tag="Transfer"):
-    """The base's whole state, for those who are not in step with it."""
+    """The base's whole state, for those who are not in step with it.
+
+    Before that, a member whose configuration the base adopts sends its own state to the base.
+    """
 
     view: str
     state: bytes
@@ -174,6 +189,8 @@ class Changed(Struct, frozen=True, gc=False, kw_only=True, tag="Changed"):
     origin: ChangeOrigin
     is_forced: bool = False
     time_ms: int = 0
+    is_live_only: bool = False
+    """It changes nothing but live records. The sender only looks while the state is `Unedited`."""
 
 
 class AttributesSet(Struct, frozen=True, gc=False, kw_only=True, tag="AttributesSet"):

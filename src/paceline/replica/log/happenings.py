@@ -24,10 +24,14 @@ class HelloWanted(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class TransferWanted(Struct, frozen=True, gc=False, kw_only=True):
-    """This member is the base: it sends its whole state, as it was here."""
+    """This member is the base: it sends its whole state, as it was here.
+
+    So does a descendant before it (`descendants`). The base then gets that state as `descendant`.
+    """
 
     view: str
     state: bytes
+    descendant: bytes = b""
 
 
 class ViewEstablished(Struct, frozen=True, gc=False, kw_only=True):

@@ -21,7 +21,7 @@ from paceline.replica.log.apply_activations import (
     load_activation,
     records_of,
 )
-from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage
+from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
 DURABLE_ANSWERS_MAX = 50
@@ -56,6 +56,7 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     ancestry: tuple[str, ...] = ()
     has_left: bool = False
     """This node began to leave the cluster, and has been in no opened view since."""
+    unedited: Unedited | None = None
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
@@ -69,6 +70,7 @@ class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
     electorate: tuple[NodeId, ...] = ()
     voters: tuple[NodeId, ...] = ()
     members: tuple[NodeName, ...] = ()
+    unedited: Unedited | None = None
 
 
 class SupersededState(Struct, frozen=True, gc=False, kw_only=True, tag="superseded"):
@@ -112,6 +114,7 @@ def durable_state(state: State) -> DurableState:
         cluster_name=core.cluster_name,
         answered=_durable_answers(state),
         ancestry=state.ancestry.value,
+        unedited=state.unedited.value,
     )
 
 
@@ -178,6 +181,7 @@ def restore(state: State, durable: DurableState) -> None:
     )
     state.configuration.value = durable.configuration
     state.ancestry.value = durable.ancestry
+    state.unedited.value = durable.unedited
     for ticket in durable.tickets:
         state.tickets.put(ticket.ticket, ticket)
     for request_id, answered in durable.answered:

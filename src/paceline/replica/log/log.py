@@ -5,6 +5,7 @@ while one entry is applied takes that entry back whole and counts as refused, ev
 
 forming --last Hello, all in step--> established
 forming --last Hello, somebody not in step--> transferring --base's Transfer--> established
+transferring --a descendant's Transfer, which the base waits for--> transferring
 established, quorate --no copy awaited, enough disks promised its epoch--> opened
 any --group changed, or Hellos disagree--> forming
 """
@@ -22,6 +23,7 @@ from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_g
 from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
 from paceline.replica.log.apply_requests import apply_request
+from paceline.replica.log.descendants import find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
     WITH_ERAS,
@@ -118,6 +120,8 @@ class Log:
         self._awaited: tuple[NodeName, ...] = ()
         self._forming: Proposal | None = None
         self._donor: NodeId | None = None
+        self._adopter: Hello | None = None
+        """The base of the forming view, if it adopts a descendant's configuration."""
         self._laggards: tuple[NodeId, ...] = ()
         self._synced: tuple[Hello, ...] = ()
         self._happened: list[Happening] = []
@@ -382,11 +386,16 @@ class Log:
         if not self._laggards:
             self._establish(proposal, was_replaced=False)
             return
-        self._donor = base.node_id
-        if base.node_id == self.node_id:
-            photograph = self.state.photograph()
+        descendant = find_descendant(proposal.hellos, base)
+        self._adopter = base if descendant is not None else None
+        self._await_state(proposal, descendant or base)
+
+    def _await_state(self, forming: Proposal, donor: Hello, descendant: bytes = b"") -> None:
+        self._donor = donor.node_id
+        if donor.node_id == self.node_id:
+            state = encode_photograph(self.state.photograph())
             self._happened.append(
-                TransferWanted(view=proposal.view, state=encode_photograph(photograph))
+                TransferWanted(view=forming.view, state=state, descendant=descendant)
             )
 
     def _is_continuing(self, proposal: Proposal) -> bool:
@@ -415,9 +424,12 @@ class Log:
         if forming is None or entry.view != forming.view or sender.node_id != self._donor:
             self._refuse(sender, entry, "view-moved")
             return
+        if self._adopter is not None and sender.node_id != self._adopter.node_id:
+            self._await_state(forming, self._adopter, descendant=entry.state)
+            return
         superseded: DurableState | None = None
         why = ""
-        is_laggard = self.node_id in self._laggards
+        is_laggard = self._adopter is not None or self.node_id in self._laggards
         if is_laggard:
             base, photograph = pick_base(forming.hellos), decode_photograph(entry.state)
             if self._loses_changes(forming, photograph):
@@ -485,6 +497,7 @@ class Log:
         own_rows = own_history.values() if own_history is not None else ()
         self._happened.extend(lose_holders(state, in_step))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
+        follow_view(state, proposal)
         if not is_continuing:
             had_activations = core.level >= WITH_ACTIVATIONS
             merge_activations(state, proposal.hellos, had_activations=had_activations)

@@ -18,7 +18,7 @@ from paceline.model.activation import Activation, Machine, Refusal
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.model.plan import NotifiedOperation
 from paceline.model.status import ChangeOrigin, FencingRecord, HistoryEntry, Reach, TicketStatus
-from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned
+from paceline.replica.log.entries import BODY_BYTES_MAX, Flight, Lineage, Owned, Unedited
 from paceline.replica.remote.messages import Hold
 from paceline.replica.requests import RequestAnswer
 
@@ -314,6 +314,7 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     private_attributes: tuple[tuple[NodeName, tuple[tuple[str, str], ...]], ...] = ()
     witnesses: tuple[tuple[NodeName, tuple[NodeName, ...]], ...] = ()
     ancestry: tuple[str, ...] = ()
+    unedited: Unedited | None = None
 
 
 _OPTIONAL = frozenset(each.name for each in msgspec.structs.fields(Photograph) if not each.required)
@@ -351,6 +352,7 @@ class State:
         """By member that left: the members whose records its journal keeps (`Left.witness_of`)."""
         self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
         """The versions that the configuration descends from (`ancestry`)."""
+        self.unedited: Cell[Unedited | None] = Cell(undo, None)
 
     # Looking
 
@@ -487,6 +489,7 @@ class State:
             private_attributes=self.private_attributes.items(),
             witnesses=self.witnesses.items(),
             ancestry=self.ancestry.value,
+            unedited=self.unedited.value,
         )
 
     def _owners(self) -> list[NodeName]:
@@ -533,6 +536,7 @@ class State:
         self.private_attributes.load(dict(photograph.private_attributes))
         self.witnesses.load(dict(photograph.witnesses))
         self.ancestry.value = photograph.ancestry
+        self.unedited.value = photograph.unedited
 
     def digest(self) -> str:
         """Return what two members compare: everything but what each owns, as a short digest."""

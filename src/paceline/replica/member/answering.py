@@ -1,12 +1,14 @@
 """Clients' requests on their way: sent into each view until applied, answered when safe."""
 
+from msgspec.structs import replace
+
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import has_activations
 from paceline.replica.log.durability import Missing
-from paceline.replica.log.entries import Lineage, Vouched
+from paceline.replica.log.entries import Changed, Lineage, Vouched
 from paceline.replica.log.happenings import (
     CopiesAwaited,
     DurabilityMoved,
@@ -17,6 +19,7 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
+from paceline.replica.member.adoption import changes_only_live_records
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.relay import FenceRelay
 from paceline.replica.member.outlet import Outlet, Timer, Turn
@@ -147,6 +150,9 @@ class Answering:
                 self._pending.answered(request_id)
                 is_open = self._log.is_open
                 self.reply(request_id, refusal_of(request, made, is_open=is_open))
+            elif isinstance(made, Changed) and state.unedited.value is not None:
+                is_live = changes_only_live_records(state.configuration.value, made.configuration)
+                self._outlet.send(replace(made, is_live_only=is_live))
             else:
                 self._outlet.send(made)
 

@@ -66,6 +66,15 @@ def stamp(
     return etree.tostring(root)
 
 
+def counted_from(document: bytes, other: bytes) -> bytes:
+    """Return a document with the counts of another, if those are higher than its own."""
+    root, names = _parse(document), ("admin_epoch", "epoch")
+    counts = max([_number(each, name) for name in names] for each in (root, _root_of(other)))
+    for name, count in zip(names, counts, strict=True):
+        root.set(name, str(count))
+    return etree.tostring(root)
+
+
 def bootstrap(
     configuration: bytes,
     *,

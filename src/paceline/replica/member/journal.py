@@ -56,6 +56,7 @@ class JournalKeeper:
             electorate=state.electorate,
             voters=state.voters,
             members=members,
+            unedited=state.unedited,
         )
         return self._write(state, [record])
 

@@ -35,8 +35,10 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
+from paceline.replica.log.tables import decode_photograph, encode_photograph
 from paceline.replica.log.unheard_migrations import find_arrivals, without_arrivals
 from paceline.replica.log.views import View
+from paceline.replica.member.adoption import adopt_configuration
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.liveness import ALIVE_MS, Liveness
 from paceline.replica.member.local_word import LocalWord, Word
@@ -199,6 +201,9 @@ class Membership:
                 may_start_alone=word.device_votes > 0 and self._disk.may_start_alone,
                 is_damaged=self._disk.is_copy_damaged,
                 is_blank=is_blank(core.version, state.ancestry.value),
+                content=core.version,
+                ancestry=state.ancestry.value,
+                unedited=state.unedited.value,
                 position=core.position,
                 digest=state.digest(),
                 last_view=view.id if view is not None else "",
@@ -242,7 +247,15 @@ class Membership:
 
     def transfer_wanted(self, happening: TransferWanted) -> None:
         """This member has the newest state: it sends it to the others."""
-        self._outlet.send(Transfer(view=happening.view, state=happening.state))
+        state = happening.state
+        if happening.descendant:
+            own, other = decode_photograph(state), decode_photograph(happening.descendant)
+            state = encode_photograph(
+                adopt_configuration(own, other, happening.view, self._outlet.wall_ms)
+            )
+            text = f"adopting the newer configuration {other.core.version} of a node that returned"
+            self._outlet.note("notice", "configuration-adopted", text)
+        self._outlet.send(Transfer(view=happening.view, state=state))
 
     def view_closed(self, _: ViewClosed) -> None:
         """No view: somebody may be too silent to agree on the next one."""

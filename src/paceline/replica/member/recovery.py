@@ -72,6 +72,7 @@ def _read_journal(stored: Stored) -> Recovered:
                     promised=record.promised,
                     electorate=record.electorate,
                     voters=record.voters,
+                    unedited=record.unedited,
                 )
             case EpochRecord():
                 return Recovered(state=None, is_damaged=True, detail="an epoch record has no state")

@@ -1,8 +1,8 @@
 """The fault `stale-start`: half of the nodes go on alone with a configuration that is outdated.
 
 They are stopped, the others acknowledge a change, and all lose power. The stale nodes boot, the
-administrator confirms that the others are off, and reboots the stale ones a few times. Then the
-others return.
+administrator unblocks them, confirms that the others are off, and reboots the stale ones a few
+times. Then the others return.
 """
 
 from collections.abc import Iterator, Sequence
@@ -56,6 +56,8 @@ class StaleStart:
                 machine.power_on()
             while not all(machine.daemon for machine in self._stale):
                 yield True
+            for machine in self._stale:
+                self._operators.network.engine.unblock(machine.node_id)
             for absent in self._newer:
                 yield True
                 confirm = ("pcs", "stonith", "confirm", absent.name, "--force")

@@ -1,0 +1,68 @@
+"""Keep a configuration from losing to its own ancestor (docs/internals/adr/0010).
+
+Nodes that go on without a node whose disk they have not seen may have an outdated configuration.
+Their epochs count views, so they soon outrank the absent copy without having changed anything.
+They therefore remember the version that they began with (`Unedited`), until somebody edits it or
+all nodes are present. If a member then joins whose configuration descends from that version, it
+sends its state to the base, and the base takes over its configuration as one more change.
+
+No acknowledged change is lost by that. The base is chosen as always, so it has every change that
+was acknowledged without an administrator's confirmation. The descendant has all of the base's
+changes up to the remembered version. What came after that is what the daemons add by themselves,
+which they add again, and live records, which the base keeps (`member.adoption`). The rest of the
+base's state stays too: it knows what runs and who was fenced, and the descendant does not.
+
+The result continues the base's lineage, and reaches each disk in one write. After a crash a disk
+has either the result, which outranks both copies, or its old copy, and then the same happens again.
+"""
+
+from collections.abc import Sequence
+
+from paceline.replica.log.ancestry import is_ancestor, is_blank
+from paceline.replica.log.entries import Hello, Unedited
+from paceline.replica.log.tables import Presence, State
+from paceline.replica.log.views import Proposal, votes_of
+
+WITH_DESCENDANTS = 6
+"""From this feature level on, a base that was not edited adopts a descendant's configuration."""
+
+
+def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
+    """Return the member whose configuration the base is to adopt; None if it keeps its own."""
+    since = base.unedited
+    if since is None or any(hello.level < WITH_DESCENDANTS for hello in hellos):
+        return None
+
+    def is_edited(hello: Hello) -> bool:
+        return hello.unedited is None or hello.unedited.version != since.version
+
+    descendants = [
+        hello
+        for hello in hellos
+        if hello.content not in (since.version, base.content)
+        and is_ancestor(since.version, hello.ancestry)
+        and not is_ancestor(hello.content, base.ancestry)
+        and (is_edited(hello) or not since.has_live_changes)
+    ]
+    return max(descendants, key=lambda h: (is_edited(h), h.lineage, -h.node_id), default=None)
+
+
+def follow_view(state: State, proposal: Proposal) -> None:
+    """Begin or end remembering the version, when a view is established."""
+    core = state.core.value
+    if core.level < WITH_DESCENDANTS or len(proposal.hellos) >= len(votes_of(proposal.hellos)):
+        state.unedited.value = None
+        return
+    # A node that was lost from a running cluster has nothing newer that was acknowledged.
+    has_unseen = any(row.presence is Presence.UNSEEN for row in state.nodes.values())
+    may_be_outdated = proposal.is_quorate and (has_unseen or proposal.awaited or proposal.is_vouched)
+    if may_be_outdated and not is_blank(core.version, state.ancestry.value):
+        state.unedited.value = state.unedited.value or Unedited(version=core.version)
+
+
+def follow_change(state: State, *, is_live_only: bool) -> None:
+    """Note a client's change. Only one that keeps to live records leaves the copy unedited."""
+    since = state.unedited.value
+    if since is not None:
+        kept = Unedited(version=since.version, has_live_changes=True)
+        state.unedited.value = kept if is_live_only else None
