@@ -163,7 +163,9 @@ def test_restarting_daemon_counts_as_a_vote_that_stays() -> None:
 def test_last_node_keeps_its_services_with_freeze_and_no_watchdog() -> None:
     with calm_cluster(is_empty=True) as cluster:
         with_slow_stop(cluster)
-        cluster.do("pcs property set no-quorum-policy=freeze", "pcs cluster stop node2 node3 --force")
+        cluster.do(
+            "pcs property set no-quorum-policy=freeze", "pcs cluster stop node2 node3 --force"
+        )
         cluster.wait(60)
         assert cluster.events("db") == ["start db node1"]
 
@@ -232,7 +234,9 @@ def test_waiting_is_explained() -> None:
         cluster.wait(5)
         replica = cluster.machine("node2").daemon.replica
         lines = obstacles(
-            Snapshot(configuration=read_configuration(replica.configuration), status=replica.status())
+            Snapshot(
+                configuration=read_configuration(replica.configuration), status=replica.status()
+            )
         )
         assert "db: its stop on node1 is in progress." in lines
         assert "node2 stays until the other nodes have finished: they need its vote." in lines

@@ -55,7 +55,9 @@ def follow_view(state: State, proposal: Proposal) -> None:
         return
     # A node that was lost from a running cluster has nothing newer that was acknowledged.
     has_unseen = any(row.presence is Presence.UNSEEN for row in state.nodes.values())
-    may_be_outdated = proposal.is_quorate and (has_unseen or proposal.awaited or proposal.is_vouched)
+    may_be_outdated = proposal.is_quorate and (
+        has_unseen or proposal.awaited or proposal.is_vouched
+    )
     if may_be_outdated and not is_blank(core.version, state.ancestry.value):
         state.unedited.value = state.unedited.value or Unedited(version=core.version)
 

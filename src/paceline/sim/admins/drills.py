@@ -79,7 +79,9 @@ class Drills:
                 self._judge.accuse("L8", node, "right is not recovered since left was edited")
 
     def _type(self, line: str) -> None:
-        self._operators.type(Line(argv=tuple(shlex.split(line))), self._operators.network.members[0])
+        self._operators.type(
+            Line(argv=tuple(shlex.split(line))), self._operators.network.members[0]
+        )
         self._wait(RECOVERY_MS)
 
     def _wait(self, wait_ms: int) -> None:
