@@ -74,7 +74,7 @@ def record_of(cluster, node):
     "shape",
     [
         {},
-        {"quorum_device": "ffsplit"},
+        pytest.param({"quorum_device": "ffsplit"}, marks=pytest.mark.long),
         pytest.param(
             {"quorum_device": "ffsplit", "stale": ("node3", "node4"), "absent": ("node1", "node2")},
             marks=pytest.mark.long,
@@ -94,7 +94,7 @@ def test_descendant_wins_however_often_the_ancestor_has_booted(shape):
         assert "not yet safe" not in cluster.run(f"pcs resource create Next {SERVICE}").err
 
 
-def test_live_records_of_the_serving_node_stay_beside_the_adopted_edits():
+def test_node_attributes_of_the_serving_node_stay_beside_the_adopted_edits():
     with outdated() as cluster:
         store_record(cluster)
         go_on_alone(cluster, ["node2"], ["node1"], boots=1)

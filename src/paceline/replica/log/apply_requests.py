@@ -139,7 +139,7 @@ def _change(state: State, view: View, entry: Changed) -> str:
         ancestry = state.ancestry.value
         state.ancestry.value = descend(ancestry, core.version, version, is_by_client=is_by_client)
     if is_by_client:
-        follow_change(state, is_live_only=entry.is_live_only)
+        follow_change(state, is_nodes_only=entry.is_nodes_only)
     state.want_plan("the configuration changed")
     return ""
 

@@ -9,7 +9,7 @@ sends its state to the base, and the base takes over its configuration as one mo
 No acknowledged change is lost by that. The base is chosen as always, so it has every change that
 was acknowledged without an administrator's confirmation. The descendant has all of the base's
 changes up to the remembered version. What came after that is what the daemons add by themselves,
-which they add again, and live records, which the base keeps (`member.adoption`). The rest of the
+which they add again, and node attributes, which the base keeps (`member.adoption`). The rest of the
 base's state stays too: it knows what runs and who was fenced, and the descendant does not.
 
 The result continues the base's lineage, and reaches each disk in one write. After a crash a disk
@@ -42,7 +42,7 @@ def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
         if hello.content not in (since.version, base.content)
         and is_ancestor(since.version, hello.ancestry)
         and not is_ancestor(hello.content, base.ancestry)
-        and (is_edited(hello) or not since.has_live_changes)
+        and (is_edited(hello) or not since.has_node_changes)
     ]
     return max(descendants, key=lambda h: (is_edited(h), h.lineage, -h.node_id), default=None)
 
@@ -62,9 +62,9 @@ def follow_view(state: State, proposal: Proposal) -> None:
         state.unedited.value = state.unedited.value or Unedited(version=core.version)
 
 
-def follow_change(state: State, *, is_live_only: bool) -> None:
-    """Note a client's change. Only one that keeps to live records leaves the copy unedited."""
+def follow_change(state: State, *, is_nodes_only: bool) -> None:
+    """Note a client's change. Only one that keeps to the nodes leaves the copy unedited."""
     since = state.unedited.value
     if since is not None:
-        kept = Unedited(version=since.version, has_live_changes=True)
-        state.unedited.value = kept if is_live_only else None
+        kept = Unedited(version=since.version, has_node_changes=True)
+        state.unedited.value = kept if is_nodes_only else None

@@ -61,8 +61,8 @@ class Unedited(Struct, frozen=True, gc=False, kw_only=True):
     """The version with which nodes went on without an unseen one, while nobody has edited it."""
 
     version: str
-    has_live_changes: bool = False
-    """Live records were changed since, which is no edit."""
+    has_node_changes: bool = False
+    """Node attributes were changed since. Agents do that, so it is no edit."""
 
 
 class Flight(Struct, frozen=True, gc=False, kw_only=True):
@@ -189,8 +189,8 @@ class Changed(Struct, frozen=True, gc=False, kw_only=True, tag="Changed"):
     origin: ChangeOrigin
     is_forced: bool = False
     time_ms: int = 0
-    is_live_only: bool = False
-    """It changes nothing but live records. The sender only looks while the state is `Unedited`."""
+    is_nodes_only: bool = False
+    """It changes only the `<nodes>` section. The sender looks only while that matters."""
 
 
 class AttributesSet(Struct, frozen=True, gc=False, kw_only=True, tag="AttributesSet"):

@@ -19,7 +19,7 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
-from paceline.replica.member.adoption import changes_only_live_records
+from paceline.replica.member.adoption import changes_only_nodes
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.relay import FenceRelay
 from paceline.replica.member.outlet import Outlet, Timer, Turn
@@ -151,8 +151,8 @@ class Answering:
                 is_open = self._log.is_open
                 self.reply(request_id, refusal_of(request, made, is_open=is_open))
             elif isinstance(made, Changed) and state.unedited.value is not None:
-                is_live = changes_only_live_records(state.configuration.value, made.configuration)
-                self._outlet.send(replace(made, is_live_only=is_live))
+                is_nodes_only = changes_only_nodes(state.configuration.value, made.configuration)
+                self._outlet.send(replace(made, is_nodes_only=is_nodes_only))
             else:
                 self._outlet.send(made)
 

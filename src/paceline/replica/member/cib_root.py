@@ -75,6 +75,15 @@ def counted_from(document: bytes, other: bytes) -> bytes:
     return etree.tostring(root)
 
 
+def with_nodes_of(document: bytes, other: bytes) -> bytes:
+    """Return a document with the `<nodes>` section of another, and otherwise unchanged."""
+    root = _parse(document)
+    nodes = _child(_section(root), "nodes")
+    del nodes[:]
+    nodes.extend(list(_child(_section(_parse(other)), "nodes")))
+    return etree.tostring(root)
+
+
 def bootstrap(
     configuration: bytes,
     *,
