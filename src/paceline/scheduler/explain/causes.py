@@ -209,7 +209,6 @@ def refusal(work: Work, rsc: Resource, node: Node) -> str:
         return "shutting-down"
     if node.in_maintenance:
         return _why_left_alone(node)
-        return "silent" if _is_silent(node) else "maintenance"
     if faces_reset(work, node):
         return "losing-quorum"
     if node.is_standby:
