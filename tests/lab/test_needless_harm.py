@@ -34,16 +34,18 @@ esac"""
 
 
 def install_agent(lab):
+    """The nodes cannot write to the host's agents, so this one takes the place of another."""
     lab.shell_everywhere(
-        f"echo '{AGENT}' | install -D /dev/stdin /usr/lib/ocf/resource.d/test/volume"
+        f"echo '{AGENT}' | install /dev/stdin /root/volume"
+        " && mount --bind /root/volume /usr/lib/ocf/resource.d/heartbeat/LVM-activate"
     )
 
 
 def create(lab, name, node, options=""):
     run(
         lab.node("worker1"),
-        f"pcs resource create {name} ocf:test:volume vgname={name} mode=own {options} --disabled"
-        f" && pcs constraint location {name} prefers {node}=50"
+        f"pcs resource create {name} ocf:heartbeat:LVM-activate vgname={name} mode=own {options}"
+        f" --disabled && pcs constraint location {name} prefers {node}=50"
         f" && pcs resource enable {name} --wait=60",
     )
 
