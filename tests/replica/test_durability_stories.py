@@ -552,7 +552,7 @@ def test_change_after_a_vouching_wins_over_the_absent_copy(is_changed, is_reboot
     assert any("superseded" in code for code in bus["worker1"].codes()) == is_changed
 
 
-def test_absent_copy_with_more_changes_is_set_aside_when_it_loses_to_more_views():
+def test_absent_copy_with_more_changes_does_not_lose_to_more_views():
     bus, _ = old_and_new()
     boot_apart(bus, "worker2")
     bus.crash("worker1")
@@ -565,8 +565,9 @@ def test_absent_copy_with_more_changes_is_set_aside_when_it_loses_to_more_views(
     bus.start("worker1")
     bus.regroup(["worker1", "worker2"])
     bus.settle()
-    assert b"newer" not in bus.replica("worker1").configuration
-    assert any("superseded" in code for code in bus["worker1"].codes())
+    for name in bus.nodes:
+        assert b"newer" in bus.replica(name).configuration
+        assert not any("superseded" in code for code in bus[name].codes())
 
 
 def test_node_whose_disk_says_that_the_other_is_off_goes_on_alone_after_a_boot() -> None:
