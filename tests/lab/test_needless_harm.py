@@ -63,15 +63,12 @@ def test_no_watchdog_resets_a_node_during_a_slow_stop():
         set_up(lab, print)
         one = lab.node("worker1")
         run(one, f"pcs property set stonith-watchdog-timeout={2 * RESET_SECONDS}s")
+
+        def are_guarded():
+            return "count: worker1, worker2, worker3" in run(one, "paceline status --internals")
+
+        wait_until(are_guarded, lambda: status(lab))
         create(lab, "R", "worker1", f"seconds={STOP_SECONDS} op stop timeout=120s")
-
-        def is_ready():
-            counted = "count: worker1, worker2, worker3"
-            return counted in run(one, "paceline status --internals") and is_active(
-                lab, "R", "worker1"
-            )
-
-        wait_until(is_ready, lambda: status(lab))
         done = lab.node("worker2").shell("pcs cluster stop --all", timeout_s=180).check()
         print(done.out, done.err)
         assert dogs.resets == []
@@ -80,7 +77,7 @@ def test_no_watchdog_resets_a_node_during_a_slow_stop():
         assert "worker3 stays until the other nodes have finished" in done.err
 
         run(one, "pcs cluster start --all --wait=60")
-        wait_until(is_ready, lambda: status(lab))
+        wait_until(lambda: are_guarded() and is_active(lab, "R", "worker1"), lambda: status(lab))
         for name in ("worker3", "worker2"):
             lab.node(name).shell("systemctl stop paceline", timeout_s=180).check()
         assert not is_active(lab, "R", "worker1")
