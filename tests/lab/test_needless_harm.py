@@ -29,7 +29,8 @@ case $1 in
         for name in vgname mode tag seconds; do
             echo "<parameter name=\\"$name\\"><content type=\\"string\\"/></parameter>"
         done
-        echo "</parameters><actions/></resource-agent>" ;;
+        echo "</parameters><actions><action name=\\"stop\\" timeout=\\"20s\\"/></actions>"
+        echo "</resource-agent>" ;;
 esac"""
 
 
