@@ -14,7 +14,8 @@ import shutil
 import signal
 import sys
 from collections.abc import Awaitable, Callable
-from functools import partial
+from functools import partial, reduce
+from itertools import product
 from pathlib import Path
 
 from paceline.lab import fresh_install, layout, network, own_system, places, programs, wire
@@ -50,7 +51,9 @@ class Keeper:
         self._members: dict[str, Chassis] = {}
         self._faults = Faults()
         self._relays: dict[str, int] = {}
-        self._power = PowerSwitch(self._members, paths.ledger, self._boot, self._later)
+        self._power = PowerSwitch(
+            self._members, paths.ledger, self._boot, self._later, delay_ms=spec.bmcs.delay_ms
+        )
         self._shared_device = ""
         self._shared_file = -1
         self._disks: dict[str, Disk] = {}
@@ -275,11 +278,13 @@ class Keeper:
         async with member.lock:
             if member.state is not PowerState.OFF:
                 raise RefusedError(f"{member.name} is already {member.state}")
-            await self._boot((member.name,))
+            powered = self._spec.on_power_of(member.name)
+            await self._boot(tuple(x for x in powered if self._members[x].state is PowerState.OFF))
 
     async def _crash(self, member: Chassis) -> int:
         async with member.lock:
-            return await member.crash()
+            times_ms = [await self._members[x].crash() for x in self._spec.on_power_of(member.name)]
+        return times_ms[0]
 
     async def _halt_or_thaw(self, verb: str, member: Chassis) -> None:
         async with member.lock:
@@ -307,8 +312,11 @@ class Keeper:
         if device and device not in devices:
             raise RefusedError(f"there is no link '{device}' (valid links: {', '.join(devices)})")
         chosen = (device,) if device else devices
-        cut = Cut(first=first, second=second, devices=chosen, is_one_way=is_one_way)
-        self._set_faults(self._faults.with_cut(cut))
+        faults = self._faults
+        for one, other in product(*map(self._spec.on_network_of, (first, second))):
+            cut = Cut(first=one, second=other, devices=chosen, is_one_way=is_one_way)
+            faults = faults.with_cut(cut)
+        self._set_faults(faults)
 
     def _spoil(
         self, name: str, loss_permille: int, delay_ms: int, jitter_ms: int, *, is_one_way: bool
@@ -342,7 +350,7 @@ class Keeper:
                 self._full.discard(full)
         for plug in [name] if name else self._members:
             self._power.set_broken(plug, is_broken=False)
-        self._set_faults(self._faults.healed(name))
+        self._set_faults(reduce(Faults.healed, self._spec.on_network_of(name), self._faults))
 
     def _set_faults(self, faults: Faults) -> None:
         before, self._faults = self._faults, faults

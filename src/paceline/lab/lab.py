@@ -25,6 +25,7 @@ from paceline.lab.layout import (
     LAB_NAME_DEFAULT,
     TOKEN_MS_DEFAULT,
     TOKEN_MS_OF_MACHINES,
+    BmcSpec,
     LabPaths,
     LabSpec,
 )
@@ -77,12 +78,13 @@ class Lab:
         machines: bool = False,
         controllers: bool = False,
         is_installed: bool = True,
+        bmcs: BmcSpec | None = None,
     ) -> None:
         """Describe the lab; one that is up already is what it was made as.
 
         With `machines` each node has a kernel of its own. Without `is_installed` the nodes have
         nothing of Paceline, and a package can be installed in them. With `controllers` plain nodes
-        are switched by IPMI, as machines are.
+        are switched by IPMI, as machines are. `bmcs` says how the BMCs of either kind behave.
         """
         if token_ms is None:
             token_ms = TOKEN_MS_OF_MACHINES if machines else TOKEN_MS_DEFAULT
@@ -95,6 +97,7 @@ class Lab:
             has_machines=machines,
             has_controllers=controllers,
             has_own_system=not (is_installed or machines),
+            bmcs=bmcs or BmcSpec(),
         )
         self.paths = LabPaths(places.labs_folder() / name)
         record = places.read_record(self.paths)

@@ -13,6 +13,7 @@ TOKEN_MS_OF_MACHINES = 3000
 # Below this knet's own ping time limit (half the token) makes an idle link flap.
 TOKEN_MS_MIN = 200
 TOKEN_MS_MAX = 300_000
+BMC_DELAY_MS_MAX = 60_000
 LAB_NAME_DEFAULT = "lab"
 # A unix socket's path may have 107 bytes; the name is a part of it.
 LAB_NAME_PATTERN = re.compile(r"[a-z][a-z0-9-]{0,15}")
@@ -66,6 +67,20 @@ NETWORKS = (PUBLIC, PRIVATE)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class BmcSpec:
+    """How the BMCs of a lab behave.
+
+    `delay_ms` passes between a power command, which a BMC acknowledges at once, and its effect.
+    `shares_network`: a BMC uses its node's network port, so it is cut off with the node.
+    `shares_power`: it loses power when its node crashes, though not when the node is fenced.
+    """
+
+    delay_ms: int = 0
+    shares_network: bool = False
+    shares_power: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class LabSpec:
     """What a lab was asked to be.
 
@@ -84,6 +99,7 @@ class LabSpec:
     has_machines: bool = False
     has_controllers: bool = False
     has_own_system: bool = False
+    bmcs: BmcSpec = BmcSpec()
 
     def problems(self) -> tuple[str, ...]:
         """Return everything wrong with the request, as sentences."""
@@ -101,7 +117,24 @@ class LabSpec:
                 f"the token timeout must be {TOKEN_MS_MIN} to {TOKEN_MS_MAX} milliseconds, not"
                 f" {self.token_ms}"
             )
+        if not 0 <= self.bmcs.delay_ms <= BMC_DELAY_MS_MAX:
+            found.append(
+                f"the delay of the BMCs must be 0 to {BMC_DELAY_MS_MAX} milliseconds, not"
+                f" {self.bmcs.delay_ms}"
+            )
+        if self.bmcs != BmcSpec() and not (self.has_machines or self.has_controllers):
+            found.append("this lab would have no BMCs to configure: add --bmcs or --machines")
         return tuple(found)
+
+    def on_network_of(self, member: str) -> tuple[str, ...]:
+        """Return a member, and its BMC if that uses the same network port."""
+        is_shared = self.bmcs.shares_network and is_node(member)
+        return (member, controller_of(member)) if is_shared else (member,)
+
+    def on_power_of(self, member: str) -> tuple[str, ...]:
+        """Return a member, and its BMC if that uses the same power supply."""
+        is_shared = self.bmcs.shares_power and is_node(member)
+        return (member, controller_of(member)) if is_shared else (member,)
 
     @property
     def node_names(self) -> tuple[str, ...]:

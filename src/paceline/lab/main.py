@@ -14,7 +14,7 @@ from paceline.lab.demo import on_machines, scene
 from paceline.lab.importing import breaking
 from paceline.lab.importing import words as importing
 from paceline.lab.lab import Lab, LabError, LabState, Member, all_labs
-from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, why_silent
+from paceline.lab.layout import LAB_NAME_DEFAULT, NETWORKS, BmcSpec, why_silent
 from paceline.lab.members import member_python
 from paceline.lab.page import PageDoors
 from paceline.lab.parser import WordsParser
@@ -73,6 +73,7 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
                 "--machines", action="store_true",
                 help="give each node its own kernel, systemd and BMC (1 to 4 nodes)",
             )  # fmt: skip
+            _add_bmc_arguments(one)
             one.add_argument(
                 "--token",
                 type=int,
@@ -153,6 +154,25 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             one.add_argument("node")
 
 
+def _add_bmc_arguments(up: argparse.ArgumentParser) -> None:
+    up.add_argument(
+        "--bmcs", action="store_true",
+        help="give each plain node a BMC for fence_ipmilan, in place of fence_lab",
+    )  # fmt: skip
+    up.add_argument(
+        "--bmc-delay", type=int, default=0, metavar="MS",
+        help="time between a power command to a BMC and its effect (default: 0)",
+    )  # fmt: skip
+    up.add_argument(
+        "--bmc-shares-network", action="store_true",
+        help="cutting a node off also cuts off its BMC",
+    )  # fmt: skip
+    up.add_argument(
+        "--bmc-shares-power", action="store_true",
+        help="crashing a node also takes the power from its BMC, until the node is booted",
+    )  # fmt: skip
+
+
 def _lab(words: Words) -> Lab:
     return Lab(words.name)
 
@@ -173,6 +193,12 @@ def _up(words: Words) -> int:
         token_ms=words.token,
         disk_folder=words.disks,
         machines=words.machines,
+        controllers=words.bmcs,
+        bmcs=BmcSpec(
+            delay_ms=words.bmc_delay,
+            shares_network=words.bmc_shares_network,
+            shares_power=words.bmc_shares_power,
+        ),
     )
     if words.machines:
         print("Booting the machines and installing Paceline on them ...", flush=True)
@@ -191,7 +217,7 @@ def _up(words: Words) -> int:
             f" down{option}"
         )
         raise
-    if words.machines:
+    if lab.spec.controller_names:
         print("To use their BMCs as fence devices, run:")
         for name in lab.spec.node_names:
             print(f"  {cluster.fence_device_command(name)}")

@@ -6,10 +6,10 @@ import os
 import select
 import shutil
 import signal
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from paceline.lab.layout import NODES_MAX, LabPaths, LabSpec
+from paceline.lab.layout import NODES_MAX, BmcSpec, LabPaths, LabSpec
 
 _GONE_TIMEOUT_S = 15.0
 _SOCKET_PATH_BYTES_MAX = 107
@@ -56,7 +56,7 @@ class Record:
             "name": self.spec.name, "nodes": self.spec.nodes, "token_ms": self.spec.token_ms,
             "disk_mib": self.spec.disk_mib, "disk_folder": self.spec.disk_folder,
             "has_machines": self.spec.has_machines, "has_controllers": self.spec.has_controllers,
-            "has_own_system": self.spec.has_own_system,
+            "has_own_system": self.spec.has_own_system, "bmcs": asdict(self.spec.bmcs),
             "pid": self.pid, "started": self.started, "boot": self.boot,
         }  # fmt: skip
         aside = paths.spec.with_suffix(".new")
@@ -73,7 +73,7 @@ def read_record(paths: LabPaths) -> Record | None:
             disk_mib=told["disk_mib"], disk_folder=told.get("disk_folder", ""),
             has_machines=told.get("has_machines", False),
             has_controllers=told.get("has_controllers", False),
-            has_own_system=told.get("has_own_system", False),
+            has_own_system=told.get("has_own_system", False), bmcs=BmcSpec(**told.get("bmcs", {})),
         )  # fmt: skip
         return Record(spec=spec, pid=told["pid"], started=told["started"], boot=told["boot"])
     except (OSError, ValueError, KeyError, TypeError):

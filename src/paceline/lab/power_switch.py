@@ -1,5 +1,6 @@
 """The lab's power switch, which `fence_lab` and the BMCs call, and its ledger."""
 
+import asyncio
 import json
 import time
 from collections.abc import Awaitable, Callable, Mapping
@@ -24,8 +25,14 @@ class PowerSwitch:
         ledger: Path,
         boot: Callable[[tuple[str, ...]], Awaitable[None]],
         later: Callable[[Awaitable[None]], None],
+        *,
+        delay_ms: int = 0,
     ) -> None:
-        """`boot` boots the named members, and `later` runs work in the background."""
+        """`boot` boots the named members, and `later` runs work in the background.
+
+        With `delay_ms`, a command is acknowledged at once and takes effect that much later.
+        """
+        self._delay_ms = delay_ms
         self.holds_boots = False
         self._members, self._ledger = members, ledger
         self._boot, self._later = boot, later
@@ -38,13 +45,22 @@ class PowerSwitch:
     async def answer(self, asker: str, request: Request) -> Answer:
         """Carry out a member's request, and record it if it switches."""
         plug = request.words[0] if request.words else ""
-        begun_ms = _now_ms()
+        if self._delay_ms and request.verb in _SWITCHING and plug not in self._broken:
+            self._later(self._act_later(asker, request.verb, plug, _now_ms()))
+            return Answer()
+        return await self._act(asker, request.verb, plug, _now_ms())
+
+    async def _act_later(self, asker: str, verb: str, plug: str, begun_ms: int) -> None:
+        await asyncio.sleep(self._delay_ms / 1000)
+        await self._act(asker, verb, plug, begun_ms)
+
+    async def _act(self, asker: str, verb: str, plug: str, begun_ms: int) -> Answer:
         try:
-            result = await self._do(request.verb, plug)
+            result = await self._do(verb, plug)
         except (ChassisError, NetAdminError) as error:
             result = Answer(code=1, err=str(error))
-        if request.verb in _SWITCHING:
-            self._record(asker, request.verb, plug, begun_ms, result)
+        if verb in _SWITCHING:
+            self._record(asker, verb, plug, begun_ms, result)
         return result
 
     def _record(self, asker: str, verb: str, plug: str, begun_ms: int, result: Answer) -> None:
